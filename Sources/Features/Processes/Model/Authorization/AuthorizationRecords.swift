@@ -1,7 +1,8 @@
 package import Identifiers
 package import Records
 
-/// A model's rules have allowed something. A denial changes nothing in the group, and is in the audit log instead.
+/// Records that a model's rules allowed an action. A denial changes nothing in the group, and is in the audit log
+/// instead.
 package struct AuthorizationDecisionRecord: Hashable, Sendable {
     package var key = Key(0)
     package var processInstanceKey = Key(0)

@@ -36,7 +36,7 @@ extension ProcessModel {
                 && flows[element.outgoing[0]].condition == nil
         }
         var links: [Link: Int] = [:]
-        // What is inside a new sub-process belongs to that node.
+        // The content of a new sub-process counts as part of that node.
         for (index, element) in elements.enumerated().dropFirst() where !isSkipped(index) {
             guard isShared(index) || isShared(element.parent ?? 0) else { continue }
             let scope = element.parent.flatMap { $0 == 0 ? nil : elements[$0].id }
@@ -60,7 +60,7 @@ extension ProcessModel {
 }
 
 extension Element {
-    /// Without its place in the model.
+    /// The element without its position and connections in the model.
     fileprivate var settings: Element {
         var element = self
         (element.parent, element.attachedTo, element.defaultFlow) = (nil, nil, nil)

@@ -8,7 +8,7 @@ extension Execution {
         }
         let instance = try instance(scopeRecord.processInstanceKey)
         if scopeRecord.state == .activating { return try hold(element: index, flow: flow, scope: scopeRecord) }
-        // Nothing is entered any more where an event sub-process has taken over.
+        // No element is entered in a scope that an event sub-process has interrupted.
         if !scopeRecord.letsInsideGoOn {
             try emit(FlowsDropped(scope: scope, count: 1))
             enqueue(.childEnded(scope: scope))
@@ -16,7 +16,7 @@ extension Execution {
         }
         guard try !isBeingEnded(instance.record) || isInCompensatingRegion(scopeRecord, of: instance) else {
             if try state.elementInstance(instance.key)?.state != .terminating { enqueue(.terminate(instance.key)) }
-            // Without the flow the scope might complete before. It is dropped when the scope is terminated.
+            // Keep the flow, or the scope might complete first. It is dropped when the scope is terminated.
             return enqueue(.enter(element: Int32(index), flow: flow, scope: scope))
         }
         guard !instance.isSuspended else {
@@ -41,12 +41,12 @@ extension Execution {
         }
         let active = newElement(index, scope: scope, instance: instance, consumedFlows: 1)
         try activate(active)
-        // From here it may not lead any more to where others wait for it.
+        // The token may no longer be able to reach a join that waits for it.
         if synchronizing != nil { enqueue(.childEnded(scope: scope)) }
     }
 
-    /// Whether what called an instance is being ended, so that its own end is only a matter of time. A tree that grows
-    /// faster than it is ended would never be gone.
+    /// Whether the instance's caller or root is terminating, so that it will be terminated too. Without this check, a
+    /// tree could grow faster than it is terminated.
     private func isBeingEnded(_ record: ProcessInstanceRecord) throws -> Bool {
         guard let caller = record.parentElementInstanceKey else { return false }
         return try [record.rootInstanceKey, caller].contains {
@@ -82,7 +82,7 @@ extension Execution {
         )
     }
 
-    /// Uses up the flows on their way inside a scope; nothing goes on from there.
+    /// Discards the pending tokens in a scope.
     func dropFlows(of scope: ElementInstanceRecord, instance: InstanceContext) throws {
         let pending = dropPendingEntries(into: scope.key)
         if pending > 0 { try emit(FlowsDropped(scope: scope.key, count: pending)) }
@@ -123,7 +123,7 @@ extension Execution {
         }
     }
 
-    /// Keeps an element ACTIVATING that does not begin its own work in the same step.
+    /// Leaves an element ACTIVATING when its own work does not start in the same step.
     func enterActivating(_ active: ActiveElement, waitsFor target: Key? = nil) throws {
         guard active.isNew else {
             if target != nil { try emit(ElementWaits(key: active.key, target: target)) }

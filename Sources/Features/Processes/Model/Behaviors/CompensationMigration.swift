@@ -1,6 +1,6 @@
 import BPMNModel
 
-/// What the completed activities of an instance are in the target of a migration.
+/// Maps the completed activities of an instance to the target of a migration.
 struct CompensationPlan {
     /// Activities that keep their handler: they are mapped, or the event that starts the handler is.
     fileprivate var activities: [Int: Int] = [:]
@@ -44,7 +44,7 @@ extension CompiledProcess {
 }
 
 extension Execution {
-    /// Keeps what can be undone in an active scope, at any depth, as far as the plan maps it.
+    /// Migrates the compensable activities of an active scope, at any depth, as far as the plan maps them.
     func migrateCompensations(in first: Key, by plan: CompensationPlan) throws {
         var scopes = [(old: first, new: first)]
         while let scope = scopes.popLast() {

@@ -13,8 +13,8 @@ extension Execution {
         try complete(active)
     }
 
-    /// Completes an element with a result: with output mappings it stays local and only what is mapped leaves, without
-    /// them it propagates (camunda8.md, section 2.3).
+    /// Completes an element with a result. With output mappings the result stays local and only mapped values
+    /// propagate. Without them all of it propagates (camunda8.md, section 2.3).
     func complete(_ active: ActiveElement, result: VariableDocument) throws {
         if let name = active.element.resultVariable {
             try setLocal(name, VariableConversion.object(result), scope: active.key, instance: active.instance.key)
@@ -69,8 +69,8 @@ extension Execution {
         if let job = pass?.nextJob { try askAgain(job) }
     }
 
-    /// Marks an element COMPLETING that is not left in the same step. From now on nothing reaches it any more, nor what
-    /// is inside of it: only its boundary events still wait.
+    /// Marks an element COMPLETING when it is not left in the same step. From then on, only its boundary events can be
+    /// triggered; the element and its children receive no events.
     func enterCompleting(_ active: ActiveElement, waitsFor target: Key? = nil) throws {
         if active.isNew {
             var record = active.record
@@ -142,7 +142,7 @@ extension Execution {
     /// Marks the element COMPLETED and takes the flows.
     func leave(_ active: ActiveElement, flows: [Int]) throws {
         if !active.isNew { try closeTriggers(of: active) }
-        // Whatever was wrong is over when the element is left.
+        // Leaving an element resolves its incident.
         if active.record.incidentKey != nil, let incident = try state.elementInstance(active.key)?.incidentKey {
             try emit(IncidentResolved(key: incident, elementInstance: active.key))
         }
@@ -171,14 +171,14 @@ extension Execution {
         if flows.isEmpty { enqueue(.childEnded(scope: scope)) }
     }
 
-    /// A child of the scope ended: something may have waited for it, and if it was the last, the scope ends too.
+    /// Handles the end of a child: a join may now proceed, and after the last child the scope ends too.
     func childEnded(_ scope: Key) throws {
         guard let record = try state.elementInstance(scope) else { return }
         switch record.state {
         case .activated: try childEnded(inActivated: record)
         case .terminating where record.activeChildren <= 0: try finishTermination(try located(record))
         case .completing where record.activeChildren <= 0:
-            // A terminate end event ended the rest. With an incident it is the operator who goes on.
+            // A terminate end event ended the other children. With an incident, an operator must resolve it first.
             guard record.incidentKey == nil else { return }
             let active = try located(record)
             guard !active.instance.isSuspended else { return hold(.childEnded(scope: scope), of: active.instance) }
@@ -190,7 +190,7 @@ extension Execution {
 
     private func childEnded(inActivated scope: ElementInstanceRecord) throws {
         if let next = scope.interruptedBy, scope.activeChildren == 1 {
-            // All that the event sub-process had to wait for is gone.
+            // Everything that the event sub-process interrupted has terminated.
             return enqueue(.activate(next))
         }
         let active = try located(scope)
@@ -202,7 +202,7 @@ extension Execution {
         if hasWaitingGateways, scope.kind == .adHocSubProcessInnerInstance, let outer = scope.scopeKey,
             !active.instance.process.sharedJoins(in: active.index).isEmpty
         {
-            // A join of the ad-hoc sub-process may have waited for what has moved in here.
+            // A join of the ad-hoc sub-process may have been waiting for a token that moved here.
             enqueue(.childEnded(scope: outer))
         }
         if isBounded, try continuesLoop(active) { return }
@@ -232,7 +232,7 @@ extension Execution {
         try instanceEnded(instance)
     }
 
-    /// What follows from the end of an instance, however it ended.
+    /// Runs after an instance has completed or was terminated.
     func instanceEnded(_ instance: ProcessInstanceRecord) throws {
         if instance.parentInstanceKey != nil { enqueue(.calledInstanceEnded(instance: instance.key)) }
         if !instance.tags.isEmpty, instance.parentInstanceKey == nil { try reportEnd(of: instance) }

@@ -1,15 +1,15 @@
 import BPMNModel
 import JSON
 
-/// What is thrown outwards until an event catches its code.
+/// The events that propagate outwards until their code is caught.
 enum ThrownKind {
     case error
     case escalation
 }
 
 extension Execution {
-    /// Looks for the event that catches an error or an escalation, from an element instance outwards, across calls. Out
-    /// of something that is being ended comes nothing. An error that nothing catches cancels the nearest region.
+    /// Looks for the event that catches an error or an escalation, from an element instance outwards, across calls.
+    /// Nothing propagates out of a terminating element. An error that nothing catches cancels the nearest region.
     func catchingEvent(
         _ kind: ThrownKind,
         code: String,
@@ -46,7 +46,7 @@ extension Execution {
         try catchingEvent(.error, code: code, from: origin, includingOrigin: true) != nil
     }
 
-    /// Goes on at the event that catches an error.
+    /// Continues at the event that catches an error.
     ///
     /// - Returns: whether there is one.
     func throwError(
@@ -72,9 +72,9 @@ extension Execution {
         return true
     }
 
-    /// The event of `host` that catches the code, inside of it or at its border: an exact one before a catch-all.
+    /// The event sub-process or boundary event of `host` that catches the code. An exact match precedes a catch-all.
     ///
-    /// - Parameter inner: what lets it out into `host`. An event sub-process does not catch what it throws itself.
+    /// - Parameter inner: the child that it propagates from. An event sub-process does not catch what it throws itself.
     private func catchEvent(
         _ kind: ThrownKind,
         _ code: String,
@@ -83,7 +83,7 @@ extension Execution {
     ) -> Int? {
         guard host.record.state == .activated else { return nil }
         var catchAll: Int?
-        // An event sub-process that interrupts has closed all others.
+        // An interrupting event sub-process has closed all others.
         var inside = host.record.interruptedBy == nil ? host.eventSubProcessStarts : []
         if let inner, inner.element.kind == .eventSubProcess {
             inside.removeAll { host.model.elements[$0].parent == inner.index }
@@ -103,7 +103,7 @@ extension Execution {
 }
 
 extension ThrownKind {
-    /// The code that an event catches, which is nil for all; nil if it catches nothing of this kind.
+    /// The code that an event catches: `.some(nil)` for a catch-all, and nil if it catches nothing of this kind.
     fileprivate func code(caughtBy event: EventDefinition?) -> ModelExpression?? {
         switch (self, event) {
         case (.error, .error(let definition)): .some(definition.code)
@@ -113,7 +113,7 @@ extension ThrownKind {
     }
 }
 
-/// An error as one object, for events that want it so (`thalweg:result`).
+/// An error as one object, for events with `thalweg:result`.
 enum ErrorDescription {
     static func json(code: String, message: String, step: String, details: VariableDocument) -> [UInt8] {
         var writer = JSONWriter()
@@ -127,7 +127,7 @@ enum ErrorDescription {
         return writer.bytes
     }
 
-    /// The description that comes with an error that is thrown again: a variable `error` with the same code.
+    /// The description of a rethrown error: a variable `error` with the same code.
     static func passedOn(in variables: VariableDocument, code: String) -> JSONValue? {
         guard let entry = variables.entries.first(where: { $0.name == "error" }),
             let error = try? JSONParser.parse(entry.value), error.objectValue?["code"]?.stringValue == code

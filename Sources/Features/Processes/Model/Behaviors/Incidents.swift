@@ -1,5 +1,5 @@
 extension Execution {
-    /// Makes an incident of a failure. The element stays in the state it is in.
+    /// Raises an incident for a failure. The element keeps its state.
     @discardableResult
     func raise(_ failure: StepFailure, at record: ElementInstanceRecord, job: JobRecord?) throws -> Key {
         let key = newKey()

@@ -13,7 +13,7 @@ extension Execution {
         try create(job)
     }
 
-    /// Evaluates what a job is made of; its key is still to come.
+    /// Evaluates a job's properties. Its key is assigned later.
     func prepareJob(_ definition: JobDefinition, for active: ActiveElement, chain: [Key]) throws -> JobRecord {
         let priority = active.model.elements[active.index].jobPriority ?? active.model.elements[0].jobPriority
         return JobRecord(

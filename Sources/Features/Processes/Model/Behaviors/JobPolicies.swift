@@ -2,9 +2,9 @@ import BPMNModel
 import Identifiers
 import Records
 
-/// What a job's policy makes of its attempts (`docs/internals/runners.md`). Jobs without one do not come here.
+/// Applies a job's policy to its attempts (`docs/internals/runners.md`). Jobs without a policy skip this code.
 extension Execution {
-    /// The policy of a job. For a process without any, it is not looked for.
+    /// The policy of a job. The lookup is skipped in a process without policies.
     func policy(of job: JobRecord, in record: ProcessInstanceRecord) throws -> JobPolicy? {
         let policies = try process(record.definitionKey).jobPolicies
         return policies.isEmpty || job.role != .element ? nil : policies[TextID(job.elementID)]
@@ -30,7 +30,7 @@ extension Execution {
     ) -> Command.FailJob {
         var failure = reported
         guard reported.retries != job.retries else {
-            // The worker hands the job back untried.
+            // The worker returns the job without attempting it.
             if reported.retryBackOffMilliseconds <= 0 { failure.retryBackOffMilliseconds = policy.delay }
             return failure
         }
@@ -38,7 +38,7 @@ extension Execution {
         if case .literal(let text)? = active.element.job?.retries, let attempts = Int32(text) {
             attempt = Int32(clamping: Int64(attempts) - Int64(job.retries) + 1)
         }
-        // Jobs that fail together are to come back apart, and a replay is to give the same.
+        // The jitter spreads out jobs that fail together, and must be deterministic for replay.
         let hash = StableHash.of(Array("\(job.key) \(job.activations) jitter".utf8))
         let wait = policy.wait(afterAttempt: attempt, chance: Double(hash.magnitude % 1_009) / 1_008)
         failure.retryBackOffMilliseconds = max(wait, reported.retryBackOffMilliseconds)
@@ -49,10 +49,10 @@ extension Execution {
         return failure
     }
 
-    /// Makes a failed attempt of an activation that has run out, if the job's policy limits its attempts' time. The
-    /// same for a built-in job from its fifth activation on: it may be what ends its runners.
+    /// Treats an expired activation as a failed attempt, if the job's policy has a timeout. The same applies to a
+    /// built-in job from its fifth activation on, since it may be crashing its runners.
     ///
-    /// - Returns: whether it did.
+    /// - Returns: whether the job was failed.
     func failsByTimeout(_ job: JobRecord) throws -> Bool {
         guard let record = try state.processInstance(job.processInstanceKey), record.suspendedAt == nil else {
             return false

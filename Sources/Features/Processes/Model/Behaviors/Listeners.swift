@@ -1,14 +1,14 @@
 import BPMNModel
 
-/// Execution listeners: workers that are asked one after the other before an element begins its own work, or before
-/// it is left (camunda8.md, section 2.1).
+/// Execution listeners: jobs that run in sequence before an element starts its own work, or before it is left
+/// (camunda8.md, section 2.1).
 extension Execution {
-    /// Asks the next listener, if one has not been asked yet. While its job is open, the element waits for it in
-    /// ACTIVATING or COMPLETING; what follows then comes here again.
+    /// Creates the job of the next listener, if there is one. The element waits in ACTIVATING or COMPLETING, and this
+    /// is called again when the job completes.
     ///
-    /// - Parameter mapVariables: the mappings, which come before the first listener.
-    /// - Returns: true once all have answered. What fails after that is repeated without them.
-    /// - Throws: `StepFailure` for a job type or retries without a value; then all listeners are asked again.
+    /// - Parameter mapVariables: applies the mappings, before the first listener.
+    /// - Returns: true once all listeners have completed. A later failure is retried without them.
+    /// - Throws: `StepFailure` if a job type or retries has no value; all listeners then run again.
     func passListeners(
         _ event: Listener.Event,
         of active: ActiveElement,
@@ -46,7 +46,7 @@ extension Execution {
         return false
     }
 
-    /// A listener has done its job: its variables stay at the element at its start, and leave it at its end.
+    /// Handles a completed listener job. A start listener's variables stay local, and an end listener's propagate.
     func listenerAnswered(_ role: JobRole, at active: ActiveElement, variables: VariableDocument) throws {
         guard role != .endListener else {
             let chain = try scopeChain(active.record)
@@ -57,10 +57,10 @@ extension Execution {
         if role == .cancelListener { try finishTermination(active) } else { try activate(active) }
     }
 
-    /// Whether all who listen to the end of a canceled process instance have answered.
+    /// Whether all cancel listeners of a process instance have completed.
     func passCancelListeners(of active: ActiveElement) throws -> Bool {
         guard active.element.listeners.contains(where: { $0.event == .cancel }) else { return true }
-        // What it waited for until now is over, and so is what was wrong with that.
+        // Drops the work that it was waiting for, and any incident of that work.
         let awaited = try state.awaitedJob(of: active.record)
         if awaited?.role != .cancelListener { try dropWork(of: active.record) }
         do {

@@ -50,7 +50,7 @@ struct MigrationPlan {
         Dictionary(flows.enumerated().map { (TextID($0.element.id), $0.offset) }) { first, _ in first }
     }
 
-    /// What an element, or a flow, is in the target; nil for one that is not mapped.
+    /// The position of an element or flow in the target; nil if it is not mapped.
     func counterpart(ofElement index: Int) -> Int? { elements[index] }
     func counterpart(ofFlow index: Int) -> Int? { flows[index] }
 
@@ -58,7 +58,7 @@ struct MigrationPlan {
         source.model.index(of: elementID).flatMap { elements[$0] }.map { target.model.elements[$0] }
     }
 
-    /// Checks what an active element becomes, with the events that its instances of this kind wait for.
+    /// Checks the mapping of an active element, including the events that its instances of this kind wait for.
     func check(_ index: Int, as kind: ElementKind, _ faults: inout MigrationFaults) {
         let events = target.awaitedEvents(of: elements[index] ?? 0, as: kind)
         let known = source.awaitedEvents(of: index, as: kind)
@@ -143,7 +143,7 @@ struct MigrationPlan {
         }
     }
 
-    /// In what an element is of another kind; nil if it is of the same.
+    /// Describes how the elements' kinds differ; nil if they are the same.
     static func difference(_ old: Element, _ new: Element) -> String? {
         if old.kind != new.kind { return "is \(new.kind.traits.phrase), not \(old.kind.traits.phrase)" }
         if (old.userTask == nil) != (new.userTask == nil) || (old.script == nil) != (new.script == nil)
@@ -171,7 +171,7 @@ struct MigrationPlan {
     }
 }
 
-/// What keeps an instance from being migrated.
+/// The reasons why an instance cannot be migrated.
 struct MigrationFaults {
     private static let limit = 20
     private(set) var messages: [String] = []

@@ -1,7 +1,7 @@
 import BPMNModel
 import Records
 
-/// The element instances of a process instance that have not ended: a scope stands before what is in it.
+/// The active element instances of a process instance. A scope precedes its children.
 struct ActiveElements {
     private(set) var records: [ElementInstanceRecord] = []
     private var positions: [Key: Int] = [:]
@@ -17,7 +17,7 @@ struct ActiveElements {
         records.append(record)
     }
 
-    /// How many are directly inside a scope.
+    /// The number of direct children of a scope.
     func childCount(of scope: Key) -> Int32 { childCounts[scope] ?? 0 }
 
     func instances(of elementID: String) -> [ElementInstanceRecord] {
@@ -42,13 +42,13 @@ extension ElementKind {
 }
 
 extension Element {
-    /// Whether what is inside of it may be there several times, each with variables of its own.
+    /// Whether it can contain several inner instances, each with its own variables.
     var holdsInstances: Bool { loop != nil || kind == .adHocSubProcess }
 }
 
 /// An element that a client wants to be activated, and where.
 struct Placement {
-    /// Its place in the model.
+    /// Its index in the model.
     var element: Int
     var variables: [ScopedVariables] = []
     /// The scope in which it is activated, directly or in new scopes in between; nil for the only one there is.
@@ -83,7 +83,7 @@ extension Execution {
         return elements
     }
 
-    /// An element at which a client may have an instance go on: any but those that only an event can enter.
+    /// An element that a client may activate: any except those that only an event can enter.
     ///
     /// - Throws: a rejection that names the element and the rule.
     func placeable(_ id: String, of process: CompiledProcess) throws -> Int {
@@ -114,11 +114,11 @@ extension Execution {
         )
     }
 
-    /// Activates an element inside its scopes; those that are missing are made, without their start events and input
+    /// Activates an element inside its scopes; missing scopes are created, without their start events and input
     /// mappings (camunda8.md, section 2.17).
     ///
     /// - Parameters:
-    ///   - elements: takes what is made.
+    ///   - elements: receives the new element instances.
     ///   - ended: the element instances that the same command terminates.
     func place(
         _ placement: Placement,
@@ -195,7 +195,7 @@ extension Execution {
         }
     }
 
-    /// Activates what was placed in a scope before that could begin.
+    /// Activates the elements that were placed in a scope before it was activated.
     func activatePlaced(in scope: Key, of instance: Key) throws {
         for child in try state.activeChildren(scope: scope, processInstance: instance, limit: .max) {
             if child.state == .activating { enqueue(.activate(child.key)) }
@@ -203,7 +203,7 @@ extension Execution {
         }
     }
 
-    /// Whether a scope that is to be activated is one in which something was placed before: it goes on with that.
+    /// Whether elements were placed in a scope before its activation, so that it continues with those.
     func beginsWithPlaced(_ active: ActiveElement) throws -> Bool {
         guard active.record.activeChildren > 0, active.element.kind != .process,
             let first = try state.activeChildren(scope: active.key, processInstance: active.instance.key, limit: 1)
@@ -219,7 +219,7 @@ extension Execution {
         return true
     }
 
-    /// The innermost scope that is there already.
+    /// The innermost existing scope.
     private func innermostScope(
         for placement: Placement,
         path: [Int],
@@ -239,13 +239,13 @@ extension Execution {
             }
             return ancestor
         }
-        // What a listener or an incident keeps from beginning takes it, and begins with it.
+        // A scope whose activation is delayed by a listener or an incident accepts the element, and starts with it.
         let isBeginning = elements[instance.key]?.state == .activating
         for index in path.dropLast().reversed() {
             let id = model.elements[index].id
             let found = try elements.instances(of: id).filter { scope in
                 guard isBeginning else { return scope.state == .activated }
-                // One that holds nothing is to begin by itself.
+                // An empty scope must start normally.
                 let holds = try state.elementInstance(scope.key)?.activeChildren ?? 0
                 return scope.state == .activating && (scope.scopeKey == nil || holds > 0)
             }
@@ -264,7 +264,7 @@ extension Execution {
         )
     }
 
-    /// Enters an element with its own variables; nothing of it is activated yet.
+    /// Enters an element with its local variables, without activating it yet.
     private func enterPlaced(
         _ index: Int,
         scope: Key,

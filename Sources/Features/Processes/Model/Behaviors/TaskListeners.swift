@@ -1,12 +1,12 @@
 import BPMNModel
 import Records
 
-/// What happens to a user task: at once, or when all who listen have agreed, one after the other (camunda8.md, section
-/// 2.18). While they are asked, the task takes no further command.
+/// Changes of user tasks. A change applies immediately, or after its listeners have accepted it in sequence
+/// (camunda8.md, section 2.18). While they run, the task accepts no further command.
 extension Execution {
-    /// Has something happen to a user task.
+    /// Starts a change of a user task.
     ///
-    /// - Returns: whether it has happened. Otherwise whoever waits for it is answered later.
+    /// - Returns: whether it has been applied. Otherwise the request gets its response later.
     func change(_ task: UserTaskRecord, by change: UserTaskChangeRecord, at active: ActiveElement) throws -> Bool {
         var change = change
         change.globalListeners = try state.globalListeners(as: change.role)
@@ -23,13 +23,13 @@ extension Execution {
         return false
     }
 
-    /// Whether anybody is asked about such a change of a user task.
+    /// Whether such a change of a user task has listeners.
     func isListenedTo(_ element: Element, as role: JobRole) throws -> Bool {
         guard element.userTask != nil else { return false }
         return try element.listeners.contains { $0.event.role == role } || !state.globalListeners(as: role).isEmpty
     }
 
-    /// Asks the next listener; after the last one it happens.
+    /// Creates the next listener's job, or applies the change after the last one.
     private func askTaskListener(
         about change: UserTaskChangeRecord,
         after place: Int,
@@ -58,7 +58,7 @@ extension Execution {
         }
     }
 
-    /// All have agreed, or nobody listens.
+    /// Applies a change that all listeners have accepted, or that has none.
     private func finish(_ change: UserTaskChangeRecord, at active: ActiveElement) throws {
         guard var task = try state.awaitedUserTask(of: active.record) else {
             throw ExecutionFault("Expected the user task of '\(active.element.id)' in the state, but it is not there")
@@ -78,7 +78,7 @@ extension Execution {
             try emit(UserTaskChanged(task))
             try finishTermination(active)
         case .creatingListener where task.assignee != nil:
-            // To whom the model gives it is a change of its own.
+            // The initial assignment from the model is a separate change.
             var assignment = UserTaskChangeRecord(elementInstanceKey: active.key, role: .assigningListener)
             assignment.attributes = task.attributes
             assignment.changedNames = ["assignee"]
@@ -91,8 +91,7 @@ extension Execution {
         }
     }
 
-    /// Tells who wanted a change that it has happened, and whoever repeats the request: the task may have changed again
-    /// by then.
+    /// Responds to the request for a change, and updates its receipt, since the task may change again before a retry.
     private func answerDone(_ request: RequestID) throws {
         if var known = try state.answeredRequest(request) {
             known.receipt = .done
@@ -101,7 +100,7 @@ extension Execution {
         release(.answer(request, .done))
     }
 
-    /// A listener of a user task has done its job.
+    /// Completes the job of a task listener.
     func completeTaskListener(_ command: Command.CompleteTaskListener) throws -> Answer {
         let job = try openJob(command.key, lease: command.lease)
         let active = try located(job.elementInstanceKey)
@@ -164,9 +163,9 @@ extension Execution {
         release(.answer(request, .rejected(rejection)))
     }
 
-    // MARK: The end of the element
+    // MARK: Termination
 
-    /// Whether the listeners of a user task are asked before its element is terminated.
+    /// Whether the canceling listeners of a user task run before its element is terminated.
     func asksBeforeCanceling(_ active: ActiveElement) throws -> Bool {
         guard try isListenedTo(active.element, as: .cancelingListener),
             let task = try state.awaitedUserTask(of: active.record), !task.state.isFinal
@@ -184,7 +183,7 @@ extension Execution {
         return true
     }
 
-    /// Nobody is asked any more, and who waits for the answer is told.
+    /// Abandons a pending change, and responds to the request that waits for it.
     func dropTaskChange(at element: ElementInstanceRecord) throws {
         guard let change = try state.userTaskChange(of: element.key) else { return }
         if let job = try change.jobKey.flatMap({ try state.job($0) }), job.state != .completed {
@@ -199,9 +198,9 @@ extension Execution {
         release(.answer(request, .rejected(rejection)))
     }
 
-    /// Asks the listeners of a user task again, if one could not be asked.
+    /// Reruns the listeners of a user task if a listener's job could not be created.
     ///
-    /// - Returns: whether that was so.
+    /// - Returns: whether they were rerun.
     func asksTaskListenersAgain(_ active: ActiveElement) throws -> Bool {
         guard let change = try state.userTaskChange(of: active.key), change.jobKey == nil else { return false }
         try askTaskListener(about: change, after: .min, at: active)
@@ -210,13 +209,13 @@ extension Execution {
 }
 
 extension UserTaskChangeRecord {
-    /// The places of global listeners begin here. Those of the model's lie in between: they are positions in its list,
-    /// or -1 after a migration.
+    /// The first positions of global listeners. The model's listeners lie in between: they have their index in its
+    /// list, or -1 after a migration.
     private static let firstPlaces = (before: -1 << 20, after: 1 << 20)
 
     static func isGlobal(place: Int32) -> Bool { place < -1 || place >= firstPlaces.after }
 
-    /// Who is asked, in order, each with the place that its job keeps.
+    /// The listeners in order, each with the position that its job stores.
     fileprivate func listeners(of element: Element) -> [(place: Int, job: JobDefinition)] {
         var found: [(place: Int, job: JobDefinition)] = []
         for (position, listener) in element.listeners.enumerated() where listener.event.role == role {
@@ -231,7 +230,7 @@ extension UserTaskChangeRecord {
 }
 
 extension JobRole {
-    /// What a user task is while such listeners are asked.
+    /// The state of a user task while such listeners run.
     fileprivate var taskState: UserTaskState {
         switch self {
         case .creatingListener: .creating
@@ -243,7 +242,7 @@ extension JobRole {
         }
     }
 
-    /// What is wrong when such a job has failed for good.
+    /// The incident type for such a job that has no retries left.
     var incidentWithoutRetries: IncidentType {
         if isTaskListener { return .taskListenerNoRetries }
         if isListener { return .listenerNoRetries }
@@ -252,7 +251,7 @@ extension JobRole {
 }
 
 extension Listener.Event {
-    /// Who asks for the job of such a listener.
+    /// The role of such a listener's job.
     var role: JobRole {
         switch self {
         case .start: .startListener

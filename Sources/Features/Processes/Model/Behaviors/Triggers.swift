@@ -12,7 +12,7 @@ extension Execution {
     ///
     /// - Parameter part: which part of a parallel multiple event it is (`EventPartRecord.partKey`).
     func trigger(_ elementIndex: Int, host: ActiveElement, variables: VariableDocument, part: Key = Key(0)) throws {
-        // A boundary event also helps an element out that an incident keeps from completing.
+        // A boundary event also applies to an element that an incident keeps in COMPLETING.
         guard host.record.state == .activated || host.record.state == .completing && elementIndex != host.index else {
             return
         }
@@ -42,7 +42,7 @@ extension Execution {
         }
     }
 
-    /// Goes on at a boundary event; an interrupting one first ends its host.
+    /// Continues at a boundary event. An interrupting one first terminates its host.
     func triggerBoundary(_ elementIndex: Int, host: ActiveElement, variables: VariableDocument) throws {
         guard let scope = host.record.scopeKey else {
             throw ExecutionFault("Expected \(host.element.id) inside a scope, but it is a process")
@@ -53,7 +53,7 @@ extension Execution {
             return
         }
         try closeTriggers(of: host)
-        // A canceled transaction is undone when all of it has ended.
+        // A canceled transaction is compensated after it has fully terminated.
         try enterActivated(&event, waitsFor: event.element.event == .cancel ? host.key : nil)
         let chain = try scopeChain(event.record)
         if event.element.outputMappings.isEmpty {

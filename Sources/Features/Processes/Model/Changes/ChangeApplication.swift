@@ -2,7 +2,7 @@ import BPMNModel
 import ChangeRules
 import Records
 
-/// Carries out a checked change, around a migration.
+/// Applies a checked change, using a migration.
 extension Execution {
     /// Checks no permission. A suspended instance stays suspended.
     ///
@@ -51,7 +51,7 @@ extension Execution {
         )
     }
 
-    /// Ends what the target has no place for, while the source still says how.
+    /// Terminates the elements that have no counterpart in the target, while the source model still applies.
     private func withdraw(_ change: CheckedChange) throws {
         for waiting in change.lifted {
             let flows = Array(repeating: waiting.flow, count: Int(waiting.count))
@@ -113,7 +113,7 @@ extension Execution {
         }
     }
 
-    /// Creates the new sub-processes, moves elements into them, and sends tokens on their way.
+    /// Creates the new sub-processes, moves elements into them, and places tokens on their flows.
     private func settleIn(_ change: CheckedChange) throws {
         let instance = try instance(change.instance.key)
         var created: [Site: Key] = [:]
@@ -144,7 +144,7 @@ extension Execution {
         }
     }
 
-    /// Has a kept element follow the target in what it waits for, and in how its loop continues.
+    /// Updates a kept element's subscriptions and loop settings to those of the target.
     private func refresh(_ record: ElementInstanceRecord, by plan: MigrationPlan) throws {
         guard record.state == .activated else { return }
         let index = try plan.source.place(of: record.elementID)

@@ -40,7 +40,7 @@ extension Execution {
         var compliance = Compliance(pair, change.history(past), dropped: withdrawn)
         change.checkRegionMembers(compliance)
         try checkCompensations(&change, past: past)
-        // Where tokens go is open as long as an active element has no place.
+        // Tokens cannot be mapped while an active element has no counterpart.
         guard change.violations.isEmpty else { return change }
         let before = try mapTokens(&change, &compliance)
         change.warnings.add(all: compliance.warnings)

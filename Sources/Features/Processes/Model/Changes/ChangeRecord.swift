@@ -80,7 +80,7 @@ package struct ChangeRecorded: InsertsRow {
     package var contentBytes: Int { row.reason.utf8.count + row.details.count }
 }
 
-/// An active element continues in another scope, because a sub-process was put around it or taken away.
+/// An active element continues in another scope, because a sub-process was added around it or removed.
 package struct ElementMoved: EventKind, FieldCoded {
     package static let number: UInt64 = 2_501
     package static let since: FeatureLevel = 2

@@ -2,7 +2,7 @@ import BPMNModel
 import ChangeRules
 import Records
 
-/// A transaction that is open keeps its members, its isolation and its means to undo them.
+/// An open transaction must keep its members, its isolation and its compensation handlers.
 extension CheckedChange {
     mutating func refuseOpenRegion(_ id: String) {
         violations.add(.regionOpen, id, "Region '\(id)' is open. It must commit or abort before it can be removed")
@@ -27,7 +27,7 @@ extension CheckedChange {
         return false
     }
 
-    /// What has completed must neither leave nor join an open region.
+    /// Completed activities must neither leave nor join an open region.
     mutating func checkRegionMembers(_ compliance: Compliance) {
         let (old, new) = (source.model, target.model)
         let open = old.elements.indices.filter {

@@ -2,7 +2,7 @@ import BPMNModel
 import ChangeRules
 import Records
 
-/// Where the tokens of an instance continue that are not in a kept element.
+/// Maps the tokens of an instance that are not in a kept element.
 extension Execution {
     /// - Returns: the markings of the instance as it is.
     func mapTokens(_ change: inout CheckedChange, _ compliance: inout Compliance) throws -> [Marking] {
@@ -131,7 +131,7 @@ extension CheckedChange {
         }
     }
 
-    /// Where all tokens are afterwards.
+    /// The markings after the change.
     var markings: [Marking] {
         var list = MarkingList()
         var created: Set<Site> = []

@@ -28,7 +28,7 @@ extension Execution {
         }
     }
 
-    /// The variables of a sub-process that is taken away move to the scope around it.
+    /// The variables of a sub-process that is removed move to the scope around it.
     private func checkHoistedVariables(_ change: inout CheckedChange) throws {
         let instance = change.instance.key
         var hoisted: [Key: [TextID: [UInt8]]] = [:]

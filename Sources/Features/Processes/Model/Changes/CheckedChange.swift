@@ -3,7 +3,7 @@ import ChangeRules
 import JSON
 import Records
 
-/// How an instance is fitted to another model, beyond what equal ids say.
+/// Options for fitting an instance to another model, beyond matching equal ids.
 package struct ChangeOptions: Hashable, Sendable {
     package var mappings: [MappingInstruction] = []
     /// Active elements that are canceled. Their tokens return to the flows that they came by.
@@ -14,7 +14,7 @@ package struct ChangeOptions: Hashable, Sendable {
     package init() {}
 }
 
-/// What a change from one definition to another has in common for all instances.
+/// The parts of a change between two definitions that are the same for all instances.
 final class ModelComparison {
     private static let verdictLimit = 256
 
@@ -45,7 +45,8 @@ struct Site: Hashable {
     var path: [Int] = []
 }
 
-/// The verdict on changing one instance, and what applying it takes. It holds only until the instance next changes.
+/// The verdict on changing one instance, and the plan for applying it. It is valid only until the instance next
+/// changes.
 struct CheckedChange {
     let instance: InstanceContext
     let elements: ActiveElements
@@ -54,10 +55,10 @@ struct CheckedChange {
     var violations: [Violation] = []
     var warnings: [Violation] = []
 
-    /// What stays active; a scope precedes what is in it.
+    /// The element instances that stay active. A scope precedes its children.
     var kept: [ElementInstanceRecord] = []
     var dropped: [ElementInstanceRecord] = []
-    /// Sub-processes that end while what is in them continues.
+    /// Sub-processes that end while their children continue.
     var dissolved: [ElementInstanceRecord] = []
     /// For each kept or dissolved element instance, the kept one that is directly around its contents.
     var anchors: [Key: Key] = [:]
@@ -79,7 +80,7 @@ struct CheckedChange {
         violations.isEmpty ? nil : Rejection(.invalidState, violations.map(\.text).joined(separator: "\n"))
     }
 
-    /// Changes whenever the instance moves on.
+    /// Changes whenever the instance makes progress.
     var revision: String {
         var writer = ByteWriter()
         writer.write(instance.record.definitionKey)

@@ -17,7 +17,7 @@ struct PrivateFile {
 }
 
 extension Execution {
-    /// Each stays for good, like a deployed version.
+    /// Private versions are permanent, like deployed ones.
     private static var privateVersionLimit: Int { 100 }
 
     func store(privateFile content: [UInt8], named name: String) throws -> PrivateFile {

@@ -11,7 +11,7 @@ extension Command {
 
     package static func completeAdHocJob(_ command: CompleteAdHocJob) -> Command { Command(command) }
 
-    /// The worker of an ad-hoc sub-process has chosen how it goes on.
+    /// Completes the job of an ad-hoc sub-process with the worker's choice of elements.
     package struct CompleteAdHocJob: Hashable, Sendable {
         package var key: Key
         /// They stay in the sub-process.
@@ -20,7 +20,7 @@ extension Command {
         package var elements: [ActivateAdHocElements.Element]
         /// Whether the sub-process is to complete.
         package var isFulfilled: Bool
-        /// Whether what is active is terminated.
+        /// Whether active elements are terminated.
         package var cancelsRemaining: Bool
 
         package init(
@@ -40,7 +40,7 @@ extension Command {
         }
     }
 
-    /// Elements of an ad-hoc sub-process are to begin.
+    /// Activates elements of an ad-hoc sub-process.
     package struct ActivateAdHocElements: Hashable, Sendable {
         package struct Element: Hashable, Sendable {
             package var elementID: String
@@ -55,7 +55,7 @@ extension Command {
 
         package var key = Key(0)
         package var elements: [Element] = []
-        /// Whether what is active ends first.
+        /// Whether active elements are terminated first.
         package var cancelsRemaining = false
 
         package init(key: Key, elements: [Element], cancelsRemaining: Bool = false) {

@@ -1,7 +1,7 @@
 package import Records
 
-/// Operations on many instances. Their items come in pieces, for neither a command nor an entry of the log holds all of
-/// them; nothing is done before the last piece is there.
+/// Operations on many instances. Their items arrive in chunks, because they do not fit into one command or log entry.
+/// An operation starts after the last chunk.
 extension EngineCommands {
     static let batches: [any CommandKind.Type] = [
         Command.CreateBatchOperation.self, Command.AddBatchItems.self, Command.ControlBatchOperation.self,
@@ -18,9 +18,9 @@ extension Command {
 
     package struct CreateBatchOperation: Hashable, Sendable {
         package var kind: BatchOperationKind
-        /// What instances are migrated to.
+        /// The target of a migration.
         package var definitionKey: Key?
-        /// What elements become in another process, or where tokens are moved.
+        /// The element mappings of a migration, or the moves of a modification.
         package var mappings: [MappingInstruction]
         package var suspension: SuspensionOptions
 
@@ -38,14 +38,14 @@ extension Command {
     }
 
     package struct AddBatchItems: Hashable, Sendable {
-        /// Items that one command brings at most.
+        /// The maximum number of items in one command.
         package static let itemLimit = 1_000
 
         package var key = Key(0)
         /// How many items came before these.
         package var position: Int32 = 0
         package var items: [BatchItem] = []
-        /// Whether the operation may begin.
+        /// Whether the operation may start.
         package var isLast = false
 
         package init(to key: Key, position: Int32 = 0, _ items: [BatchItem], isLast: Bool) {
@@ -62,13 +62,13 @@ extension Command {
     }
 }
 
-/// What may be done to a batch operation that has begun.
+/// The actions on a running batch operation.
 package enum BatchAction: UInt8, NumberedWord {
     case suspend = 0
     case resume = 1
     case cancel = 2
 
-    /// What the operation is afterwards.
+    /// The operation's resulting state.
     var result: BatchOperationState {
         switch self {
         case .suspend: .suspended
@@ -78,7 +78,7 @@ package enum BatchAction: UInt8, NumberedWord {
     }
 }
 
-// MARK: What they are and do
+// MARK: Encoding and execution
 
 extension Command.CreateBatchOperation: EngineCommand, FieldCoded {
     package static let number: UInt16 = 120
@@ -135,9 +135,9 @@ extension Command.ControlBatchOperation: EngineCommand, FieldCoded {
     }
 }
 
-// MARK: What a leader does by itself
+// MARK: Internal commands
 
-/// Does for one item what its batch operation is for: all of it, or nothing.
+/// Applies a batch operation to one item, atomically.
 struct ActOnBatchItem: DueCommand {
     static let number: UInt16 = 120
     static let kind = ExecutionMark.Kind.batchItem
@@ -179,7 +179,7 @@ struct CancelBatchItems: DueCommand {
     func execute(in execution: Execution) throws { try execution.cancelBatchItems(of: key) }
 }
 
-/// Removes the next items of an operation that has ended long ago, or that never began.
+/// Removes the next items of an operation that ended long ago or never started.
 struct RemoveBatchItems: DueCommand {
     static let number: UInt16 = 123
     static let kind = ExecutionMark.Kind.none

@@ -1,6 +1,6 @@
 package import Records
 
-/// What is done to a process instance as a whole while it runs.
+/// Commands on a whole running process instance.
 extension EngineCommands {
     static let changes: [any CommandKind.Type] = [
         Command.ModifyInstance.self, Command.MigrateInstance.self, Command.SuspendInstance.self,
@@ -31,7 +31,7 @@ extension Command {
 
     package static func resumeInstance(_ key: Key) -> Command { Command(ResumeInstance(key: key)) }
 
-    /// All of it is done, or nothing.
+    /// Applied atomically.
     package struct ModifyInstance: Hashable, Sendable {
         var key = Key(0)
         package var activations: [ActivateInstruction]
@@ -51,7 +51,7 @@ extension Command {
 
     struct MigrateInstance: Hashable, Sendable {
         var key = Key(0)
-        /// What it becomes an instance of.
+        /// The target definition.
         var definitionKey = Key(0)
         var mappings: [MappingInstruction] = []
     }
@@ -72,7 +72,7 @@ extension Command {
     }
 }
 
-/// What an element or a sequence flow becomes in another process.
+/// Maps an element or sequence flow to one in another process.
 package struct MappingInstruction: Hashable, Sendable {
     package var sourceID: String
     package var targetID: String
@@ -92,7 +92,7 @@ extension MappingInstruction: FieldCoded {
     }
 }
 
-// MARK: What they are and do
+// MARK: Encoding and execution
 
 extension Command.ModifyInstance: EngineCommand, FieldCoded {
     package static let number: UInt16 = 50
@@ -106,7 +106,7 @@ extension Command.ModifyInstance: EngineCommand, FieldCoded {
         try visitor.packed("terminateInstructions", &terminations)
     }
 
-    /// Those of all instructions together.
+    /// The variables of all instructions together.
     package var document: VariableDocument? {
         let all = activations.flatMap(\.variables) + moves.flatMap(\.variables)
         return VariableDocument(all.flatMap(\.variables.entries))

@@ -1,6 +1,6 @@
 import Records
 
-// What each of the engine's commands needs of somebody who has logged in, in one place so that it can be reviewed.
+// The permissions that the engine's commands require, in one place so that they can be reviewed.
 // docs/reference/permissions.md has the same as a table.
 
 // MARK: Deployments and starts
@@ -76,7 +76,7 @@ extension Command.LiftQuarantine {
 }
 
 extension Command.ChangeSetting {
-    /// What holds for all tenants needs membership in the default one.
+    /// A setting for all tenants requires membership in the default tenant.
     package func authorize(_ access: Access, in state: any GroupState) throws {
         let verb = action == .create ? "CREATE" : action == .update ? "UPDATE" : "DELETE"
         switch setting {
@@ -170,7 +170,7 @@ extension Command.AssignBusinessID {
 }
 
 extension Command.DeleteInstance {
-    /// The group does not see its history: an instance that is there is checked by the node that has looked it up.
+    /// The group cannot read its history, so an ended instance is authorized by the node that looked it up.
     func authorize(_ access: Access, in state: any GroupState) throws {
         guard try state.processInstance(key) == nil, access.allowsSome(.deleteInstance) else {
             return try access.require(.deleteInstance, instance: key, state)
@@ -206,14 +206,14 @@ extension Command.ActivateJobs {
     /// With a grant for only some processes, the jobs of others are left out when it is executed.
     package func authorize(_ access: Access, in state: any GroupState) throws { try authorize(access) }
 
-    /// It needs no state, so the node that is asked can tell. `WatchJobs` needs the same.
+    /// It needs no state, so the receiving node can check it. `WatchJobs` requires the same.
     func authorize(_ access: Access) throws {
         for tenantID in tenantIDs { try access.require(tenant: tenantID) }
         guard processIDs(for: access) == [] else { return }
         throw access.refusal("the role 'worker:\(type.prefix(100))' or the permission \(Permission.updateInstance)")
     }
 
-    /// The processes whose jobs may be handed to somebody; nil for all.
+    /// The processes whose jobs the caller may activate; nil for all.
     package func processIDs(for access: Access?) -> [String]? {
         guard let access, !access.allows(.work, on: type) else { return nil }
         return access.resources(.updateInstance)
@@ -256,7 +256,7 @@ extension Command.AssignUserTask {
 }
 
 extension Command.UnassignUserTask {
-    /// Giving back one's own task needs no more than claiming it.
+    /// Unassigning one's own task needs only the permission to claim it.
     func authorize(_ access: Access, in state: any GroupState) throws {
         let isOwn = try state.userTask(key)?.assignee.map(access.isNamed) ?? false
         try access.require(isOwn ? "CLAIM" : "UPDATE", task: key, state)
@@ -278,7 +278,7 @@ extension Command.CompleteUserTask {
 // MARK: Batch operations
 
 extension BatchOperationKind {
-    /// What is needed for each of its items.
+    /// The permission required for each item.
     package var itemPermission: Permission {
         switch self {
         case .cancel: .cancelInstance
@@ -316,7 +316,7 @@ extension Command.AddBatchItems {
 }
 
 extension Command.ControlBatchOperation {
-    /// An operation has no tenant: where tenants are kept apart, it is its creator's alone.
+    /// An operation has no tenant, so where tenants are isolated, only its creator may control it.
     func authorize(_ access: Access, in state: any GroupState) throws {
         guard let operation = try state.batchOperation(key), operation.actorID == access.subject || !access.isConfined
         else { throw unknown("a batch operation", key) }
@@ -334,9 +334,9 @@ extension Command.RehearseChange {
     }
 }
 
-// MARK: What a key belongs to
+// MARK: Key lookup
 
-/// The same words for what is not there and for what belongs to another tenant.
+/// The same message for a missing key and for one of another tenant.
 private func unknown(_ noun: String, _ key: Key) -> Rejection {
     Rejection(.notFound, "The key \(key) does not belong to \(noun), or it has ended")
 }
@@ -351,9 +351,9 @@ extension Access {
         return definition.processID
     }
 
-    /// The id of the process that something belongs to.
+    /// The id of the process that an entity belongs to.
     ///
-    /// - Parameter instance: nil if what has the key is not there.
+    /// - Parameter instance: nil if the entity does not exist.
     private func process(of instance: Key?, _ noun: String, _ key: Key, _ state: any GroupState) throws -> String {
         guard let instance, let record = try state.processInstance(instance), belongs(to: record.tenantID) else {
             throw unknown(noun, key)

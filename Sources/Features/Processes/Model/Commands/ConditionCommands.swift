@@ -42,7 +42,7 @@ extension Command.EvaluateConditions: EngineCommand, FieldCoded {
     }
 }
 
-// MARK: What it answers
+// MARK: Result
 
 extension Answer {
     package static func conditionsEvaluated(
@@ -70,7 +70,7 @@ extension Answer {
         /// Of the evaluation itself.
         package var key: Key
         package var tenantID: String
-        /// Those that were started.
+        /// The instances that were started.
         package var instances: [Instance]
     }
 }

@@ -1,7 +1,7 @@
 package import Records
 
 extension Command {
-    /// Takes a process definition out of use.
+    /// Deletes a deployed resource.
     package static func deleteResource(_ key: Key) -> Command { Command(DeleteResource(key: key)) }
 
     package struct DeleteResource: Hashable, Sendable {

@@ -1,5 +1,4 @@
-/// The engine's kinds of commands. A new one is a declaration in the file of its family, and its place in the list
-/// there.
+/// The engine's kinds of commands. To add one, declare it in its family's file and add it to the list there.
 package enum EngineCommands {
     package static let all: [any CommandKind.Type] =
         deployments + instances + jobs + messages + signals + conditions + incidents + userTasks + adHoc + changes

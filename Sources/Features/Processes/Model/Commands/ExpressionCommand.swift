@@ -9,11 +9,11 @@ extension Command {
 
     /// Changes nothing; it is a command because an expression may ask for the time.
     package struct EvaluateExpression: Hashable, Sendable {
-        /// FEEL behind an equals sign, or any other text.
+        /// FEEL after an equals sign, or any other text.
         package var expression: String
         /// The process or element instance whose variables it sees; nil for none.
         package var scope: Key?
-        /// They hide those of the scope.
+        /// They shadow the scope's variables.
         package var variables: VariableDocument
         package var tenantID: String
 
@@ -53,7 +53,7 @@ extension Command.EvaluateExpression: EngineCommand, FieldCoded {
 }
 
 extension Answer {
-    /// What an expression came to.
+    /// The result of an expression.
     package struct Evaluation: Hashable, Sendable {
         /// One JSON value.
         package var value: [UInt8]

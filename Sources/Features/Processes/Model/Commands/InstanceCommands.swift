@@ -25,7 +25,7 @@ extension Command {
 
     package static func resolveIncident(_ key: Key) -> Command { Command(ResolveIncident(key: key)) }
 
-    /// What is quarantined in a group under this subject is to be tried again.
+    /// Lifts a group's quarantine of this subject.
     package static func liftQuarantine(group: GroupID, subject: String) -> Command {
         Command(LiftQuarantine(group: group, subject: subject))
     }
@@ -87,7 +87,7 @@ extension Command {
     }
 }
 
-// MARK: What they are and do
+// MARK: Encoding and execution
 
 extension Command.Deploy: EngineCommand, FieldCoded {
     package static let number: UInt16 = 0
@@ -125,7 +125,7 @@ extension Command.CreateInstance: EngineCommand, FieldCoded {
         try visitor.list("runtimeInstructions", &lastElementIDs)
     }
 
-    /// That of its business id, whether ids are unique or not: that may change while the instance runs.
+    /// The slot of its business id, even if ids are not unique, since that option may change while the instance runs.
     var slot: Slot? { businessID.map { Slot(of: $0, tenantID: tenantID) } }
     package var place: CommandPlace { slot.map { .slot($0) } ?? .anywhere }
     package var lane: RequestLane { awaitedResult == nil ? .commands : .results }
@@ -162,7 +162,7 @@ extension Command.CancelInstance: EngineCommand, FieldCoded {
     var culprit: Culprit { .key(.elementInstance, key) }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        // A schedule may replace its run within the command of anybody.
+        // A schedule may cancel its own run during any caller's command.
         if execution.transaction.request == request { try execution.authorize([.terminate], at: key) }
         return try execution.cancelInstance(key)
     }

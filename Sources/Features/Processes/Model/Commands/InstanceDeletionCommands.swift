@@ -5,7 +5,7 @@ extension EngineCommands {
 }
 
 extension Command {
-    /// Takes an ended instance, with all that it called, out of the history.
+    /// Deletes an ended instance, and the instances that it called, from history.
     package static func deleteInstance(_ key: Key) -> Command { Command(DeleteInstance(key: key)) }
 
     struct DeleteInstance: Hashable, Sendable {

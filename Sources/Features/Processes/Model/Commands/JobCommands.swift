@@ -33,7 +33,7 @@ extension Command {
         package var timeoutMilliseconds: Int64
         /// At least 1.
         package var limit: Int32
-        /// Names to hand out; empty hands out all visible variables.
+        /// The variables to fetch; empty for all visible ones.
         package var fetchVariables: [String]
         package var tenantIDs: [String]
         package var withLease: Bool
@@ -65,7 +65,7 @@ extension Command {
 
     package struct FailJob: JobCommand {
         var key = Key(0)
-        /// What is left, as the worker says.
+        /// The remaining retries, as reported by the worker.
         package var retries: Int32
         package var errorMessage: String
         package var retryBackOffMilliseconds: Int64
@@ -99,7 +99,7 @@ extension Command {
         }
     }
 
-    /// Nil leaves as it is.
+    /// Nil fields stay unchanged.
     package struct JobChange: JobCommand {
         var key = Key(0)
         package var retries: Int32?
@@ -115,7 +115,7 @@ extension Command {
     }
 }
 
-/// What is done to one job; the worker says by its lease that it has the job.
+/// A command on one job. The lease proves that the worker holds the job.
 protocol JobCommand: Hashable, Sendable {
     var key: Key { get set }
     var lease: String? { get set }
@@ -130,7 +130,7 @@ extension JobCommand {
     }
 }
 
-// MARK: What they are and do
+// MARK: Encoding and execution
 
 extension Command.ActivateJobs: EngineCommand, FieldCoded {
     package static let number: UInt16 = 3
@@ -164,7 +164,7 @@ extension Command.ActivateJobs: EngineCommand, FieldCoded {
             return try execution.repetition(receipt, tenantID: tenantID)
         }
         let jobs = try activations.compactMap { try execution.handedOut($0, self) }
-        // Whoever has none of them left may have others.
+        // If none of the jobs is left, another activation may find others.
         return jobs.isEmpty ? .none : .answered(.jobsActivated(jobs))
     }
 }

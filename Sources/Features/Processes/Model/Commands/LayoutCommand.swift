@@ -35,13 +35,13 @@ extension Command.ChangeLayout: EngineCommand, FieldCoded {
 }
 
 extension Answer {
-    /// The request belongs to another group: its slot is there, or its idempotency key was handed on. Nothing was done;
-    /// the gateway asks there. Clients never see it.
+    /// The request belongs to another group, which has its slot or has taken over its idempotency key. Nothing was
+    /// executed, and the gateway retries there. Clients never see this.
     package struct Redirection: AnswerKind {
         package static let number: UInt16 = 51
 
         package let group: GroupID
-        /// The instance whose result is awaited, if a receipt says that the request has made it in that group.
+        /// The instance whose result is awaited, if a receipt says that the request created it in that group.
         package let instance: Key?
 
         package init(to group: GroupID, instance: Key? = nil) {

@@ -55,7 +55,7 @@ extension Command {
     }
 }
 
-// MARK: What they are and do
+// MARK: Encoding and execution
 
 extension Command.PublishMessage: EngineCommand, FieldCoded {
     package static let number: UInt16 = 8

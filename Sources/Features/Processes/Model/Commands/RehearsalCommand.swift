@@ -6,14 +6,14 @@ extension EngineCommands {
 }
 
 extension Command {
-    /// Says what a change of an instance would come to, up to where others would get their turn. Nothing changes.
+    /// A dry run of a change of an instance, up to the point where it would yield to other work.
     package static func rehearse(_ change: RehearseChange) -> Command { Command(change) }
 
     package struct RehearseChange: Hashable, Sendable {
         /// Of the instance, or of the incident that is resolved.
         package var key: Key
         package var operation: CreateBatchOperation
-        /// What is done when that is more than moves.
+        /// Set for a modification that has more than moves.
         package var modification: ModifyInstance?
 
         package init(_ key: Key, _ operation: CreateBatchOperation) {
@@ -67,12 +67,12 @@ extension Command.RehearseChange: CommandKind, FieldCoded {
     }
 }
 
-// MARK: What it answers
+// MARK: Result
 
 extension Answer {
     /// What would be different in an instance after a change: its elements, by their ids.
     package struct ChangeForecast: Hashable, Sendable {
-        /// Of each list so much is said.
+        /// The maximum length of each list.
         private static let limit = 1_000
 
         package struct Incident: Hashable, Sendable {

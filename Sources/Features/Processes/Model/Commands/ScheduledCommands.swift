@@ -1,7 +1,7 @@
 package import Identifiers
 import Records
 
-/// What a leader does when its time has come, and what one group tells another.
+/// Internal commands: those that a leader runs when they are due, and those between groups.
 extension EngineCommands {
     static let scheduled: [any InternalCommandKind.Type] = [
         ReceiveTransfer.self, AcknowledgeTransfer.self, ReturnJob.self, TriggerTimer.self, PutOffTimer.self,
@@ -14,10 +14,10 @@ extension EngineCommands {
 extension InternalCommand {
     package static func triggerTimer(_ key: Key) -> InternalCommand { InternalCommand(TriggerTimer(key: key)) }
 
-    /// The activation or the back-off of a job is over.
+    /// A job's activation or back-off has expired.
     package static func expireJob(_ key: Key) -> InternalCommand { InternalCommand(ExpireJob(key: key)) }
 
-    /// A job was handed to somebody who is gone: this activation of it is taken back.
+    /// Undoes an activation whose worker has disconnected.
     package static func returnJob(_ key: Key, activation: Int32) -> InternalCommand {
         InternalCommand(ReturnJob(key: key, activation: activation))
     }
@@ -25,22 +25,22 @@ extension InternalCommand {
     package static func expireMessage(_ key: Key) -> InternalCommand { InternalCommand(ExpireMessage(key: key)) }
     package static func continueSteps(_ key: Key) -> InternalCommand { InternalCommand(ContinueSteps(key: key)) }
 
-    /// Something another group sent.
+    /// A transfer from another group.
     package static func receive(_ transfer: Transfer, sourceGroup: GroupID, sequence: Int64) -> InternalCommand {
         InternalCommand(ReceiveTransfer(content: transfer, sourceGroup: sourceGroup, sequence: sequence))
     }
 
-    /// Another group has what this one sent.
+    /// Another group has received this group's transfers.
     package static func acknowledge(targetGroup: GroupID, sequence: Int64) -> InternalCommand {
         InternalCommand(AcknowledgeTransfer(targetGroup: targetGroup, sequence: sequence))
     }
 
-    /// A group has no leader: what waits for it to have the transfers up to this sequence is answered without it.
+    /// A group has no leader, so requests stop waiting for it to receive the transfers up to this sequence.
     package static func passOver(_ group: GroupID, through sequence: Int64) -> InternalCommand {
         InternalCommand(PassOverGroup(targetGroup: group, sequence: sequence))
     }
 
-    /// Executing this subject ended the process twice, failed by a fault of ours, or would never end.
+    /// Executing this subject crashed the process twice, hit an internal error, or would never finish.
     package static func quarantine(
         subject: QuarantineSubject,
         reason: String,
@@ -50,9 +50,9 @@ extension InternalCommand {
     }
 }
 
-// MARK: What is due by time
+// MARK: Due commands
 
-/// What the state says is due: its key is all there is to say of it.
+/// A command that the state shows to be due, identified by a key alone.
 protocol DueCommand: EngineInternalCommand {
     static var kind: ExecutionMark.Kind { get }
 
@@ -124,12 +124,12 @@ struct ContinueSteps: DueCommand {
 
     let key: Key
 
-    /// Its instance may be quarantined; it goes on when it is not any more.
+    /// Its instance may be quarantined. It continues when the quarantine is lifted.
     var mayBeRejected: Bool { true }
     func execute(in execution: Execution) throws { try execution.continueSteps(key) }
 }
 
-// MARK: What is said once
+// MARK: One-off commands
 
 struct ReturnJob: EngineInternalCommand, FieldCoded {
     static let number: UInt16 = 2
@@ -222,7 +222,7 @@ struct PassOverGroup: EngineInternalCommand, FieldCoded {
     func execute(in execution: Execution) throws { try execution.passOver(targetGroup, through: sequence) }
 }
 
-/// Puts aside what the engine knows more of than its mark: instances get an incident.
+/// Quarantines a subject that the engine identifies more precisely than its mark. Instances get an incident.
 struct QuarantineCommand: EngineInternalCommand, FieldCoded {
     static let number: UInt16 = 8
     static let source = InternalCommandSource.leader
@@ -238,7 +238,7 @@ struct QuarantineCommand: EngineInternalCommand, FieldCoded {
         try visitor.field("mark", &culprit)
     }
 
-    /// The last resort has nobody behind it.
+    /// A quarantine is the last resort, so it cannot be quarantined itself.
     var mark: ExecutionMark { .none }
     func execute(in execution: Execution) throws { try execution.quarantine(subject, reason: reason, mark: culprit) }
 }

@@ -6,7 +6,7 @@ extension EngineCommands {
 }
 
 extension Command {
-    /// Changes what holds for all processes. The answer comes when it is in force in every group.
+    /// Changes a cluster-wide setting. It responds when the setting is in effect in every group.
     package static func changeSetting(_ action: ChangeSetting.Action, _ setting: ClusterSetting) -> Command {
         Command(ChangeSetting(action: action, setting: setting))
     }
@@ -19,7 +19,7 @@ extension Command {
         }
 
         package var action = Action.create
-        /// It is found by its name; its key is given by the engine.
+        /// Identified by its name. The engine assigns its key.
         package var setting = ClusterSetting.options(.blank)
     }
 }

@@ -34,7 +34,7 @@ extension Command.BroadcastSignal: EngineCommand, FieldCoded {
     package var document: VariableDocument? { variables }
     package var culprit: Culprit { .command(.command, name: "signal '\(signalName)'") }
 
-    /// A signal may start any process and move any instance on.
+    /// A signal may start any process and advance any instance.
     package func authorize(_ access: Access, in state: any GroupState) throws {
         try access.require(tenant: tenantID)
         try access.require(.createInstance)

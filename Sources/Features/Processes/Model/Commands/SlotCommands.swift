@@ -5,9 +5,10 @@ extension EngineCommands {
     static let slots: [any CommandKind.Type] = [Command.MoveSlots.self, Command.RetireGroup.self]
 }
 
-/// What the leader of group 0 asks of a group, again and again until it has happened.
+/// Commands that the leader of group 0 repeats until they have taken effect.
 extension Command {
-    /// Has a group begin to give slots away. It does nothing if it has begun, or does not serve them in that epoch.
+    /// Makes a group start handing over slots. It does nothing if the move has started, or the group does not serve
+    /// them in that epoch.
     package static func moveSlots(_ move: SlotMove) -> Command { Command(MoveSlots(move: move)) }
 
     /// Refused while the group has slots or running instances.

@@ -27,14 +27,14 @@ extension Command {
 
     package static func completeTaskListener(_ command: CompleteTaskListener) -> Command { Command(command) }
 
-    /// A listener of a user task agrees to what happens, corrects it or denies it.
+    /// A task listener accepts, corrects or denies a change.
     package struct CompleteTaskListener: Hashable, Sendable {
         /// Of its job.
         package var key: Key
         package var lease: String?
         package var isDenied: Bool
         package var deniedReason: String
-        /// Nil leaves as it is; an empty text clears.
+        /// Nil leaves it unchanged; an empty string clears it.
         package var assignee: String?
         package var corrections: UserTaskChange
 
@@ -66,7 +66,7 @@ extension Command {
         var key = Key(0)
     }
 
-    /// Nil leaves as it is; an empty text or list clears.
+    /// Nil leaves a field unchanged; an empty string or list clears it.
     package struct UserTaskChange: Hashable, Sendable {
         var key = Key(0)
         /// ISO-8601 date-time, or empty.
@@ -88,7 +88,7 @@ extension Command {
     }
 }
 
-// MARK: What they are and do
+// MARK: Encoding and execution
 
 extension Command.AssignUserTask: EngineCommand, FieldCoded {
     static let number: UInt16 = 12

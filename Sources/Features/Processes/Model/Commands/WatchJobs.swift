@@ -1,15 +1,14 @@
 package import Identifiers
 import Records
 
-/// A node asks whether an activation would find a job, and may wait until it would. Nothing is handed out or changed
-/// (`docs/internals/groups.md`).
+/// A node's long poll for available jobs. It activates and changes nothing (`docs/internals/groups.md`).
 struct WatchJobs: Hashable, Sendable {
     var type = ""
     var tenantIDs: [String] = []
     /// The bits of the id of the node that asks.
     var node: Int64 = 0
 
-    /// What it stands for: the same jobs are looked at, with the same rights.
+    /// The equivalent activation, with the same jobs and permissions.
     private var activation: Command.ActivateJobs {
         Command.ActivateJobs(type: type, worker: "", timeoutMilliseconds: 1, limit: 1, tenantIDs: tenantIDs)
     }
@@ -26,7 +25,7 @@ extension WatchJobs: EngineCommand, FieldCoded {
         try visitor.field("node", &node)
     }
 
-    /// It leaves no receipt, so it writes nothing to the log, and holds back none of the activations' while it waits.
+    /// It leaves no receipt, so it writes nothing to the log and does not hold back the receipts of activations.
     var lane: RequestLane { .local }
     var culprit: Culprit { activation.culprit }
     var quarantineSubject: String? { activation.quarantineSubject }
@@ -44,7 +43,7 @@ extension WatchJobs: EngineCommand, FieldCoded {
 }
 
 extension Command.ActivateJobs {
-    /// All who may have every job that they ask for share a watch, whoever they are.
+    /// All callers who may take every job that they request share one watch.
     package func watch(for requester: Requester, by node: NodeID) -> Command? {
         let watch = WatchJobs(type: type, tenantIDs: tenantIDs, node: Int64(bitPattern: node.rawValue))
         guard let access = requester.access else { return Command(watch) }

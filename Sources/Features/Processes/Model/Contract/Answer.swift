@@ -1,7 +1,7 @@
 package import Identifiers
 import Records
 
-/// What commands of the engine answer.
+/// The results of the engine's commands.
 extension Answer {
     package static func deployed(_ deployment: Deployment) -> Answer { .content(deployment) }
     package static func instanceCreated(_ created: InstanceCreated) -> Answer { .content(created) }
@@ -11,7 +11,7 @@ extension Answer {
         .content(MessageCorrelated(key: key, tenantID: tenantID, processInstanceKey: processInstanceKey))
     }
 
-    /// The instance whose end was waited for has ended, but what it ended with is not at hand any more.
+    /// The awaited instance has ended, but its result is no longer available.
     package static func resultLost(_ instance: Key) -> Answer { .content(ResultLost(instance: instance)) }
 
     /// Each is nil for another answer.
@@ -50,7 +50,7 @@ extension Answer {
             self.files = files
         }
 
-        /// Of all that was deployed.
+        /// The keys of all deployed resources.
         var keys: [Key] { processes.map(\.definitionKey) + files.map(\.key) }
     }
 
@@ -111,7 +111,7 @@ extension Answer {
     /// A user task as it will be if its listeners agree.
     package struct ListenedTask: Hashable, Sendable {
         package var key = Key(0)
-        /// What the client called it.
+        /// The action's name, as given by the client.
         package var action = ""
         package var attributes = UserTaskAttributes()
         /// Those that differ, by their names in the API.
@@ -141,10 +141,10 @@ extension Answer {
         package var priority: Int32
         package var businessID: String?
         package var lease: String?
-        /// How often it was handed out, this time included: names this activation of it.
+        /// The number of activations including this one, which identifies it.
         package var activation: Int32
         package var role: JobRole
-        /// The user task that a listener is asked about.
+        /// The user task of a task listener's job.
         package var userTask: ListenedTask?
 
         package init(
@@ -198,7 +198,7 @@ extension Answer {
 }
 
 extension Answer.ActivatedJob {
-    /// What it takes in an answer beside variables and headers.
+    /// Its size in a response, without variables and headers.
     var frameBytes: Int {
         var texts = [type, processID, elementID, worker, tenantID, businessID ?? "", lease ?? ""] + tags
         let told = userTask.map { [$0.action, $0.attributes.assignee ?? ""] + $0.changedNames } ?? []

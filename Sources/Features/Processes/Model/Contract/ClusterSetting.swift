@@ -1,13 +1,13 @@
 package import Records
 
-/// Something that holds for all processes. Group 0 decides it, and every group of instances keeps a copy
+/// A setting for all processes. Group 0 owns it, and every group of instances keeps a copy
 /// (`docs/internals/engine.md`).
 package enum ClusterSetting: Hashable, Sendable {
     case variable(ClusterVariableRecord)
     case listener(GlobalListenerRecord)
     case options(EngineOptionsRecord)
 
-    /// How messages call it.
+    /// Its name in messages.
     var title: String {
         switch self {
         case .variable(let variable):

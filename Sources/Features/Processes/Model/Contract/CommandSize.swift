@@ -1,5 +1,5 @@
-/// How large a command may be. Its effects go into one entry of the log; what could not is refused by what it brings
-/// along, before anything is executed and by whichever node it comes to.
+/// Size limits for commands. A command's effects must fit into one log entry, so the receiving node rejects an
+/// oversized payload before execution.
 package enum CommandSize {
     /// Variables of one command, by number.
     package static let variableLimit = 10_000

@@ -20,13 +20,13 @@ package enum DefinitionReference: Hashable, Sendable {
 
 /// How a caller wants to wait for the end of the instance it creates.
 package struct AwaitedResult: Hashable, Sendable {
-    /// Names to answer; empty answers all variables of the process scope.
+    /// The variables to return; empty for all of the process scope.
     package var fetchVariables: [String]
 
     package init(fetchVariables: [String]) { self.fetchVariables = fetchVariables }
 }
 
-// MARK: Their forms
+// MARK: Encoding
 
 extension DeploymentResource: BinaryCodable {
     package func write(to writer: inout ByteWriter) {

@@ -1,18 +1,18 @@
 package import Identifiers
 import Records
 
-/// A client's command to the engine: what it does is said in steps of an `Execution`.
+/// A client's command to the engine, which runs as steps of an `Execution`.
 package protocol EngineCommand: CommandKind {
-    /// Variables that it brings along.
+    /// The variables in the command.
     var document: VariableDocument? { get }
 
     /// - Returns: nil when the answer comes later.
-    /// - Throws: `Rejection` for what the caller got wrong; everything is undone then.
+    /// - Throws: `Rejection` for an invalid command, which is then rolled back.
     func execute(in execution: Execution, as request: RequestID) throws -> Answer?
 
-    /// What a request with this receipt came to, as the state shows it now.
+    /// The result of a retried request with this receipt, from the current state.
     ///
-    /// - Throws: a rejection, if it came to one.
+    /// - Throws: a rejection, if the request was rejected.
     func repetition(_ receipt: Receipt, in execution: Execution) throws -> Repetition
 }
 
@@ -35,7 +35,7 @@ extension EngineCommand {
     }
 }
 
-/// What the engine does by itself.
+/// A command that the engine issues itself.
 protocol EngineInternalCommand: InternalCommandKind {
     func execute(in execution: Execution) throws
 }

@@ -1,5 +1,5 @@
-/// Hears, within the engine's transaction, what other modules have to follow (`docs/internals/schedules.md`). It is
-/// called in the middle of the engine's steps: it may emit events of its own, but must not have the engine do anything.
+/// Notifies other modules within the engine's transaction (`docs/internals/schedules.md`). It is called in the middle
+/// of the engine's steps, so it may emit its own events but must not call back into the engine.
 package protocol EngineObserver: Sendable {
     /// Whether other groups have to report on an instance with these tags to the first group of instances.
     func follows(tags: [String]) -> Bool
@@ -7,10 +7,10 @@ package protocol EngineObserver: Sendable {
     /// Such a report has arrived.
     func received(_ report: RunReport, in transaction: Transaction) throws
 
-    /// An instance of the first group that has tags, and that no other has called, has ended.
+    /// A tagged root instance of the first group has ended.
     func instanceEnded(_ key: Key, tags: [String], in transaction: Transaction) throws
 
-    /// An incident was raised in this instance, which no other has called, or in an instance below it.
+    /// An incident was raised in this root instance, or in an instance that it called.
     func incidentRaised(under root: Key, in transaction: Transaction) throws
 
     /// A client has published a message.

@@ -3,18 +3,18 @@ package import Records
 /// Which element instances of a process instance an instruction is about.
 package enum ElementSelection: Hashable, Sendable {
     case instance(Key)
-    /// All of this element that have not ended.
+    /// All active instances of this element.
     case element(String)
 }
 
-/// In which scope an element is activated that is moved (camunda8.md, section 2.17).
+/// The scope in which a move activates its target (camunda8.md, section 2.17).
 package enum AncestorSelection: Hashable, Sendable {
     /// The only one there is, or else a new one.
     case onlyOne
     case instance(Key)
-    /// The innermost scope around what is moved that may also contain the target.
+    /// The innermost scope around the source that may also contain the target.
     case inferred
-    /// The scope directly around what is moved.
+    /// The source's parent scope.
     case sourceParent
 }
 
@@ -63,7 +63,7 @@ package struct MoveInstruction: Hashable, Sendable {
     }
 }
 
-// MARK: Their forms
+// MARK: Encoding
 
 extension ElementSelection: PackedValue {
     package func write(to writer: inout ByteWriter) {

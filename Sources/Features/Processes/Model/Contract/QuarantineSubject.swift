@@ -1,26 +1,26 @@
 package import Identifiers
 package import Records
 
-/// What the engine keeps from being executed.
+/// The kinds of work that the engine can quarantine.
 package enum QuarantineSubject: Hashable, Sendable {
-    /// Everything that goes on in an instance; the element instance gets the incident.
+    /// All execution in an instance. The element instance gets the incident.
     case instance(Key, elementInstance: Key)
-    /// Everything that goes on in an instance and in all that it called; the root gets the incident.
+    /// All execution in an instance and those that it called. The root gets the incident.
     case tree(Key)
     /// Exactly this command, by its hash.
     case command(Int64)
-    /// The timer of a start event: it starts nothing any more until its process is deployed anew.
+    /// The timer of a start event. It starts nothing until its process is redeployed.
     case startTimer(Key)
-    /// Handing out jobs of a type.
+    /// Activating jobs of a type.
     case activation(type: String)
-    /// What another group sent: it is taken over without what starts by itself.
+    /// A transfer from another group. It is applied without its automatic starts.
     case transfer(sourceGroup: GroupID, sequence: Int64)
-    /// The end of a buffered message: it stays.
+    /// The expiry of a buffered message, which is kept instead.
     case messageExpiry(Key)
-    /// Stored steps of no instance, such as a turn in a queue of messages: they wait.
+    /// A continuation that belongs to no instance, such as one for a message queue. It waits.
     case continuation(Key)
 
-    /// The text under which it is kept.
+    /// The subject's stored name.
     package var text: String {
         switch self {
         case .instance(let key, _): QuarantineSubject.text(ofInstance: key)
@@ -34,19 +34,17 @@ package enum QuarantineSubject: Hashable, Sendable {
         }
     }
 
-    /// The text under which an instance is kept.
     package static func text(ofInstance key: Key) -> String { "instance:\(key)" }
 
-    /// The text under which an instance is kept with all that it called.
     package static func text(ofTree root: Key) -> String { "tree:\(root)" }
 
-    /// The root that a text names; nil for the text of anything but a tree.
+    /// The root in a tree's subject name; nil for other subjects.
     package static func root(ofTree text: String) -> Key? {
         guard text.hasPrefix("tree:") else { return nil }
         return Int64(text.dropFirst("tree:".count)).map { Key($0) }
     }
 
-    /// A mark keeps no long name in full, so neither does this.
+    /// Long names are truncated as in a mark.
     static func text(ofActivation type: String) -> String { "activation:\(ExecutionMark.fitting(type))" }
 
     static func text(ofExpiry key: Key) -> String { "message-expiry:\(key)" }
@@ -101,7 +99,7 @@ extension QuarantineSubject: PackedValue {
     }
 }
 
-/// What marks of the engine's inputs name.
+/// The kinds of execution marks for the engine's inputs.
 extension ExecutionMark.Kind {
     /// Starting an instance; the id is the command's hash, the name says which process.
     package static let start = Self(rawValue: 1)
@@ -115,18 +113,18 @@ extension ExecutionMark.Kind {
     package static let message = Self(rawValue: 8)
     /// The id is the command's hash, the name that of the first file.
     package static let deployment = Self(rawValue: 9)
-    /// What another group sent; the id is its sequence, the name the number of that group.
+    /// A transfer; the id is its sequence, the name the number of the source group.
     package static let transfer = Self(rawValue: 10)
-    /// Handing out jobs; the name is their type.
+    /// Activating jobs; the name is their type.
     package static let activation = Self(rawValue: 11)
-    /// The time of a buffered message is over.
+    /// The expiry of a buffered message.
     package static let messageExpiry = Self(rawValue: 12)
     /// An item of a batch operation; the id is that of its row.
     package static let batchItem = Self(rawValue: 15)
 }
 
 extension ExecutionMark {
-    /// Begins the name of a start by the key of a definition; no process id has a `#`.
+    /// Prefixes the name of a start by definition key. No process id contains `#`.
     static let keyPrefix = "#"
 }
 
@@ -136,7 +134,7 @@ extension Payer {
     /// The start timers of this definition.
     package static func startTimers(definition: Key) -> Payer { Payer(kind: 1, definition) }
 
-    /// The batch operation itself. What follows from its items is paid for by their instances.
+    /// The batch operation itself. Work that its items cause is charged to their instances.
     static func batch(_ operation: Key) -> Payer { Payer(kind: 2, operation) }
 
     /// Nil for others.
@@ -144,6 +142,6 @@ extension Payer {
 }
 
 extension Effect {
-    /// One more job may be activated by those who wait for this type.
+    /// One more job of this type is available to waiting workers.
     static func jobsAvailable(type: String, tenantID: String) -> Effect { .available(Topic(type, tenantID: tenantID)) }
 }

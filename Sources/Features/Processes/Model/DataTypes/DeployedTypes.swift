@@ -5,7 +5,7 @@ package import Records
 // A data type is a deployed file `NAME.schema.json`. Its `imports` are its own key and those of the types that it
 // refers to, so a version never changes its meaning. A file without them was stored by a release that knew no types.
 
-/// When a group got a version of a type. Keys only grow, so an instance with a smaller key began before.
+/// When a group got a version of a type. Keys only grow, so an instance with a smaller key started earlier.
 package struct TypeArrivalRecord: Record, Hashable {
     package static let table = Table(number: 200, name: "type_arrival", key: ["resourceKey"], since: 2)
     package static let blank = TypeArrivalRecord()

@@ -3,18 +3,18 @@ import JSON
 import JSONSchema
 import Records
 
-/// Keeps values that do not fit out of typed variables. A misfit is a `StepFailure`: an incident where a step catches
-/// it, and otherwise the rejection of the client's command.
+/// Keeps invalid values out of typed variables. A mismatch is a `StepFailure`, which becomes an incident if a step
+/// catches it, and otherwise rejects the client's command.
 extension Execution {
     /// A local variable with the names of the results that an element has kept, because they did not fit.
     private static var heldResults: String { "_heldResults" }
 
     // MARK: Versions
 
-    /// The version that was the latest when an instance began, or when its definition was deployed if it was migrated
+    /// The version that was the latest when an instance started, or when its definition was deployed if it was migrated
     /// to a later one.
     ///
-    /// - Parameter instance: nil for one that is about to begin.
+    /// - Parameter instance: nil for one that is about to start.
     private func typeFile(of object: DataObject, in process: CompiledProcess, _ instance: ProcessInstanceRecord?) throws
         -> FileVersionRecord?
     {
@@ -35,7 +35,7 @@ extension Execution {
         return nil
     }
 
-    /// What a user task without a form has as its form's key: the newest of the type versions that it is made from.
+    /// The form key of a user task without a form: the newest of the type versions that its form is generated from.
     func generatedFormKey(of active: ActiveElement) throws -> Key? {
         guard active.element.userTask?.externalFormReference == nil else { return nil }
         let instance = active.instance
@@ -98,13 +98,14 @@ extension Execution {
         try check(name, value, against: element?.dataObjects ?? [], in: instance.process, instance.record)
     }
 
-    /// Checks a value against the declarations on its way out. A local variable hides those further out.
+    /// Checks a value against the declarations of the scopes that it propagates through. A local variable shadows outer
+    /// ones.
     func checkType(of name: String, _ value: [UInt8], along chain: ArraySlice<Key>, instance key: Key) throws {
         guard try instance(key).process.isTyped(name) else { return }
         for scope in chain where scope != key {
             try checkType(of: name, value, in: scope, instance: key)
             guard try state.variable(name, scope: scope, processInstance: key) != nil else { continue }
-            // A region's copy of a variable is no local one: it is published.
+            // A region's copy of a variable is not local, because it will be published.
             if try state.regionVariable(name, of: scope) == nil { return }
         }
         try checkType(of: name, value, in: key, instance: key)
@@ -136,7 +137,7 @@ extension Execution {
         try checkTypes(of: result, at: active.record, isLocal: false)
     }
 
-    /// Checks what mappings, listeners, a loop or an event have put into a sub-process that is about to begin.
+    /// Checks what mappings, listeners, a loop or an event have put into a sub-process that is about to start.
     func checkTypes(inNew active: ActiveElement) throws {
         guard !active.instance.process.typedVariables.isEmpty, active.record.kind != .process else { return }
         let instance = active.instance
@@ -147,10 +148,10 @@ extension Execution {
         }
     }
 
-    // MARK: Results that nobody can be refused
+    // MARK: Results that cannot be rejected
 
-    /// What may be propagated of a result, such as the variables of a message. What does not fit stays with the
-    /// element, which gets an incident when it is completed.
+    /// The valid part of a result, such as a message's variables. Invalid values stay with the element, which gets an
+    /// incident when it completes.
     func holdingMisfits(of result: VariableDocument, at active: ActiveElement, chain: ArraySlice<Key>) throws
         -> VariableDocument
     {
@@ -179,7 +180,7 @@ extension Execution {
         return ((try? JSONParser.parse(held.value))?.arrayValue ?? []).compactMap(\.stringValue)
     }
 
-    /// Propagates the results that were held, if it fits by now.
+    /// Propagates the held results, if they are valid now.
     func deliverHeldResults(of active: ActiveElement) throws {
         let instance = active.instance.key
         for name in try heldResultNames(of: active) {

@@ -19,7 +19,7 @@ extension ResourceFormat {
 }
 
 extension Execution {
-    /// Adds a version of a file, and notes for a type which instances began before it.
+    /// Adds a version of a file, and notes for a type which instances started before it.
     func add(_ file: FileVersionRecord) throws {
         try emit(FileVersionAdded(file))
         guard file.typeName != nil, group != EngineGroups.cluster else { return }

@@ -7,7 +7,7 @@ extension EngineCommands {
 extension Command {
     /// Evaluates a decision outside of any process.
     package struct EvaluateDecision: Hashable, Sendable {
-        /// Of one version; nil for the latest version of `decisionID`.
+        /// The key of one version; nil for the latest version of `decisionID`.
         var key: Key?
         var decisionID: String
         var variables: VariableDocument
@@ -80,7 +80,7 @@ extension Command.DeleteEvaluation: EngineCommand, FieldCoded {
 }
 
 extension Answer {
-    /// What a decision came to.
+    /// The result of a decision.
     package struct DecisionResult: Hashable, Sendable {
         package var decision = FileVersionRecord()
         package var requirementsID = ""

@@ -26,10 +26,10 @@ package struct DecisionInstanceRecord: Hashable, Sendable {
     /// Both are nil for an evaluation that a client asked for.
     package var processInstanceKey: Key?
     package var elementInstanceKey: Key?
-    /// For those: the sum of `byteCount` of all of them up to this one.
+    /// For evaluations outside processes: the running total of `byteCount`.
     package var standalonePosition: Int64?
 
-    /// About how much it takes.
+    /// Its approximate size.
     var byteCount: Int { 512 + result.count + inputs.count + matchedRules.count + (failure?.utf8.count ?? 0) }
 }
 

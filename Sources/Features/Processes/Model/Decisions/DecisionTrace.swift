@@ -2,8 +2,8 @@ import DMN
 import FEEL
 import JSON
 
-/// Writes down what an evaluation saw and which rules matched. It goes through the log, so its size is bounded: long
-/// values are shortened, and once the budget is used up, further inputs and rules are left out.
+/// Records an evaluation's inputs and matched rules. It goes through the log, so its size is bounded: long values are
+/// shortened, and once the budget is used up, further inputs and rules are left out.
 struct DecisionTrace {
     /// What is kept of a value when the budget is used up.
     private static let leastValueBytes = 256
@@ -18,7 +18,7 @@ struct DecisionTrace {
         json.reversed().dropFirst().starts(with: ellipsis.utf8.reversed())
     }
 
-    /// The value as JSON, or the beginning of that as a JSON string.
+    /// The value as JSON, or a prefix of that as a JSON string.
     private func json(of value: FEELValue) -> [UInt8] {
         let json = VariableConversion.json(of: value)
         let limit = min(valueBytes, max(bytesLeft, Self.leastValueBytes))

@@ -121,7 +121,7 @@ extension Execution {
         return latest
     }
 
-    /// Evaluations outside of processes have no instance to leave the state with, so the oldest make room for new ones.
+    /// Evaluations outside processes have no instance to be removed with, so the oldest are evicted.
     private func dropOldEvaluations() throws {
         let limit = try state.standaloneDecisionBytes() - environment.limits.standaloneDecisionBytes
         let rows = state.rows(DecisionInstanceRecord.self)

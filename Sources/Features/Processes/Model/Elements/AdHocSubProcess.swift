@@ -3,9 +3,9 @@ import FEEL
 import JSON
 import Records
 
-/// A sub-process whose elements are activated by their ids: those that an expression names, later those that clients
-/// name (camunda8.md, section 2.16), or those that a job worker chooses, who is asked again each time an inner instance
-/// has completed. Each has an inner instance around it, with what follows from it and variables of their own.
+/// A sub-process whose elements are activated by id: by an expression, later by clients (camunda8.md, section 2.16), or
+/// by a job worker, which gets a new job whenever an inner instance completes. Each activated element runs in an inner
+/// instance, with its successors and its own variables.
 struct AdHocBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         guard let definition = active.element.adHoc else {
@@ -66,8 +66,8 @@ extension Execution {
         }
     }
 
-    /// Begins an inner instance of an ad-hoc sub-process around an element.
-    /// - Parameter consumedFlows: 1 if the element was on its way already.
+    /// Starts an inner instance of an ad-hoc sub-process around an element.
+    /// - Parameter consumedFlows: 1 if a token for the element was already counted.
     func enterAdHoc(
         element index: Int,
         scope: ElementInstanceRecord,
@@ -81,7 +81,7 @@ extension Execution {
         inner.record.activeChildren = 1
         let isInTurns = instance.element(place).adHoc?.isSequential ?? false
         if isInTurns, try firstInnerInstance(of: scope.key) != nil {
-            // What is to begin in it waits until it is activated.
+            // Its element waits until the inner instance is activated.
             try enterActivating(inner)
         } else {
             try enterActivated(&inner)
@@ -103,15 +103,15 @@ extension Execution {
         var last: Key?
         while true {
             let page = try state.activeChildren(scope: scope, after: last, limit: pageLimit)
-            // Event sub-processes are there as well.
+            // Skips event sub-processes.
             if let found = page.first(where: { $0.kind == .adHocSubProcessInnerInstance }) { return found }
             guard page.count == pageLimit else { return nil }
             last = page.last?.key
         }
     }
 
-    /// Activates the next inner instance of an ad-hoc sub-process that does one thing after the other (BPMN 2.0.2,
-    /// clause 10.3.5, `ordering`), or ends it if nothing more is wanted.
+    /// Activates the next inner instance of a sequential ad-hoc sub-process (BPMN 2.0.2, clause 10.3.5, `ordering`), or
+    /// ends it if nothing more is wanted.
     ///
     /// - Returns: whether there was one.
     func beginNextInTurn(of active: ActiveElement) throws -> Bool {
@@ -125,8 +125,8 @@ extension Execution {
         return true
     }
 
-    /// What the end of an inner instance means for its ad-hoc sub-process; nil for any other element, and where an
-    /// event sub-process has taken over: what ends meanwhile decides nothing any more.
+    /// The effect of a completed inner instance on its ad-hoc sub-process. Nil for other elements, and after an event
+    /// sub-process has interrupted it.
     func adHocPass(of active: ActiveElement) throws -> LoopPass? {
         guard active.record.kind == .adHocSubProcessInnerInstance, let scope = active.record.scopeKey,
             let outer = try state.elementInstance(scope), outer.letsInsideGoOn,
@@ -152,7 +152,7 @@ extension Execution {
         return pass
     }
 
-    /// Asks the worker anew; whoever has the job from before has it no more.
+    /// Creates a new job for the worker, and cancels the previous one.
     func askAgain(_ job: JobRecord) throws {
         guard let record = try state.elementInstance(job.elementInstanceKey), record.state == .activated else { return }
         try dropWork(of: record)
@@ -162,8 +162,8 @@ extension Execution {
         try create(job)
     }
 
-    /// Whether an ad-hoc sub-process in which nothing is active waits for more: until its condition has held, or its
-    /// worker has said so; without either, until something has been activated in it.
+    /// Whether an ad-hoc sub-process without active elements stays open. It does until its completion condition holds
+    /// or its worker completes it; with neither, until an element has been activated in it.
     func awaitsActivation(_ active: ActiveElement) throws -> Bool {
         guard active.record.kind == .adHocSubProcess, active.record.interruptedBy == nil,
             let loop = try state.loop(active.key), loop.count == .max
@@ -226,7 +226,7 @@ extension Execution {
         }
     }
 
-    /// The worker of an ad-hoc sub-process has chosen.
+    /// Completes the job of an ad-hoc sub-process.
     func completeAdHocJob(_ command: Command.CompleteAdHocJob) throws -> Answer {
         let job = try openJob(command.key, lease: command.lease)
         let active = try located(job.elementInstanceKey)
@@ -250,7 +250,7 @@ extension Execution {
         return .done
     }
 
-    /// Does what the worker of an ad-hoc sub-process has chosen.
+    /// Applies the worker's choice.
     func go(on active: ActiveElement, with choice: Command.CompleteAdHocJob) throws {
         try setAllLocal(choice.variables, scope: active.key, instance: active.instance.key)
         guard choice.isFulfilled else {
@@ -262,7 +262,7 @@ extension Execution {
 }
 
 extension CompiledProcess {
-    /// The place of an element that can be activated in an ad-hoc sub-process: directly inside, and entered by no flow.
+    /// The index of an activatable element of an ad-hoc sub-process: a direct child without incoming flows.
     func adHocElement(_ id: String, of scope: Int) -> Int? {
         guard let index = model.index(of: id), model.elements[index].parent == scope else { return nil }
         return isActivatable(index) ? index : nil
@@ -274,7 +274,7 @@ extension CompiledProcess {
             && !element.isForCompensation
     }
 
-    /// What there is to choose from, as workers and people are told.
+    /// Describes the activatable elements for workers and users.
     func adHocElements(of scope: Int) -> [UInt8] {
         if let known = adHocDescriptions[scope] { return known }
         var writer = JSONWriter()
@@ -304,6 +304,6 @@ extension CompiledProcess {
 }
 
 extension Element {
-    /// What holds one activated element of an ad-hoc sub-process together with what follows from it.
+    /// The inner instance that contains one activated element and its successors.
     var adHocInside: Element { Element(id: id, name: name, kind: .adHocSubProcessInnerInstance, parent: parent) }
 }

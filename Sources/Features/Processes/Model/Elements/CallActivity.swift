@@ -119,7 +119,7 @@ struct CallActivityBehavior: ElementBehavior {
 }
 
 extension Execution {
-    /// A called instance ended: its variables go to the call activity, which completes, or goes on terminating.
+    /// A called instance ended: its variables go to the call activity, which completes, or continues terminating.
     func calledInstanceEnded(_ key: Key) throws {
         guard let child = try state.processInstance(key), let caller = child.parentElementInstanceKey,
             let record = try state.elementInstance(caller)

@@ -1,6 +1,6 @@
 import BPMNModel
 
-/// Intermediate catch events and receive tasks: wait for what they are defined to.
+/// Intermediate catch events and receive tasks, which wait for their event.
 struct CatchBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         if active.element.event?.passesWhenCaught ?? false { return try execution.complete(active) }

@@ -2,9 +2,9 @@ import BPMNModel
 import FEEL
 import Records
 
-/// Goes on as soon as its activation condition holds, then waits for the rest of what can still come to it, and begins
-/// anew (BPMN 2.0.2, clause 13.4.5). Both times it takes the flows whose condition holds; those without one, and the
-/// default flow, only the first time. Without an activation condition it only splits, once for each token.
+/// Fires as soon as its activation condition holds, then waits for the remaining tokens that can reach it, and resets
+/// (BPMN 2.0.2, clause 13.4.5). Both times it takes the flows whose condition holds. Unconditional flows and the
+/// default flow are taken only the first time. Without an activation condition it only splits, once for each token.
 struct ComplexGatewayBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         let resetting = try active.record.scopeKey.flatMap { scope in
@@ -23,14 +23,14 @@ struct ComplexGatewayBehavior: ElementBehavior {
         try execution.leave(active, flows: flows)
     }
 
-    /// What the conditions of its flows may ask.
+    /// The variables that the conditions of its flows can read.
     private static func state(isWaitingForStart: Bool) -> [TextID: FEELValue] {
         [TextID("waitingForStart"): .boolean(isWaitingForStart)]
     }
 }
 
 extension Execution {
-    /// Lets a complex gateway go on that waits for its start and whose condition holds.
+    /// Fires a complex gateway that waits for its start and whose condition holds.
     ///
     /// - Returns: whether there was one.
     func activateComplexGateway(
@@ -70,13 +70,14 @@ extension Execution {
             )
             if case .boolean(true) = value { return true }
         } catch let failure as StepFailure {
-            // The gateway is not there yet: the scope has the incident, and resolving it has this asked again.
+            // The gateway has no instance yet, so the scope gets the incident. Resolving it evaluates the condition
+            // again.
             if scope.incidentKey == nil { try raise(failure, at: scope, job: nil) }
         }
         return false
     }
 
-    /// Nothing more can come: what has come since is used up, and the gateway may start again.
+    /// No more tokens can arrive: consumes the late ones and resets the gateway.
     func reset(_ activation: ComplexGatewayRecord, in scope: ActiveElement) throws {
         let index = Int(activation.gateway)
         let late = try state.takenFlows(scope: scope.key, gateway: activation.gateway).map(\.flow)

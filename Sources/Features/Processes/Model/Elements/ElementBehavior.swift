@@ -30,7 +30,7 @@ enum ElementBehaviors {
         case .eventBasedGateway: EventBasedGatewayBehavior()
         case .multiInstanceBody: LoopBehavior()
         case .adHocSubProcess: AdHocBehavior()
-        // It is entered by its sub-process.
+        // Entered by its sub-process.
         case .adHocSubProcessInnerInstance: PassThroughBehavior()
         }
     }

@@ -17,8 +17,8 @@ struct EventSubProcessBehavior: ElementBehavior {
 }
 
 extension Execution {
-    /// The start event of an event sub-process happened in `scope`. One that interrupts first ends everything else in
-    /// there; from then on nothing but the event sub-process goes on.
+    /// Starts an event sub-process in `scope`. An interrupting one first terminates everything else in the scope, and
+    /// is then the only thing that runs there.
     func startEventSubProcess(_ start: Int, in scope: ActiveElement, variables: VariableDocument) throws {
         guard scope.record.letsInsideGoOn else { return }
         guard let index = scope.model.elements[start].parent else {
@@ -29,7 +29,7 @@ extension Execution {
         handler.isNew = false
         var event = newElement(start, scope: handler.key, instance: scope.instance, consumedFlows: 0)
         try enterActivated(&event)
-        // What the event brings is for the event sub-process alone, or for the mappings of the event.
+        // The event's variables are local to the event sub-process, or to the event if it has mappings.
         let reader = event.element.outputMappings.isEmpty ? handler.key : event.key
         try setAllLocal(variables, scope: reader, instance: scope.instance.key)
         guard event.element.isInterrupting else { return try activate(handler) }

@@ -19,7 +19,7 @@ struct ExclusiveGatewayBehavior: ElementBehavior {
     }
 }
 
-/// Takes all flows. Where several come in, it first waits for one on each of them.
+/// Takes all flows. With several incoming flows, it first waits for a token on each.
 struct ParallelGatewayBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         try execution.leave(active, flows: active.element.outgoing)
@@ -38,9 +38,9 @@ struct EventBasedGatewayBehavior: ElementBehavior {
 }
 
 extension Execution {
-    /// A flow reached an activity that takes several at once (BPMN 2.0.2, clause 10.3, `startQuantity`).
+    /// A token reached an activity that needs several (BPMN 2.0.2, clause 10.3, `startQuantity`).
     ///
-    /// - Returns: whether all of them have come; then those that waited are used up.
+    /// - Returns: whether enough have arrived; the waiting ones are then consumed.
     func gather(flow: Int32, at index: Int, scope: ElementInstanceRecord, quantity: Int32) throws -> Bool {
         let waiting = try state.takenFlows(scope: scope.key, gateway: Int32(index))
             .flatMap { Array(repeating: $0.flow, count: Int($0.count)) }
@@ -53,8 +53,8 @@ extension Execution {
         return true
     }
 
-    /// A flow reached a gateway with several incoming flows. It goes on once each distinct one was taken; surplus
-    /// ones keep waiting (camunda8.md, section 2.11).
+    /// A token reached a join. It fires once each incoming flow has a token, and surplus tokens keep waiting
+    /// (camunda8.md, section 2.11).
     func arrive(
         at index: Int,
         flow: Int32,
@@ -79,7 +79,7 @@ extension Execution {
             enqueue(.childEnded(scope: scope.key))
             return
         }
-        // The flow that just arrived was never stored; of the others one each is used up.
+        // The token that just arrived was never stored. One token of each other flow is consumed.
         let joined = element.incoming.map { Int32($0) }.filter { $0 != flow }
         try emit(FlowsJoined(scope: scope.key, gateway: Int32(index), flows: joined))
         try activate(newElement(index, scope: scope.key, instance: instance, consumedFlows: 1))

@@ -2,9 +2,9 @@ import BPMNModel
 import FEEL
 import Records
 
-/// An activity that is done more than once: an element instance that has the boundary events and contains one inner
-/// instance for each item (camunda8.md, section 2.13), or for each round of a standard loop (BPMN 2.0.2, clause
-/// 13.3.6). Inner instances come one a step, so that a long loop takes turns with others.
+/// A looping activity: an element instance that has the boundary events and contains one inner instance for each item
+/// (camunda8.md, section 2.13), or for each round of a standard loop (BPMN 2.0.2, clause 13.3.6). Inner instances are
+/// created one per step, so that a long loop yields to other work.
 struct LoopBehavior: ElementBehavior, Resumable {
     static let number: UInt8 = 35
 
@@ -35,16 +35,16 @@ struct LoopBehavior: ElementBehavior, Resumable {
             )
         }
         if case .condition = loop.repetition {
-            // Nobody knows whether it ends.
+            // It may never end.
         } else {
             try execution.allowWork(Int64(input.count) * Self.unitsPerInstance, for: active.instance)
         }
-        // To look at a long list takes as long as many steps.
+        // Scanning a long list costs as much as many steps.
         execution.count(furtherSteps: input.rows.count / 3)
         execution.enqueue(.resume(event: Self.number, active.key))
     }
 
-    /// What an inner instance may take of its process instance's budget until it waits for somebody.
+    /// The budget that an inner instance may use before it reaches a wait state.
     private static let unitsPerInstance: Int64 = 20
 
     static func resume(_ key: Key, in execution: Execution) throws { try execution.createLoopInstance(key) }
@@ -54,7 +54,7 @@ struct LoopBehavior: ElementBehavior, Resumable {
     }
 }
 
-/// How often a loop goes round, and through which items.
+/// A loop's iteration count and items.
 private struct LoopInput {
     var count: Int32
     var rows: [[LoopItem]] = []
@@ -107,13 +107,13 @@ extension Execution {
         return LoopInput(count: Int32(texts.count), rows: rows)
     }
 
-    /// Begins a loop whose body is activated already, with items that the engine has found.
+    /// Starts a loop whose body is activated already, with items that the engine has supplied.
     func beginLoop(_ active: ActiveElement, through items: [FEELValue]) throws {
         guard let loop = active.element.loop else { return }
         try LoopBehavior.begin(loop, at: active, with: try input(of: items, for: active), in: self)
     }
 
-    /// Results are refused where they come from, while it can still be mended.
+    /// Rejects a result at its source, where it can still be fixed.
     func checkResult(_ result: [UInt8], addedTo loop: LoopRecord, of active: ActiveElement) throws {
         try checkLoopBytes(Int(loop.resultBytes) + result.count, "results", of: active)
     }
@@ -129,7 +129,7 @@ extension Execution {
 
     // MARK: Inner instances
 
-    /// Creates the next inner instance of a loop that goes on.
+    /// Creates the next inner instance of a running loop.
     fileprivate func createLoopInstance(_ key: Key) throws {
         guard let record = try state.elementInstance(key), record.state == .activated, let loop = try state.loop(key)
         else { return }
@@ -137,7 +137,7 @@ extension Execution {
         guard loop.created < loop.count, let definition = body.element.loop else {
             return enqueue(.childEnded(scope: key))
         }
-        // The end of one of them comes back here.
+        // This runs again when one of them ends.
         if let limit = definition.concurrency, record.activeChildren >= limit { return }
         var inner = newElement(body.index, scope: key, instance: body.instance, consumedFlows: 0)
         inner.record.kind = body.model.elements[body.index].kind
@@ -167,19 +167,19 @@ extension Execution {
         return row?.items[Int(place)].value
     }
 
-    /// Whether a scope that has room for a child is a loop with more to do.
+    /// Whether the scope is a loop with iterations left.
     func continuesLoop(_ active: ActiveElement) throws -> Bool {
         guard active.record.kind == .multiInstanceBody, let loop = try state.loop(active.key),
             loop.created < loop.count
         else { return false }
-        // Of a parallel loop without a bound the next one is on its way already.
+        // An unbounded parallel loop has already queued its next instance.
         if let definition = active.element.loop, definition.isSequential || definition.concurrency != nil {
             enqueue(.resume(event: LoopBehavior.number, active.key))
         }
         return true
     }
 
-    /// What the end of an inner instance means for its loop; nil for any other element, and when the loop is ending.
+    /// The effect of a completed inner instance on its loop; nil for other elements, and when the loop is ending.
     func loopPass(of active: ActiveElement) throws -> LoopPass? {
         guard active.isLoopInstance, let definition = active.element.loop,
             let scope = active.record.scopeKey, let body = try state.elementInstance(scope), body.state == .activated,
@@ -208,7 +208,8 @@ extension Execution {
         let others = body.activeChildren - (active.isNew ? 0 : 1)
         let completed = loop.completed + 1
         let terminated = loop.created - completed - others
-        // Those of a parallel loop that are still to be created count as active: when they come is the engine's affair.
+        // Instances of a parallel loop that are not created yet count as active, since their timing is internal to the
+        // engine.
         let remaining = definition.isSequential ? others : loop.count - completed - terminated
         let counters: [TextID: FEELValue] = [
             TextID("numberOfInstances"): .number(Decimal(Int64(loop.count))),
@@ -243,30 +244,30 @@ extension Execution {
 
     // MARK: The end
 
-    /// Says what an inner instance gives to what holds it.
+    /// Records an inner instance's result in its loop or ad-hoc sub-process.
     func note(_ pass: LoopPass) throws {
         if let completion = pass.completion { try emit(completion) }
         if let joining = pass.joining { try emit(joining) }
         if let added = pass.added { try emit(LoopResultAdded(added)) }
         if pass.added != nil || pass.completion?.result.isEmpty == false { try updateOutputCollection(of: pass.loop) }
-        // Before the instance is left: what is caught at the loop's border is still waited for.
+        // Throws before the instance is left, while the loop's boundary events are still subscribed.
         for throwEvent in pass.events { try throwEvent() }
     }
 
-    /// Ends the inner instances that are left, or waits for them; what holds them then completes.
+    /// Terminates the remaining inner instances, or waits for them. Their parent then completes.
     func stopLoop(after pass: LoopPass) throws {
         guard pass.endsRemaining else { return try emit(LoopClosed(key: pass.loop)) }
         try enterCompleting(try located(pass.loop))
         enqueue(.terminateChildren(scope: pass.loop))
     }
 
-    /// Whether an element may complete: a loop first gives its results, which may take more than one step.
+    /// Whether an element may complete: a loop first collects its results, which may take more than one step.
     func endsLoop(_ active: ActiveElement) throws -> Bool {
         let isAdHoc = active.record.kind == .adHocSubProcess
         guard isAdHoc || active.record.kind == .multiInstanceBody, let loop = try state.loop(active.key) else {
             return true
         }
-        // Nobody is to choose any more.
+        // Cancels the worker's job and the pending tokens.
         if isAdHoc {
             try dropWork(of: active.record)
             try dropFlows(of: active.record, instance: active.instance)
@@ -279,7 +280,7 @@ extension Execution {
         }
         if let output {
             var json = try state.loop(active.key)?.results ?? []
-            // Those that a completion condition has spared have no result.
+            // Items skipped by a completion condition have no result.
             if !isAdHoc { for _ in loop.created..<loop.count { json += Array("null,".utf8) } }
             try checkLoopBytes(json.count, "results", of: active)
             if !json.isEmpty { json.removeLast() }
@@ -294,7 +295,7 @@ extension Execution {
         return true
     }
 
-    /// Whether an element may be terminated: a loop first drops what is stored of it.
+    /// Whether an element may be terminated: a loop first drops its rows.
     func dropLoop(_ record: ElementInstanceRecord) throws -> Bool {
         guard record.kind == .multiInstanceBody || record.kind == .adHocSubProcess,
             let loop = try state.loop(record.key)
@@ -323,19 +324,19 @@ extension Execution {
 
 /// One inner instance of a loop, or of an ad-hoc sub-process, that completes.
 struct LoopPass {
-    /// What holds it.
+    /// The key of the loop or ad-hoc sub-process.
     var loop: Key
     var completion: LoopInstanceCompleted?
     var joining: LoopResultsJoined?
-    /// A result that has no place of its own.
+    /// A result that is appended instead of having a fixed position.
     var added: LoopInstanceRecord?
-    /// Whether the loop ends with it, whatever is left to do.
+    /// Whether the loop ends with it, even if iterations remain.
     var isLast = false
     /// Whether others that are active are terminated then.
     var endsRemaining = true
-    /// What a worker is asked next.
+    /// The worker's next job.
     var nextJob: JobRecord?
-    /// What the loop throws by itself.
+    /// The events that the loop throws.
     var events: [PreparedThrow] = []
 }
 
@@ -345,7 +346,7 @@ extension ActiveElement {
 }
 
 extension Element {
-    /// An activity that is done more than once, as its surroundings see it.
+    /// The multi-instance body of a looping activity, which has its flows and boundary events.
     var loopBody: Element {
         var element = Element(id: id, name: name, kind: .multiInstanceBody, parent: parent)
         element.incoming = incoming

@@ -3,10 +3,10 @@ import FEEL
 import Records
 
 extension Execution {
-    /// Evaluates what the loop throws after one more inner instance: to all who wait for it, or outwards from the loop,
-    /// whose boundary events may catch it. It says how far the loop has come.
+    /// Evaluates the events that the loop throws after an inner instance completes: signals, or escalations that its
+    /// boundary events may catch. They carry the loop's progress.
     ///
-    /// - Parameter counters: what conditions of loops see.
+    /// - Parameter counters: the variables that loop conditions see.
     func preparedEvents(
         of loop: LoopDefinition,
         completed: Int32,

@@ -56,7 +56,7 @@ extension Execution {
             append(pending.result)
         }
         if json.count > 1 { json.removeLast() }
-        // The instance pays for the time that this takes.
+        // Charged to the instance's budget.
         expressionSteps += json.count / 8
         return json + [UInt8(ascii: "]")]
     }

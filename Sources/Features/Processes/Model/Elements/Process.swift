@@ -1,8 +1,7 @@
 import BPMNModel
 
-/// The process itself. An instance is active from the beginning, unless event sub-processes wait in it or somebody
-/// listens to its start: then it is activated like any other scope, and what was on its way inside meanwhile begins
-/// after that.
+/// The process itself. An instance is active immediately, unless it has event sub-processes or start listeners. It is
+/// then activated like any other scope, and tokens that arrived in the meantime continue afterwards.
 struct ProcessBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         var active = active
@@ -18,16 +17,16 @@ struct ProcessBehavior: ElementBehavior {
 }
 
 extension ElementInstanceRecord {
-    /// Whether it is a start event that has mapped what came with it, and waits until its process begins. Those of
-    /// event sub-processes wait for nothing.
+    /// Whether it is a start event that has applied its mappings and waits for its process to be activated. Start
+    /// events of event sub-processes never wait.
     var awaitsProcess: Bool { kind == .startEvent && state == .activated && scopeKey == processInstanceKey }
 }
 
 extension Execution {
     private static let noFlow: Int32 = -1
 
-    /// Whether a start event with listeners has to wait until its process begins. What it maps is there before that:
-    /// the process may need it to begin.
+    /// Whether a start event with listeners must wait for its process to be activated. Its mappings are applied first,
+    /// because the activation may need them.
     func awaitsProcess(_ active: ActiveElement) throws -> Bool {
         guard active.element.kind == .startEvent, active.record.scopeKey == active.instance.key,
             try state.elementInstance(active.instance.key)?.state == .activating
@@ -39,7 +38,7 @@ extension Execution {
         return true
     }
 
-    /// Keeps what would enter an element until its scope is activated: an incident or a listener is in the way.
+    /// Holds a token until its scope is activated, which an incident or a listener has delayed.
     func hold(element index: Int, flow: Int32?, scope: ElementInstanceRecord) throws {
         try emit(
             FlowArrived(

@@ -11,8 +11,7 @@ struct ScopeBehavior: ElementBehavior {
 }
 
 extension Execution {
-    /// Arms what waits on behalf of a scope, and begins at `start`; without one, whoever activates it puts something
-    /// inside.
+    /// Opens a scope's subscriptions and enters `start`. Without `start`, the caller places an element inside.
     func activateScope(_ active: ActiveElement, start: Int?, chain: [Key]) throws {
         var active = active
         let triggers = try prepareTriggers(active.attachedEvents, for: active, chain: chain)

@@ -1,29 +1,28 @@
 import BPMNModel
 
-/// Takes all flows whose condition holds, else the default flow. Where several come in, it first waits for all that can
-/// still come.
+/// Takes all flows whose condition holds, else the default flow. With several incoming flows, it first waits for all
+/// tokens that can still arrive.
 struct InclusiveGatewayBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         try execution.leave(active, flows: try execution.takenFlows(active))
     }
 }
 
-/// A gateway at which flows wait for others, or which waits for others itself.
+/// A gateway that is waiting for more tokens.
 private struct WaitingGateway {
     let index: Int
-    /// Flows of which nothing more is expected.
+    /// The incoming flows on which no further token is expected.
     let arrived: [Int32]
-    /// From where something can still come to it that it has to wait for.
+    /// The elements from which a token that it must wait for can still arrive.
     let upstream: Set<Int>
-    /// Whether there is a flow that it still lacks.
+    /// Whether an incoming flow still lacks a token.
     let isIncomplete: Bool
-    /// For a complex gateway: what it was activated by.
+    /// For a complex gateway: the record of its activation.
     let activation: ComplexGatewayRecord?
 }
 
 extension Execution {
-    /// A flow reached a gateway that decides by itself when it goes on: this is asked whenever something in the scope
-    /// has moved or ended.
+    /// A token reached a synchronizing gateway, which is re-evaluated whenever something in its scope moves or ends.
     func arrive(atSynchronizing index: Int, flow: Int32, scope: ElementInstanceRecord) throws {
         try emit(
             FlowArrived(
@@ -39,11 +38,11 @@ extension Execution {
         enqueue(.childEnded(scope: scope.key))
     }
 
-    /// Lets a gateway go on, or begin anew, to which nothing more can come: each of its incoming flows was taken, or no
-    /// element that is active in the scope leads to one that was not (camunda8.md, section 2.11). It uses up one of
-    /// each; of a flow that was taken twice the other one is left, and goes on after it.
+    /// Fires or resets a gateway that no more tokens can reach: each incoming flow has a token, or no active element in
+    /// the scope leads to one that has none (camunda8.md, section 2.11). It consumes one token per flow, and a second
+    /// token on a flow waits for the next firing.
     ///
-    /// - Returns: whether there was one.
+    /// - Returns: whether there was such a gateway.
     func passSynchronizingGateway(in scope: ActiveElement) throws -> Bool {
         guard let gateways = scope.instance.process.synchronizingGateways[scope.index] else { return false }
         let activations = try state.complexGateways(scope: scope.key)
@@ -62,15 +61,14 @@ extension Execution {
         return true
     }
 
-    /// One behind another waits for it. Of those in a circle, one does not wait for what may as well come by a flow
-    /// that has arrived (BPMN 2.0.2, clause 13.4.3): so the join of an inner block comes before that of the block
-    /// around it.
+    /// A gateway waits for those upstream of it. In a cycle, it does not wait for a token that could also arrive on a
+    /// flow that already has one (BPMN 2.0.2, clause 13.4.3), so an inner block's join fires before the outer block's.
     private func first(of waiting: [WaitingGateway], in scope: ActiveElement) -> WaitingGateway? {
         let first = waiting.first { gateway in
             !waiting.contains { $0.index != gateway.index && gateway.upstream.contains($0.index) }
         }
         if let first { return first }
-        // What stands behind the circle waits for all of it.
+        // A gateway downstream of the cycle waits for all of it.
         let circle = waiting.filter { gateway in
             waiting.allSatisfy { !gateway.upstream.contains($0.index) || $0.upstream.contains(gateway.index) }
         }
@@ -110,7 +108,7 @@ extension Execution {
         )
     }
 
-    /// Leaves out those to which something can still come.
+    /// Removes the gateways that a token can still reach.
     private func removeAwaiting(_ waiting: inout [WaitingGateway], in scope: ActiveElement) throws {
         let pageLimit = 100
         var count: Int32 = 0
@@ -128,13 +126,13 @@ extension Execution {
                 let index = try scope.instance.process.place(of: child.elementID)
                 waiting.removeAll { $0.upstream.contains(index) }
             }
-            // Looking takes time as well, and the instance pays for it.
+            // The scan is charged to the instance's budget.
             expressionSteps += page.count
             count += Int32(page.count)
             last = page.last?.key
             guard page.count == pageLimit else { break }
         }
-        // What is on its way could come from anywhere; where it goes, this is asked again.
+        // A token in transit could be anywhere, so check again when it arrives.
         if let record = try state.elementInstance(scope.key), record.activeChildren > count {
             waiting.removeAll(where: \.isIncomplete)
         }

@@ -1,7 +1,7 @@
 import BPMNModel
 
-/// Intermediate throw events and end events: none events pass, others throw what they are defined to. What is
-/// thrown besides comes last, so that a failure before leaves nothing half done.
+/// Intermediate throw events and end events. None events pass through, and others throw their definition. Additional
+/// definitions are thrown last, so that an earlier failure leaves nothing half done.
 struct ThrowEventBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         let further = active.element.furtherEvents.map { EventBehaviors.behavior(of: $0) }

@@ -21,7 +21,7 @@ struct UserTaskBehavior: ElementBehavior {
         guard try roles.contains(where: { try execution.isListenedTo(active.element, as: $0) }) else {
             return try execution.emit(UserTaskCreated(task))
         }
-        // Nobody has it until all who listen have agreed.
+        // The task is unassigned until all listeners have accepted it.
         var creation = UserTaskChangeRecord(elementInstanceKey: active.key, role: .creatingListener)
         creation.attributes = task.attributes
         task.assignee = nil

@@ -2,8 +2,8 @@ import BPMNModel
 package import Identifiers
 import Records
 
-/// The process engine at work in one group. It remembers compiled definitions and cluster variables; what happens is
-/// said by commands and events, in steps of an `Execution`.
+/// The process engine of one group. It caches compiled definitions and cluster variables. Commands and events define
+/// its behaviour, in steps of an `Execution`.
 package final class Engine: ModuleRuntime {
     let environment: EngineEnvironment
     let definitions = DefinitionCache()
@@ -42,7 +42,7 @@ package final class Engine: ModuleRuntime {
         messageCursors.removeAll()
     }
 
-    // MARK: What happens by itself
+    // MARK: Scheduled work
 
     private func schedule(of state: any GroupState) -> any ScheduleReader {
         guard let schedule = state as? any ScheduleReader else {
@@ -75,7 +75,7 @@ package final class Engine: ModuleRuntime {
             .map { Continuation(key: $0.key, payer: .tree($0.payerKey), command: .continueSteps($0.key)) }
     }
 
-    /// A parallel loop of jobs is, once workers have begun to complete them and many are open.
+    /// True for a parallel loop of jobs, once workers have started completing them and many are open.
     package func isAhead(_ continuation: Continuation, in state: any GroupState) throws -> Bool {
         guard let steps = try state.continuation(continuation.key)?.steps, steps.count == 1,
             case .resume(LoopBehavior.number, let key) = steps[0], let body = try state.elementInstance(key),
@@ -126,7 +126,7 @@ package final class Engine: ModuleRuntime {
         reason: String,
         in state: any GroupState
     ) throws -> InternalCommand? {
-        // A batch operation goes on with its next item.
+        // A batch operation continues with its next item.
         if mark.kind == .batchItem {
             let item = try state.batchItem(Key(mark.id))
             return item?.state == .active ? InternalCommand(FailBatchItem(key: Key(mark.id), reason: reason)) : nil
@@ -142,7 +142,7 @@ package final class Engine: ModuleRuntime {
         record.liftedBy.map { "Deploy a corrected version of \(QuarantineText.words(for: $0))" }
     }
 
-    /// What a crash while executing a mark's input is blamed on; nil when what it named is gone.
+    /// The subject to quarantine after a crash while executing a mark's input; nil if it no longer exists.
     package func subject(of mark: ExecutionMark, state: any GroupState) throws -> QuarantineSubject? {
         let key = Key(mark.id)
         switch mark.kind {
@@ -169,7 +169,7 @@ package final class Engine: ModuleRuntime {
         case .continuation:
             guard let root = try state.continuation(key)?.rootInstanceKey else { return nil }
             if root == Key(0) { return .continuation(key) }
-            // Whichever instance of the tree it was, the others' steps are in it, too.
+            // The steps may belong to any instances of the tree.
             return .tree(root)
         default: return nil
         }

@@ -9,7 +9,7 @@ struct ConditionReader {
 }
 
 extension ProcessModel {
-    /// The conditional events of running instances, by the names of the variables whose changes count for them.
+    /// The conditional events of running instances, by the names of the variables that trigger them.
     func conditionReaders() -> [TextID: [ConditionReader]] {
         var readers: [TextID: [ConditionReader]] = [:]
         for (element, event) in elements.flatMap({ element in (element.event?.parts ?? []).map { (element, $0) } }) {
@@ -25,10 +25,10 @@ extension ProcessModel {
     }
 }
 
-/// Asks many conditions for variables that have changed, some in each step.
+/// Evaluates many conditions after a variable change, some in each step.
 struct VariableChanges: Resumable {
     static let number: UInt8 = 37
-    /// Each condition rests by itself.
+    /// Each condition handles a suspension itself.
     static let restsWithInstance = false
 
     static func resume(_ key: Key, in execution: Execution) throws { try execution.askFurtherConditions(key) }
@@ -48,8 +48,8 @@ extension Execution {
         }
     }
 
-    /// Has the conditions asked next that see what the last step has changed: each of them once, from the outermost
-    /// scope inwards. Of too many for one step, the first ones come first.
+    /// Queues the conditions that see the last step's changes: each once, from the outermost scope inwards. If there
+    /// are too many for one step, the oldest go first.
     func askConditions() throws {
         guard !variableChanges.isEmpty || !conditionsToAsk.isEmpty else { return }
         let written = variableChanges.sorted { $0.key < $1.key }
@@ -140,10 +140,10 @@ extension Execution {
         return Array(found.sorted().prefix(limit))
     }
 
-    /// Leaves out the conditions from which another variable hides the one that has changed.
+    /// Omits the conditions for which the changed variable is shadowed.
     private func outermostFirst(_ keys: [Key], seeing changes: [VariableChange], of instance: Key) throws -> [Key] {
         guard !keys.isEmpty else { return [] }
-        // Looking takes time as well, and the instance pays for it.
+        // The scan is charged to the instance's budget.
         count(furtherSteps: keys.count / 4)
         let readers = try self.instance(instance).process.conditionReaders
         var relevant: [TextID: [VariableChange]] = [:]
@@ -160,7 +160,7 @@ extension Execution {
             let chain = try scopeChain(host)
             let isSeen = try (relevant[TextID(subscription.elementID)] ?? []).contains { change in
                 guard let place = chain.firstIndex(of: change.scopeKey) else { return false }
-                // A variable of the same name further inside hides it.
+                // An inner variable of the same name shadows it.
                 return try !chain[..<place].contains {
                     try state.variable(change.name, scope: $0, processInstance: instance) != nil
                 }
@@ -170,7 +170,7 @@ extension Execution {
         return seen.sorted { ($0.depth, $0.key) < ($1.depth, $1.key) }.map(\.key)
     }
 
-    /// Asks the conditions for which something has changed while their instance was suspended.
+    /// Evaluates the conditions whose variables changed while their instance was suspended.
     func askHeldConditions(of instance: Key) throws {
         for subscription in try state.conditionSubscriptions(processInstance: instance).sorted(by: { $0.key < $1.key })
         where subscription.hasChanged {
@@ -179,7 +179,7 @@ extension Execution {
         }
     }
 
-    /// Whether something around an element instance is being ended, and soon that as well.
+    /// Whether an enclosing scope is ending, so that the element instance will end too.
     ///
     /// - Parameter chain: its key and those of the scopes around it, innermost first.
     func isEnding(_ chain: [Key]) throws -> Bool {

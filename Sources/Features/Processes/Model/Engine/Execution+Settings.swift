@@ -2,9 +2,9 @@ import BPMNModel
 import FEEL
 import Identifiers
 
-/// Values of the settings that tasks have for people: who, until when.
+/// Evaluates the settings of user tasks, such as assignees and due dates.
 extension Execution {
-    /// A text; null and the empty text are none.
+    /// A string; nil for null or an empty string.
     func evaluateOptionalText(
         _ expression: ModelExpression?,
         _ what: String,
@@ -51,7 +51,7 @@ extension Execution {
         }
     }
 
-    /// A date and time, and the moment that it stands for; null and the empty text are none.
+    /// A date-time and its instant; nil for null or an empty string.
     func evaluateDate(
         _ expression: ModelExpression?,
         _ what: String,

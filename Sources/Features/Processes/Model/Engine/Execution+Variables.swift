@@ -5,7 +5,7 @@ import Records
 extension Execution {
     /// Writes a variable exactly in a scope.
     func setLocal(_ name: String, _ value: [UInt8], scope: Key, instance: Key) throws {
-        // The variables of a sub-process are checked when it begins, and when a client sets them.
+        // The variables of a sub-process are checked when it starts, and when a client sets them.
         if scope == instance { try checkType(of: name, value, in: scope, instance: instance) }
         if let known = try state.variable(name, scope: scope, processInstance: instance) {
             try update(known, value)
@@ -25,7 +25,7 @@ extension Execution {
                 return try update(known, value)
             }
         }
-        // What leaves the process itself stays there: it may have the variable already.
+        // A variable that propagates from the process itself stays there, and may already exist.
         if chain.last != instance, let known = try state.variable(name, scope: instance, processInstance: instance) {
             return try update(known, value)
         }
@@ -55,7 +55,7 @@ extension Execution {
         try note(.create, of: name, scope: scope, instance: instance)
     }
 
-    /// Variables of a new scope that surely holds none yet.
+    /// Creates variables in a new scope that is known to be empty.
     func createAll(_ document: VariableDocument, scope: Key, instance: Key) throws {
         for entry in document.entries { try create(entry.name, entry.value, scope: scope, instance: instance) }
     }
@@ -106,11 +106,11 @@ extension Execution {
         guard !mappings.isEmpty else { return }
         let outer = chain.dropFirst()
         var local: [TextID: FEELValue] = [:]
-        // What sources see instead of stored variables.
+        // The values that sources see instead of stored variables.
         var visible: [TextID: FEELValue] = [:]
         var order: [TextID] = []
         if !active.isNew {
-            // What an earlier try has left in the element's own scope is not what this one begins with.
+            // Ignores values that an earlier attempt left in the element's own scope.
             for name in mappings.map({ TextID($0.target[0]) }) where visible[name] == nil {
                 visible[name] = try stored(name.text, chain: outer, instance: active.instance.key) ?? .null
             }
@@ -136,11 +136,11 @@ extension Execution {
         }
     }
 
-    /// Runs the output mappings: what they name leaves the element, nothing else. A nested target keeps its siblings.
+    /// Runs the output mappings. Only their targets propagate, and a nested target keeps its siblings.
     func applyOutputMappings(_ active: ActiveElement, chain: [Key]) throws {
         let mappings = active.element.outputMappings
         guard !mappings.isEmpty else { return }
-        // What an instance of a loop adds to the results may be a variable of its own (camunda8.md, section 2.13).
+        // The output element of a loop instance may be one of its local variables (camunda8.md, section 2.13).
         let targets = active.isLoopInstance ? chain[...] : chain.dropFirst()
         var results: [(name: String, value: FEELValue)] = []
         for mapping in mappings {
@@ -157,7 +157,7 @@ extension Execution {
         let document = VariableDocument(
             results.map { .init(name: $0.name, value: VariableConversion.json(of: $0.value)) }
         )
-        // All or none are written, because a new try evaluates them all again.
+        // All or none are written, because a retry evaluates them all again.
         for entry in document.entries {
             try checkType(of: entry.name, entry.value, along: targets, instance: active.instance.key)
         }

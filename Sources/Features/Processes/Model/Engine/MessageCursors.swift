@@ -1,7 +1,7 @@
 import Records
 
-/// Where the searches in long lists of buffered messages and of subscriptions have got to, so that the next one need
-/// not read the same rows again. Cursors only save reads: with or without them, a search finds the same rows.
+/// Positions in long lists of buffered messages and subscriptions, so that the next search need not read the same rows
+/// again. Cursors only save reads, and never change a search's result.
 final class MessageCursors {
     /// The messages and subscriptions of one name, correlation key and tenant.
     struct Address: Hashable {
@@ -26,7 +26,7 @@ final class MessageCursors {
         }
     }
 
-    /// A process that takes buffered messages, by a start event or by any other.
+    /// A process that consumes buffered messages, through a start event or any other.
     struct Consumer: Hashable {
         var processID: TextID
         var start: Key?

@@ -1,6 +1,6 @@
 import Identifiers
 
-/// What receipts of the engine's commands say.
+/// The receipts of the engine's commands.
 extension Receipt {
     private enum Kind {
         static let deployment: UInt16 = 1
@@ -13,10 +13,10 @@ extension Receipt {
         static let redirection: UInt16 = 33
     }
 
-    /// One time that a job was handed out.
+    /// One activation of a job.
     package struct Activation: Hashable, Sendable {
         package var job: Key
-        /// Counts the times, from 1.
+        /// Counted from 1.
         package var number: Int32
 
         package init(job: Key, number: Int32) {
@@ -25,8 +25,8 @@ extension Receipt {
         }
     }
 
-    /// What was deployed, and the transfer that brings it to the groups of instances, if one was needed: the answer
-    /// waits for its arrival.
+    /// The deployed keys, and the transfer to the groups of instances if one was needed. The response waits for that
+    /// transfer.
     package static func deployment(_ key: Key, definitions: [Key], transfer: Int64?) -> Receipt {
         Receipt(kind: Kind.deployment, numbers: [key.rawValue, transfer ?? 0] + definitions.map(\.rawValue))
     }
@@ -43,12 +43,12 @@ extension Receipt {
         Receipt(kind: Kind.correlation, numbers: [message.rawValue, processInstance.rawValue])
     }
 
-    /// A change of a user task that listeners are asked about.
+    /// A change of a user task that has listeners.
     package static func userTaskChange(_ task: Key) -> Receipt {
         Receipt(kind: Kind.userTaskChange, numbers: [task.rawValue])
     }
 
-    /// Something that is done once the transfer with this sequence has reached all groups of instances.
+    /// A request that is done once the transfer with this sequence has reached all groups of instances.
     static func transfer(_ sequence: Int64) -> Receipt { Receipt(kind: Kind.transfer, numbers: [sequence]) }
 
     /// The request was not executed, and will not be under this number.
@@ -56,11 +56,11 @@ extension Receipt {
         Receipt(kind: Kind.redirection, numbers: [Int64(group.rawValue)])
     }
 
-    /// In place of the instance of a correlation: it is on its way, or has found nobody.
+    /// Placeholders for a correlation's instance: the message is in transit, or has found no subscription.
     static let undecided = Key(0)
     static let nobody = Key(-1)
 
-    /// What conditions have started: definitions and instances.
+    /// The definitions and instances that a condition evaluation started.
     package static func evaluation(_ key: Key, instances: [(definition: Key, instance: Key)]) -> Receipt {
         Receipt(
             kind: Kind.evaluation,
@@ -103,8 +103,8 @@ extension Receipt {
         return hasSlot ? numbers.last.flatMap { Slot(number: Int($0)) } : nil
     }
 
-    /// Whether this says more than another receipt of the same request. Only a correlation changes: it is decided
-    /// later, and is tried anew if it found nobody.
+    /// Whether this is newer than another receipt of the same request. Only a correlation's receipt changes: it is
+    /// decided later, and is retried if it found no subscription.
     func supersedes(_ other: Receipt) -> Bool {
         guard let new = correlation, let old = other.correlation, old.processInstance <= Self.undecided else {
             return false
@@ -123,7 +123,7 @@ extension Receipt {
         kind == wanted && numbers.count >= 2 ? (Key(numbers[0]), Key(numbers[1])) : nil
     }
 
-    /// Whether this is what is kept of an answer; the way of a deployment is not part of that.
+    /// Whether this is the receipt of a result. A deployment's transfer is ignored.
     package func stands(for answer: Answer) -> Bool {
         if let slot { return self == answer.receipt?.following(slot) }
         guard let deployment else { return self == answer.receipt }
@@ -131,9 +131,9 @@ extension Receipt {
     }
 }
 
-/// What the repetition of a request is told.
+/// Results for retried requests.
 extension Execution {
-    /// What a request with this receipt came to, where the receipt says all of it.
+    /// The result of a retried request that its receipt fully determines.
     func repetition(_ receipt: Receipt, tenantID: String) throws -> Repetition {
         if let (key, definitions, transfer) = receipt.deployment {
             return try deployment(key, definitions, transfer, tenantID: tenantID)
@@ -146,7 +146,8 @@ extension Execution {
         if let (message, instance) = receipt.correlation {
             if instance == Receipt.nobody { return .none }
             if instance == Receipt.undecided {
-                // The receipt has come with its slot, and the group that sent the message waits for the outcome.
+                // The receipt has moved here with its slot, and the group that sent the message is waiting for the
+                // outcome.
                 if let sender = message.group, sender != group { return .redirected(to: sender) }
                 return try state.isUnderWay(message) ? .pending(awaitedInstance: nil) : .none
             }
@@ -175,7 +176,7 @@ extension Execution {
     }
 
     func creation(_ key: Key, _ definition: Key, _ command: Command.CreateInstance) throws -> Repetition {
-        // The receipt may have come with its slot, while the instance stays where it is.
+        // The receipt may have moved here with its slot, while the instance stays where it is.
         if let keeper = key.group, keeper != group {
             if command.awaitedResult != nil { return .redirected(to: keeper, instance: key) }
             if try state.definition(definition) == nil { return .redirected(to: keeper) }
@@ -208,8 +209,8 @@ extension Execution {
         )
     }
 
-    /// A job as it was handed out, unless this activation of it is over, or its time is up and only nobody has said so
-    /// yet. Its variables are those of now.
+    /// A job as it was activated, with its current variables; nil if that activation has ended or its deadline has
+    /// passed.
     func handedOut(_ activation: Receipt.Activation, _ command: Command.ActivateJobs) throws
         -> Answer.ActivatedJob?
     {
@@ -231,7 +232,7 @@ extension Repetition {
 }
 
 extension Rejection {
-    /// The end of an instance whose result is waited for.
+    /// The rejection for an awaited instance that was terminated.
     static func terminated(_ instance: Key) -> Rejection {
         Rejection(.invalidState, "Expected process instance \(instance) to complete, but it was terminated")
     }

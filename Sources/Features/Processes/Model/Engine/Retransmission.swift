@@ -1,29 +1,29 @@
 import Identifiers
 import Records
 
-/// Sends again what other groups have not acknowledged.
+/// Resends transfers that other groups have not acknowledged.
 ///
-/// A receiver takes transfers in order only, so one that is lost makes it drop all behind it. The leader's upkeep sends
-/// the first few again; when the last of those is acknowledged, more follow at once, until the outbox has no more. That
-/// is remembered in memory alone: whoever forgets it begins again with the next upkeep.
+/// A receiver accepts transfers only in order, so it drops all that follow a lost one. The leader's periodic
+/// maintenance resends the first few. When the last of those is acknowledged, more follow immediately, until the outbox
+/// is empty. This state is only in memory; if it is lost, the next maintenance starts again.
 final class Retransmission {
     typealias Sending = (command: InternalCommand, to: GroupID)
 
-    /// So many groups are sent to at once.
+    /// The number of groups that are sent to at once.
     private static let waveWidth = 32
-    /// What follows an acknowledgement at most.
+    /// The most that is sent after one acknowledgement.
     private static let windowCount = 128
     private static let windowBytes = 4 << 20
 
-    /// For each group that may lack more, the last sequence that was sent again.
+    /// For each group that may be missing more, the last sequence that was resent.
     private var ends: [GroupID: Int64] = [:]
     /// The last group that a wave has reached; nil when it has reached all.
     private var reached: GroupID?
     /// How many transfers that wave brings to each group at most.
     private var waveLimit = 0
 
-    /// The oldest transfers to the next groups that lack some, at most `limit` to each. Many groups get theirs in a
-    /// wave that goes on as they acknowledge: a thousand that woke at once would miss their heartbeats.
+    /// The oldest transfers to the next groups that are missing some, at most `limit` to each. Groups are served in a
+    /// wave that advances as they acknowledge, because a thousand that woke at once would miss their heartbeats.
     func wave(from source: GroupID, limit: Int, in state: any GroupState) throws -> [Sending] {
         let isUnderWay = reached != nil
         waveLimit = limit
@@ -31,7 +31,7 @@ final class Retransmission {
         return found.isEmpty && isUnderWay ? try wave(from: source, limit: limit, in: state) : found
     }
 
-    /// What is to be sent now that a group has acknowledged something; mostly nothing.
+    /// The transfers to send after a group's acknowledgement; usually none.
     func continueWave(after target: GroupID, from source: GroupID, in state: any GroupState) throws -> [Sending] {
         guard reached != nil, try state.outbox(targetGroup: target, limit: 1).isEmpty else { return [] }
         return try advance(by: 1, from: source, limit: waveLimit, in: state)
@@ -66,7 +66,7 @@ final class Retransmission {
         }
     }
 
-    /// What is to be sent now that a transfer has been acknowledged; mostly nothing.
+    /// The transfers to send after one was acknowledged; usually none.
     func resume(after sequence: Int64, to target: GroupID, from source: GroupID, in state: any GroupState) throws
         -> [InternalCommand]
     {
@@ -76,7 +76,7 @@ final class Retransmission {
         let prefix: [IndexValue] = [.integer(Int64(target.rawValue))]
         var last = OutboxRecord.ID(targetGroup: target, sequence: sequence)
         var (commands, bytes) = ([InternalCommand](), 0)
-        // One at a time, for each may be large.
+        // One at a time, because each may be large.
         while let record = try rows.scan(OutboxRecord.target, prefix, after: last, limit: 1).first {
             guard commands.count < Self.windowCount, bytes < Self.windowBytes else {
                 ends[target] = last.sequence

@@ -1,6 +1,6 @@
 import Records
 
-/// What the state says about slots, which every message and subscription asks for.
+/// Caches the slot table and the current move, which every message and subscription reads.
 final class SlotCache {
     struct Contents {
         /// Nil where there is one group of instances.
@@ -9,7 +9,7 @@ final class SlotCache {
     }
 
     private var known: Contents?
-    /// Whether the input at hand has changed any of it.
+    /// Whether the current input has changed any of it.
     private(set) var hasChanged = false
 
     func contents(of state: any GroupState) throws -> Contents {

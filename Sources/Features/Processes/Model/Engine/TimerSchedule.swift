@@ -2,14 +2,14 @@ import BPMNModel
 import FEEL
 import Identifiers
 
-/// When a timer is due, and how it goes on.
+/// When a timer is due, and how it repeats.
 struct TimerSchedule {
     struct Fault: Error {
         var message: String
     }
 
     var dueAt: GroupTime
-    /// Repetitions after the first; -1 without end.
+    /// Repetitions after the first; -1 for unlimited.
     var repetitions: Int64
     /// The text of a cycle, to find the next due time.
     var cycle: String?
@@ -39,7 +39,7 @@ struct TimerSchedule {
         self.cycle = cycle
     }
 
-    /// The timer that follows one that was triggered. It keeps the rhythm; what was missed is fired once.
+    /// The successor of a triggered timer. It keeps to the cycle, and missed occurrences fire once.
     static func next(after record: TimerRecord, now: GroupTime, rules: any TimeZoneRules) throws -> TimerRecord? {
         guard let text = record.cycle, record.repetitions != 0 else { return nil }
         var next = record
@@ -83,7 +83,7 @@ struct TimerSchedule {
 }
 
 extension TimerInterval {
-    /// The time so much later; nil out of range.
+    /// Adds the interval to a time; nil if the result is out of range.
     func added(to time: GroupTime) -> GroupTime? {
         var start = time.rawValue
         if months != 0 {
@@ -98,9 +98,9 @@ extension TimerInterval {
     }
 }
 
-/// A cycle, ready to say when it is due.
+/// A parsed timer cycle.
 struct TimerCycle {
-    /// -1 without end.
+    /// -1 for unlimited.
     let repetitions: Int64
     private let start: GroupTime?
     private let rhythm: Rhythm
@@ -136,7 +136,7 @@ struct TimerCycle {
         }
     }
 
-    /// The first due time after `now` in the rhythm of `due`.
+    /// The first occurrence after `now` in the cycle through `due`.
     func nextDue(after due: GroupTime, now: GroupTime) throws -> GroupTime {
         switch rhythm {
         case .cron(let cron): return try TimerCycle.next(of: cron, after: max(due, now))
@@ -150,7 +150,7 @@ struct TimerCycle {
             }
             var next = try TimerCycle.checked(interval.added(to: due))
             while next <= now {
-                // As many at once as surely stay before now: a month has at most 31 days.
+                // Skips as many intervals as certainly stay before now; a month has at most 31 days.
                 let longest = Int128(interval.months) * 31 * 86_400_000 + Int128(interval.milliseconds)
                 let count = max(1, (Int128(now.rawValue) - Int128(next.rawValue)) / longest)
                 let jump = TimerInterval(

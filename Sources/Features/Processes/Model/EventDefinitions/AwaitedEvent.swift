@@ -1,17 +1,17 @@
 import BPMNModel
 import Records
 
-/// A kind of event that is waited for: each wait is a row of its own.
+/// A kind of event that can be waited for. Each subscription is a row.
 protocol AwaitedEvent: EventBehavior {
     associatedtype Subscription: EventSubscription
 
-    /// Ends what starts instances of a definition.
+    /// Closes a definition's start subscriptions.
     ///
-    /// - Returns: by name, the keys of what a later version may go on with.
+    /// - Returns: by name, the keys that a later version may reuse.
     static func closeStarts(of definition: Key, in execution: Execution) throws -> [TextID: Key]
 }
 
-/// The row of an event that is waited for on behalf of an element instance.
+/// The row of an element instance's subscription to an event.
 protocol EventSubscription: Record where ID == Key {
     associatedtype Opened: InsertsRow where Opened.Row == Self
 
@@ -20,13 +20,13 @@ protocol EventSubscription: Record where ID == Key {
 
     /// The event to trigger.
     var elementID: String { get }
-    /// Says that it ends.
+    /// The event that closes it.
     var closed: any EventKind { get }
 
-    /// Has it wait for another event, of another definition. What it waits for stays.
+    /// Moves the subscription to an event of another definition, keeping its trigger.
     mutating func move(to event: Element, of host: ActiveElement)
 
-    /// Says that it has ended, or waits at another event now, where somebody else has to know.
+    /// Notifies other groups, if needed, that it has ended or moved.
     func hasEnded(in execution: Execution) throws
     func hasMoved(in execution: Execution) throws
 }
@@ -41,7 +41,7 @@ extension AwaitedEvent {
         try execution.state.rows(Subscription.self).scan(Subscription.element, [.key(host)])
     }
 
-    /// Ends what waits on behalf of an element instance, for the events that are meant.
+    /// Closes an element instance's subscriptions to the selected events.
     static func close(_ host: Key, _ isMeant: (_ elementID: String) -> Bool, in execution: Execution) throws {
         for subscription in try subscriptions(of: host, in: execution) where isMeant(subscription.elementID) {
             try execution.emit(subscription.closed)
@@ -49,9 +49,10 @@ extension AwaitedEvent {
         }
     }
 
-    /// Has what waits on behalf of an element instance wait at the events of its new model. What has none there ends.
+    /// Moves an element instance's subscriptions to the events of its new model, and closes those without a
+    /// counterpart.
     ///
-    /// - Parameter event: what the event with this id has become.
+    /// - Parameter event: maps an event's id to its counterpart.
     static func migrate(_ host: ActiveElement, in execution: Execution, to event: (String) -> Element?) throws {
         for var subscription in try subscriptions(of: host.key, in: execution) {
             try execution.emit(subscription.closed)

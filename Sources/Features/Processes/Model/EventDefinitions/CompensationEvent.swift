@@ -1,8 +1,7 @@
 import BPMNModel
 
-/// Undoes what has completed in the scope, and in embedded sub-processes that have completed there (camunda8.md,
-/// section 2.15). The event that throws it contains the handlers, begun one a step, and goes on when all of them have
-/// ended.
+/// Compensates the completed activities of the scope and of its completed embedded sub-processes (camunda8.md, section
+/// 2.15). The handlers run inside the throw event, started one per step, and it continues when all have ended.
 struct CompensationEvent: ResumableEvent {
     static let number: UInt8 = 36
 
@@ -21,15 +20,15 @@ struct CompensationEvent: ResumableEvent {
     }
 }
 
-/// Ends a transaction and undoes what has completed in it; then the process goes on at the transaction's cancel
-/// boundary event (BPMN 2.0.2, clause 10.3.5). That event contains the handlers.
+/// Ends a transaction and compensates its completed activities. The process then continues at the transaction's cancel
+/// boundary event, inside which the handlers run (BPMN 2.0.2, clause 10.3.5).
 struct CancelEvent: EventBehavior {
     func endScope(of active: ActiveElement, in execution: Execution) throws {
         guard var host = try active.record.scopeKey.map({ try execution.located($0) }) else {
             throw ExecutionFault("Expected '\(active.element.id)' inside a transaction")
         }
         let isCanceled = host.record.letsInsideGoOn
-        // Of a transaction that is done several times, all are canceled.
+        // All instances of a looping transaction are canceled.
         if host.isLoopInstance, let loop = host.record.scopeKey { host = try execution.located(loop) }
         guard let event = host.element.boundaryEvents.first(where: { host.model.elements[$0].event == .cancel }) else {
             throw ExecutionFault("Expected a cancel event on '\(host.element.id)', but there is none")
@@ -40,9 +39,9 @@ struct CancelEvent: EventBehavior {
 }
 
 extension Execution {
-    // MARK: What can be undone
+    // MARK: Compensable activities
 
-    /// Remembers an element instance that has completed, if something of it can be undone.
+    /// Records a completed element instance, if it or one of its children is compensable.
     func keepForCompensation(_ active: ActiveElement) throws {
         guard active.instance.process.isCompensable(active.index), let scope = try compensationScope(of: active.record)
         else { return }
@@ -63,15 +62,14 @@ extension Execution {
         )
     }
 
-    /// Whether an event sub-process inside undoes it. Of a sub-process that is done several times each instance has
-    /// one.
+    /// Whether it has a compensation event sub-process. In a looping sub-process, each instance has its own.
     private func undoesItself(_ active: ActiveElement) -> Bool {
         active.record.kind.traits.role != .wrapper
             && active.instance.process.compensationSubProcesses[active.index] != nil
     }
 
-    /// The scope in which something can be undone, as the model has it: an element of an ad-hoc sub-process belongs to
-    /// that, not to the inner instance that it was activated in.
+    /// The scope in which an element is compensated. An element of an ad-hoc sub-process belongs to that, not to its
+    /// inner instance.
     private func compensationScope(of record: ElementInstanceRecord) throws -> Key? {
         guard let scope = record.scopeKey, let around = try state.elementInstance(scope),
             around.kind == .adHocSubProcessInnerInstance
@@ -79,8 +77,8 @@ extension Execution {
         return around.scopeKey
     }
 
-    /// Of what a canceled transaction interrupts, the parts that had completed are undone as well. A process may want
-    /// that of everything that is interrupted.
+    /// When a canceled transaction interrupts a scope, its completed children are compensated too. A process may
+    /// request this for every interruption.
     func keepForCancellation(_ active: ActiveElement) throws {
         guard active.instance.process.isCompensable(active.index), let scope = active.record.scopeKey else { return }
         let isAlways = active.model.elements[0].undoesInterrupted
@@ -100,9 +98,9 @@ extension Execution {
         )
     }
 
-    // MARK: Undoing
+    // MARK: Running handlers
 
-    /// Begins the next handler that an event has called for.
+    /// Starts the next handler of a compensation event.
     fileprivate func compensateNext(_ key: Key) throws {
         guard let record = try state.elementInstance(key), record.state == .activated else { return }
         let thrower = try located(record)
@@ -112,7 +110,7 @@ extension Execution {
         try beginHandler(for: next, in: thrower)
     }
 
-    /// Begins what undoes a completed element, as a child of `thrower`.
+    /// Starts a completed element's handler, as a child of `thrower`.
     func beginHandler(for next: CompensationRecord, in thrower: ActiveElement) throws {
         if try isCommittedRegion(next, undoneIn: thrower) { return try compensateCommitted(next, in: thrower) }
         guard next.hasHandler else { return }
@@ -125,8 +123,8 @@ extension Execution {
         }
     }
 
-    /// Begins the event sub-process by which a sub-process undoes itself (BPMN 2.0.2, clause 10.7). It sees the
-    /// variables with which that has ended, and what completed in there is undone only if it says so.
+    /// Starts a sub-process's compensation event sub-process (BPMN 2.0.2, clause 10.7). It sees the variables that the
+    /// sub-process ended with. The sub-process's children are compensated only if it throws compensation itself.
     private func compensate(_ completed: CompensationRecord, by index: Int, in thrower: ActiveElement) throws {
         let instance = thrower.instance
         var handler = newElement(index, scope: thrower.key, instance: instance, consumedFlows: 0)
@@ -150,12 +148,12 @@ extension Execution {
         try activate(handler)
     }
 
-    /// An event that leads to what undoes an activity has been left.
+    /// Starts the handler after its compensation boundary event has been left.
     func beginCompensation(behind event: ActiveElement) throws {
         guard case .compensation(let definition) = event.element.event, let handler = definition.handlerID,
             let scope = event.record.scopeKey
         else { throw ExecutionFault("Expected a compensation handler behind '\(event.element.id)', but there is none") }
-        // Its listeners may answer when the event that undoes things has been terminated.
+        // Its listeners may complete after the throw event has been terminated.
         guard
             try state.elementInstance(scope)?.state == .activated || state.region(scope)?.state == .compensating
                 || isRewinding(scope)
@@ -164,14 +162,14 @@ extension Execution {
         try activate(newElement(place, scope: scope, instance: event.instance, consumedFlows: 0))
     }
 
-    /// What is undone next: what is inside of something comes before it. Nil when nothing is left, or was ever wanted.
+    /// The next element to compensate, children before their parent; nil if there is none.
     private func nextCompensation(for thrower: ActiveElement) throws -> CompensationRecord? {
         let first: CompensationRecord?
         switch thrower.element.event {
         case .compensation(let definition) where thrower.element.kind != .boundaryEvent:
             guard let scope = try compensatedScope(of: thrower) else { return nil }
             first = try state.firstCompensation(scope: scope, elementID: definition.activityID)
-            // What completes while handlers run is not meant.
+            // Activities that complete while handlers run are not compensated.
             if let first, first.key > thrower.key { return nil }
         case .cancel where thrower.element.kind == .boundaryEvent:
             first = try thrower.record.waitsFor.flatMap { try state.firstCompensation(scope: $0) }
@@ -186,8 +184,8 @@ extension Execution {
         return found
     }
 
-    /// An event in an event sub-process undoes what is around that: a scope, or what has completed and is being undone
-    /// by it.
+    /// An event in an event sub-process compensates the enclosing scope, or the completed sub-process that it is the
+    /// handler of.
     private func compensatedScope(of thrower: ActiveElement) throws -> Key? {
         guard let scope = try compensationScope(of: thrower.record), let record = try state.elementInstance(scope)
         else { return nil }
@@ -202,10 +200,10 @@ extension Execution {
         return try compensationScope(of: record)
     }
 
-    /// Whether an event whose handlers have all ended is to begin others.
+    /// Whether an event whose handlers have all ended has more to start.
     func isCompensating(_ active: ActiveElement) throws -> Bool { try nextCompensation(for: active) != nil }
 
-    /// Whether an event that is to go on has to undo something before. Only that of a canceled transaction comes here
+    /// Whether an event must compensate before it completes. Only the cancel event of a transaction arrives here
     /// without having done so.
     func compensatesFirst(_ active: ActiveElement) throws -> Bool {
         guard active.element.event == .cancel, try isCompensating(active) else { return false }
@@ -215,7 +213,7 @@ extension Execution {
 }
 
 extension Element {
-    /// Whether it leads to what undoes an activity.
+    /// Whether it is a compensation boundary event.
     var isCompensationEvent: Bool {
         if kind == .boundaryEvent, case .compensation = event { true } else { false }
     }

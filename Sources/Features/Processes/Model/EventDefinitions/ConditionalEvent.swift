@@ -2,12 +2,12 @@ import BPMNModel
 import FEEL
 import Records
 
-/// Waits until a condition holds (camunda8.md, section 2.19). It is asked when the wait begins, and whenever a variable
-/// has changed that it reads.
+/// Waits until a condition holds (camunda8.md, section 2.19). It is evaluated when the wait starts, and whenever a
+/// variable that it reads changes.
 struct ConditionalEvent: AwaitedEvent, ResumableEvent {
     typealias Subscription = ConditionSubscriptionRecord
     static let number: UInt8 = 30
-    /// However often variables change, one mark says that it is to be asked.
+    /// During a suspension, one flag marks it for evaluation, however often variables change.
     static let restsWithInstance = false
 
     let definition: ConditionalDefinition
@@ -61,7 +61,7 @@ struct ConditionalEvent: AwaitedEvent, ResumableEvent {
         return [:]
     }
 
-    /// Asks the condition; it may hold no longer, or it never did.
+    /// Evaluates the condition, which may not hold.
     static func resume(_ key: Key, in execution: Execution) throws {
         guard let subscription = try execution.state.conditionSubscription(key),
             let hostKey = subscription.elementInstanceKey
@@ -78,14 +78,14 @@ struct ConditionalEvent: AwaitedEvent, ResumableEvent {
             if try execution.isEnding(chain) { return }
             guard try events.contains(where: { try $0.holds(in: host, chain: chain, execution) }) else { return }
         } catch is StepFailure {
-            // An expression that is stopped by a limit says nothing.
+            // An expression that hits a limit does not trigger the event.
             return
         }
         if subscription.isInterrupting { try execution.emit(ConditionSubscriptionClosed(key)) }
         try execution.trigger(index, host: host, variables: VariableDocument(), part: key)
     }
 
-    /// Whatever is not true does not hold: variables may still be missing.
+    /// Any value but true counts as false, since variables may still be missing.
     private func holds(in active: ActiveElement, chain: [Key], _ execution: Execution) throws -> Bool {
         if case .boolean(true) = try execution.evaluate(definition.condition, in: active, chain: chain) { return true }
         return false
@@ -192,7 +192,7 @@ extension ConditionSubscriptionRecord: EventSubscription {
         for case .conditional(let definition) in event.eventParts.reversed() { describe(definition) }
     }
 
-    /// Says what is waited for.
+    /// Stores the condition's text and filter for display.
     fileprivate mutating func describe(_ definition: ConditionalDefinition) {
         let text =
             switch definition.condition {

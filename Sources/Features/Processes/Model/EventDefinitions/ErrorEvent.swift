@@ -1,7 +1,7 @@
 import BPMNModel
 import JSON
 
-/// Ends what it is thrown in, up to the boundary event that catches it (Errors.swift).
+/// Terminates the enclosing scopes, up to the event that catches the error (Errors.swift).
 struct ErrorEvent: EventBehavior {
     let definition: ErrorDefinition
 
@@ -30,9 +30,9 @@ struct ErrorEvent: EventBehavior {
         }
     }
 
-    /// Throws once more what nothing caught.
+    /// Rethrows an uncaught error.
     ///
-    /// - Returns: whether something catches it now.
+    /// - Returns: whether it is caught now.
     func isCaughtNow(_ active: ActiveElement, in execution: Execution) throws -> Bool {
         do {
             return try execution.throwError(

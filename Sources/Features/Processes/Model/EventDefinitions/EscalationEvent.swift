@@ -1,7 +1,7 @@
 import BPMNModel
 
-/// Tells what is around it that something has happened (camunda8.md, section 2.8). Whoever throws it goes on, unless
-/// the event that catches it interrupts, also when nobody does.
+/// Notifies the enclosing scopes (camunda8.md, section 2.8). The thrower continues unless an interrupting event catches
+/// the escalation.
 struct EscalationEvent: EventBehavior {
     let definition: EscalationDefinition
 
@@ -12,7 +12,7 @@ struct EscalationEvent: EventBehavior {
             return try execution.complete(active)
         }
         var active = active
-        // It is ended with what is interrupted.
+        // It is terminated with the interrupted scope.
         let isInterrupting = caught.host.model.elements[caught.event].isInterrupting
         if isInterrupting { try execution.enterActivated(&active) }
         try execution.trigger(caught.event, host: caught.host, variables: payload)

@@ -1,12 +1,12 @@
 import BPMNModel
 import Records
 
-/// What a kind of event definition does where it is waited for, where it is thrown, and where it starts instances. What
-/// is the same for all (mappings, leaving, interrupting) is not here. To add a kind: one file, one row in the table.
+/// How a kind of event definition is caught, is thrown, and starts instances. Common behaviour (mappings, leaving,
+/// interrupting) is elsewhere. To add a kind: one file, one row in the table.
 protocol EventBehavior: Sendable {
     /// Evaluates what the event at `element` waits for, as `active` sees it, before anything is written.
     ///
-    /// - Returns: what then opens it; nil for an event that is looked for when it is thrown.
+    /// - Returns: a closure that opens the subscription; nil for an event that is looked up when it is thrown.
     func prepare(
         _ element: Element,
         for active: ActiveElement,
@@ -17,9 +17,9 @@ protocol EventBehavior: Sendable {
     /// Throws the event. Evaluates first, then emits.
     func throwEvent(_ active: ActiveElement, chain: [Key], in execution: Execution) throws
 
-    /// Evaluates what is thrown besides something else, out of an element instance that goes on by itself.
+    /// Evaluates an additional event, thrown by an element instance that continues independently of it.
     ///
-    /// - Returns: what then throws it; nil for an event that cannot be thrown so.
+    /// - Returns: a closure that throws it; nil for an event that cannot be thrown this way.
     func prepareBeside(
         _ active: ActiveElement,
         bringing variables: VariableDocument,
@@ -27,10 +27,10 @@ protocol EventBehavior: Sendable {
         in execution: Execution
     ) throws -> PreparedThrow?
 
-    /// Ends what is around the event once that has been left, if it does.
+    /// Ends the enclosing scope after the event has been left, for the kinds that do so.
     func endScope(of active: ActiveElement, in execution: Execution) throws
 
-    /// Evaluates what starts instances at `element`, without any variable.
+    /// Evaluates the start subscription of `element`, without any variables.
     func prepareStart(
         _ element: Element,
         of process: CompiledProcess,
@@ -38,24 +38,24 @@ protocol EventBehavior: Sendable {
     ) throws -> PreparedStart?
 }
 
-/// A kind of event that leaves something for a later step.
+/// A kind of event that defers work to a later step.
 protocol ResumableEvent: EventBehavior, Resumable {}
 
-/// What leaves something for a later step.
+/// Work that is deferred to a later step.
 protocol Resumable: Sendable {
-    /// Names the kind in stored steps, for ever.
+    /// Identifies the kind in stored steps. It must never change.
     static var number: UInt8 { get }
 
-    /// Goes on with what the key names; it may be gone.
+    /// Continues the work with this key, which may no longer exist.
     static func resume(_ key: Key, in execution: Execution) throws
 
-    /// The instance that it is about; nil if it is gone, or nobody's.
+    /// The work's process instance; nil if it is gone or there is none.
     static func instance(ofResumed key: Key, in execution: Execution) throws -> Key?
 
     /// The root whose budget pays; nil for that of the instance.
     static func payer(ofResumed key: Key, in execution: Execution) throws -> Key?
 
-    /// Whether it rests while the instance that it is about is suspended.
+    /// Whether the work is held while its instance is suspended.
     static var restsWithInstance: Bool { get }
 }
 
@@ -64,13 +64,13 @@ extension Resumable {
     static func payer(ofResumed key: Key, in execution: Execution) throws -> Key? { nil }
 }
 
-/// Opens what an event waits for, on behalf of an element instance.
+/// Opens a subscription for an element instance.
 typealias PreparedTrigger = (_ host: ActiveElement) throws -> Void
 
 /// Throws an event whose name or code is known.
 typealias PreparedThrow = () throws -> Void
 
-/// Opens what starts instances of a definition. `known` has the keys of what the version before waited for.
+/// Opens a start subscription of a definition. `known` has the keys of the previous version's subscriptions.
 typealias PreparedStart = (_ definition: DefinitionRecord, _ known: [TextID: Key]) throws -> Void
 
 extension EventBehavior {
@@ -120,12 +120,12 @@ enum EventBehaviors {
         }
     }
 
-    /// Kinds that wait, in the order in which what they wait for is opened and closed.
+    /// The kinds that subscribe, in the order in which their subscriptions are opened and closed.
     static let waiting: [any AwaitedEvent.Type] = [
         MessageEvent.self, SignalEvent.self, TimerEvent.self, ConditionalEvent.self, MultipleEvent.self,
     ]
 
-    /// What else leaves something for a later step.
+    /// The other kinds of deferred work.
     private static let resumedApart: [any Resumable.Type] = [
         LoopBehavior.self, CompensationEvent.self, VariableChanges.self, KeptSignal.self,
     ]
@@ -145,10 +145,11 @@ extension Element {
 }
 
 extension CompiledProcess {
-    /// The events that instances of a kind wait for at a place of the model, or that interrupt them or go on beside.
+    /// The events that an element's instances of this kind subscribe to, including boundary events and event
+    /// sub-processes.
     func awaitedEvents(of index: Int, as kind: ElementKind) -> [Int] {
         let element = self[index, as: kind]
-        // What holds instances together has the place of the sub-process, but is not around its inside.
+        // A wrapper such as a loop body has the sub-process's index, but not its event sub-processes.
         let inside = kind.traits.role == .wrapper ? [] : eventSubProcessStarts[index] ?? []
         switch element.kind {
         case .intermediateCatchEvent, .receiveTask: return element.boundaryEvents + [index]
@@ -171,18 +172,18 @@ extension Execution {
         }
     }
 
-    /// Opens what was prepared; events wait on behalf of `active`.
+    /// Opens the prepared subscriptions for `active`.
     func openTriggers(_ triggers: [PreparedTrigger], for active: ActiveElement) throws {
         for trigger in triggers { try trigger(active) }
     }
 
-    /// Closes what waits on behalf of an element instance.
+    /// Closes an element instance's subscriptions.
     func closeTriggers(of active: ActiveElement) throws {
         let events = active.instance.process.awaitedEvents(of: active.index, as: active.record.kind)
         try closeTriggers(events, of: active) { _ in true }
     }
 
-    /// Closes what waits for some events on behalf of an element instance.
+    /// Closes an element instance's subscriptions to these events.
     func closeTriggers(_ events: [Int], of active: ActiveElement) throws {
         let ids = events.map { active.model.elements[$0].id }
         try closeTriggers(events, of: active) { ids.contains($0) }
@@ -201,7 +202,7 @@ extension Execution {
         }
     }
 
-    /// What an event throws: by a job worker, if it has a job, or nothing.
+    /// Activates the event's job if it has one, and otherwise completes the event.
     func throwByJob(_ active: ActiveElement, chain: [Key]) throws {
         if let job = active.element.job {
             try activateJob(active, definition: job, chain: chain)

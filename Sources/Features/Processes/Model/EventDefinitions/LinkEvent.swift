@@ -1,2 +1,2 @@
-/// Goes on where the link is caught: the model has a flow from one end to the other.
+/// Continues at the link's catch event, through a flow that the parser adds to the model.
 struct LinkEvent: EventBehavior {}

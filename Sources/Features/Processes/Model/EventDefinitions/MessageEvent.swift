@@ -46,7 +46,7 @@ struct MessageEvent: AwaitedEvent, ResumableEvent {
         }
     }
 
-    /// See whether a buffered message fits a new subscription. The key may also be that of a turn in a queue.
+    /// Checks whether a buffered message matches a new subscription. The key may also be that of a turn in a queue.
     static func resume(_ key: Key, in execution: Execution) throws {
         if try !execution.takeTurn(key) { try execution.correlateBuffered(key) }
     }
@@ -55,8 +55,8 @@ struct MessageEvent: AwaitedEvent, ResumableEvent {
         try execution.state.subscription(key)?.processInstanceKey
     }
 
-    /// What waits for a message that the version before waited for as well keeps its key: the key says since when the
-    /// process is started by this message, and so which buffered ones may start it.
+    /// A subscription to the same message as in the previous version keeps its key. The key records since when this
+    /// message starts the process, and so which buffered messages may start it.
     func prepareStart(
         _ element: Element,
         of process: CompiledProcess,
@@ -64,7 +64,7 @@ struct MessageEvent: AwaitedEvent, ResumableEvent {
     ) throws -> PreparedStart? {
         let name = try execution.evaluateStaticString(definition.name, "a message name", at: element, of: process)
         return { definition, known in
-            // Two start events may come to the same name: the key is for one of them.
+            // Two start events may evaluate to the same name, but only one gets the key.
             let former = try known[TextID(name)].flatMap { key in
                 try execution.state.rows(StartSubscriptionRecord.self).get(key) == nil ? key : nil
             }

@@ -1,7 +1,7 @@
 import BPMNModel
 import Records
 
-/// Waits for several events at one place: for the first of them, or for all.
+/// Waits for the first of several events, or for all of them.
 struct MultipleEvent: AwaitedEvent {
     /// Its parts have subscriptions of their own; its rows say which of them have happened.
     typealias Subscription = EventPartRecord
@@ -30,7 +30,7 @@ extension EventPartRecord: EventSubscription {
 }
 
 extension Element {
-    /// What the element waits for or throws, each event by itself.
+    /// The behaviour of each of the element's event definitions.
     var eventBehaviors: [any EventBehavior] {
         event?.parts.map { EventBehaviors.behavior(of: $0) } ?? eventBehavior.map { [$0] } ?? []
     }

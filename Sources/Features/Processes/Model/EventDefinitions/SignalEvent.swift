@@ -3,12 +3,12 @@ import FEEL
 import Identifiers
 import Records
 
-/// Waits for a signal, starts instances by one, or broadcasts one to all who wait at that moment (camunda8.md,
-/// section 2.7). Nothing is buffered.
+/// Waits for a signal, starts instances by one, or broadcasts one to all current subscriptions (camunda8.md, section
+/// 2.7). Nothing is buffered.
 struct SignalEvent: AwaitedEvent, ResumableEvent {
     typealias Subscription = SignalSubscriptionRecord
     static let number: UInt8 = 2
-    /// A signal that was thrown reaches those who waited for it.
+    /// A thrown signal is delivered even if its thrower is suspended.
     static let restsWithInstance = false
 
     let definition: SignalDefinition
@@ -39,7 +39,7 @@ struct SignalEvent: AwaitedEvent, ResumableEvent {
         }
     }
 
-    /// Takes the element's own variables along. It goes on at once, whoever waits.
+    /// Sends the element's local variables, and continues without waiting for delivery.
     func throwEvent(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         let name = try execution.evaluateString(definition.name, "the signal name", in: active, chain: chain)
         let instance = active.instance.record
@@ -102,9 +102,9 @@ struct SignalEvent: AwaitedEvent, ResumableEvent {
 }
 
 extension Execution {
-    /// Broadcasts a signal: whoever waits for it now gets it, in this command or in later turns.
+    /// Broadcasts a signal to the current subscriptions, in this command or in later batches.
     ///
-    /// - Parameter instance: who throws it; nil for a client.
+    /// - Parameter instance: the thrower; nil for a client.
     func broadcastSignal(
         _ name: String,
         _ variables: VariableDocument,
@@ -123,7 +123,7 @@ extension Execution {
         return signal.key
     }
 
-    /// Another group of instances has a signal for this one. Who waits when it comes gets it.
+    /// Delivers a signal from another group to the subscriptions that exist when it arrives.
     func takeOver(_ signal: SignalRecord, from source: GroupID) throws {
         var signal = signal
         signal.key = newKey()
@@ -133,8 +133,8 @@ extension Execution {
         try passOn(signal, from: source)
     }
 
-    /// Brings a signal to all groups: one of them tells the others. The group that it was thrown in has it at once and
-    /// does not get it back, or the thrower would catch it if it waited for the same one next.
+    /// Forwards a signal to all groups, through the first group of instances. The source group does not get it back, or
+    /// the thrower would catch it if it next waited for the same signal.
     private func passOn(_ signal: SignalRecord, from source: GroupID) throws {
         let others = try group == EngineGroups.instances ? state.instanceGroups() : [EngineGroups.instances]
         for other in others where other != group && other != source { try tell(other, .signal(signal)) }
@@ -143,14 +143,14 @@ extension Execution {
 
     private func deliver(_ signal: SignalRecord) throws {
         var signal = signal
-        // Who is in another group cannot pay here; in its own it does.
+        // An origin in another group cannot be charged here; its own group charges it.
         if signal.originKey?.group != group { signal.originKey = nil }
         try emit(SignalBroadcast(signal))
         enqueue(.resume(event: SignalEvent.number, signal.key))
     }
 
-    /// Triggers some of those who waited when the signal was broadcast; the rest in a further step. Who began to wait
-    /// later has a greater key than the signal, for keys only grow.
+    /// Triggers some of the subscriptions that existed at the broadcast, and the rest in a further step. Keys only
+    /// grow, so later subscriptions have a greater key than the signal.
     func deliverSignal(_ key: Key) throws {
         guard let signal = try state.signal(key) else { return }
         let limit = environment.limits.subscriptionsPerMessage

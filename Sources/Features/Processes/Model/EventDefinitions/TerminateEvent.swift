@@ -1,13 +1,13 @@
 import BPMNModel
 
-/// Ends everything else in the scope; the scope then completes.
+/// Terminates everything else in the scope, which then completes.
 struct TerminateEvent: EventBehavior {
     func endScope(of active: ActiveElement, in execution: Execution) throws {
         guard let scopeKey = active.record.scopeKey, let scope = try execution.state.elementInstance(scopeKey) else {
             throw ExecutionFault("Expected '\(active.element.id)' inside a scope")
         }
         guard scope.letsInsideGoOn else { return }
-        // From now on nothing is entered any more, not even by flows that are stored for a later batch.
+        // From now on no element is entered, not even by flows that are stored for a later batch.
         try execution.enterCompleting(try execution.located(scope))
         try execution.dropFlows(of: scope, instance: active.instance)
         execution.enqueue(.terminateChildren(scope: scopeKey))

@@ -98,7 +98,7 @@ extension TimerRecord: EventSubscription {
 
     var closed: any EventKind { TimerRemoved(key: key, isTriggered: false) }
 
-    /// What is left of its time stays.
+    /// Keeps its due time.
     mutating func move(to event: Element, of host: ActiveElement) {
         elementID = event.id
         definitionKey = host.instance.record.definitionKey

@@ -58,7 +58,7 @@ package struct BatchItemsAdded: EventKind, FieldCoded {
         }
         try state.rows(BatchOperationRecord.self).update(operationKey) { row in
             row.itemCount += Int32(items.count)
-            // A part is kept until it is told to go.
+            // A part is kept until its operation removes it.
             if row.keptUntil != nil { row.keptUntil = keptUntil }
         }
     }
@@ -90,7 +90,7 @@ package struct BatchCountsChanged: EventKind, FieldCoded {
     }
 }
 
-/// A batch operation begins, rests, goes on or ends.
+/// A batch operation started, was suspended, was resumed or ended.
 package struct BatchOperationChanged: EventKind, FieldCoded {
     package static let number: UInt64 = 422
     package static let blank = Self()
@@ -98,7 +98,7 @@ package struct BatchOperationChanged: EventKind, FieldCoded {
     package var key = Key(0)
     package var state = BatchOperationState.active
     package var time: GroupTime = 0
-    /// Nil while it goes on.
+    /// Nil until it has ended.
     package var keptUntil: GroupTime?
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -120,7 +120,7 @@ package struct BatchOperationChanged: EventKind, FieldCoded {
     package var due: Due? { state.isRunning ? .now : keptUntil.map { .at($0) } }
 }
 
-/// An item was gone through.
+/// An item was processed.
 package struct BatchItemEnded: EventKind, FieldCoded {
     package static let number: UInt64 = 423
     package static let blank = Self()
@@ -150,14 +150,14 @@ package struct BatchItemEnded: EventKind, FieldCoded {
     }
 }
 
-/// The next items of a batch operation are given up: nothing is done for them any more, or they are no longer kept.
+/// The next items of a batch operation are cancelled or removed.
 package struct BatchItemsDropped: EventKind, FieldCoded {
     package static let number: UInt64 = 424
     package static let blank = Self()
 
     package var operationKey = Key(0)
     package var count: Int32 = 0
-    /// Whether their rows go.
+    /// Whether their rows are removed.
     package var removesRows = false
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

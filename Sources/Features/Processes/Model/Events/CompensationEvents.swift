@@ -2,14 +2,14 @@ extension EngineEvents {
     static let compensations: [any EventKind.Type] = [CompensationKept.self, CompensationBegan.self]
 }
 
-/// Something completed that can be undone.
+/// A compensable activity completed.
 package struct CompensationKept: InsertsRow {
     package static let number: UInt64 = 340
     package var row: CompensationRecord
     package init(_ row: CompensationRecord) { self.row = row }
 }
 
-/// It is being undone, once.
+/// Its compensation started, which happens only once.
 package struct CompensationBegan: RemovesRow {
     package typealias Row = CompensationRecord
     package static let number: UInt64 = 341

@@ -12,7 +12,7 @@ package struct ConditionSubscriptionOpened: InsertsRow {
     package var row: ConditionSubscriptionRecord
     package init(_ row: ConditionSubscriptionRecord) { self.row = row }
 
-    /// Also says in the scopes around that something waits in there.
+    /// Also indexes the subscription under its enclosing scopes.
     package func apply(to state: any GroupState) throws {
         try state.insert(row)
         for scope in try state.innerScopes(around: row) {
@@ -38,7 +38,7 @@ package struct ConditionSubscriptionClosed: RemovesRow {
     }
 }
 
-/// A condition is to be asked when its instance is resumed, or is being asked then.
+/// Marks a condition for evaluation when its instance is resumed, or clears the mark.
 package struct ConditionHeld: EventKind, FieldCoded {
     package static let number: UInt64 = 401
     package static let blank = Self()
@@ -56,7 +56,7 @@ package struct ConditionHeld: EventKind, FieldCoded {
     }
 }
 
-/// More conditions have to be asked than one step asks.
+/// More conditions must be evaluated than fit into one step.
 package struct VariableChangesStored: InsertsRow {
     package static let number: UInt64 = 402
     package var row: VariableChangesRecord
@@ -88,7 +88,7 @@ package struct VariableChangesRemoved: RemovesRow {
 }
 
 extension GroupState {
-    /// The scopes between what waits for a condition and its process.
+    /// The scopes between a condition's subscriber and its process.
     fileprivate func innerScopes(around row: ConditionSubscriptionRecord) throws -> [Key] {
         guard let host = row.elementInstanceKey else { return [] }
         var scopes: [Key] = []

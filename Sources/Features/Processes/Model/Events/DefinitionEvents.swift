@@ -39,7 +39,7 @@ package struct StartSubscriptionClosed: RemovesRow {
     package init(_ key: Key) { self.key = key }
 }
 
-/// The first instance of a definition in its group is about to begin.
+/// The first instance of a definition in its group is about to start.
 package struct ProcessLaidOut: InsertsRow {
     package static let number: UInt64 = 5
     package var row: ProcessLayoutRecord
@@ -48,7 +48,7 @@ package struct ProcessLaidOut: InsertsRow {
     package var contentBytes: Int { (row.elementIDs + row.flowIDs).reduce(0) { $0 + $1.utf8.count } }
 }
 
-/// Nothing begins by a definition any more; or, for the key of another resource, nothing new links to it.
+/// A deleted definition starts no more instances. Any other deleted resource gets no new links.
 package struct DefinitionDeleted: EventKind, FieldCoded {
     package static let number: UInt64 = 370
     package static let blank = Self()

@@ -1,6 +1,6 @@
 package import Records
 
-/// What becomes of messages for instances in other groups.
+/// Events of message delivery to instances in other groups.
 extension EngineEvents {
     static let deliveries: [any EventKind.Type] = [
         RemoteSubscriptionOpened.self, RemoteSubscriptionClosed.self, MessageSent.self, MessageArrived.self,
@@ -21,14 +21,14 @@ package struct RemoteSubscriptionClosed: RemovesRow {
     package init(_ key: Key) { self.key = key }
 }
 
-/// A message is on its way, or another row has joined its queue.
+/// A message is in transit, or another row has joined its queue.
 package struct MessageSent: InsertsRow {
     package static let number: UInt64 = 472
     package var row: MessageDeliveryRecord
     package init(_ row: MessageDeliveryRecord) { self.row = row }
 }
 
-/// The other group has said whether somebody was there, or another row has left its queue.
+/// The other group has reported whether it had a subscriber, or another row has left its queue.
 package struct MessageArrived: RemovesRow {
     package typealias Row = MessageDeliveryRecord
     package static let number: UInt64 = 473
@@ -36,7 +36,7 @@ package struct MessageArrived: RemovesRow {
     package init(_ key: Key) { self.key = key }
 }
 
-/// Somebody has asked for kept messages, and has to wait for the head of the queue.
+/// A subscription wants buffered messages, and must wait for the head of the queue.
 package struct KeptMessagesWanted: EventKind, FieldCoded {
     package static let number: UInt64 = 484
     package static let blank = Self()
@@ -54,7 +54,7 @@ package struct KeptMessagesWanted: EventKind, FieldCoded {
     }
 }
 
-/// Nobody of a process has taken a message that was kept: whoever waits next may have it.
+/// No instance of a process has taken a buffered message, so the next subscription may have it.
 package struct MessageReturned: EventKind, FieldCoded {
     package static let number: UInt64 = 474
     package static let blank = Self()

@@ -14,9 +14,9 @@ package struct ElementEntered: EventKind, FieldCoded {
     package static let blank = Self()
 
     package var record = ElementInstanceRecord()
-    /// Flows on their way to it that are now used up.
+    /// The pending tokens that it consumes.
     package var consumedFlows: Int32 = 0
-    /// Places in the layout of the flows it left by, if the reached state is COMPLETED.
+    /// Positions in the layout of the flows it left by, if the reached state is COMPLETED.
     package var takenFlows: [Int32] = []
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -51,7 +51,7 @@ package struct ElementChanged: EventKind, FieldCoded {
         try state.setState(of: key, self.state, endedAt: nil)
     }
 
-    /// What is being ended rests no longer.
+    /// The work of a terminating element is no longer throttled.
     package var due: Due? { state == .terminating ? .nowWhereWorkRests : nil }
 }
 
@@ -101,7 +101,7 @@ package struct ElementTerminated: EventKind, FieldCoded {
     }
 }
 
-/// An interrupting event took over: the interruptor goes on once this one has terminated.
+/// An interrupting event fired. The interruptor continues once this element has terminated.
 package struct ElementInterrupted: EventKind, FieldCoded {
     package static let number: UInt64 = 24
     package static let blank = Self()
@@ -154,13 +154,13 @@ package struct ElementWaits: EventKind, FieldCoded {
     }
 }
 
-/// A flow reached a gateway that waits for others; from now on it is kept there and no longer counts as on its way.
+/// A token reached a join. It is stored there, and no longer counts as pending in its scope.
 package struct FlowArrived: InsertsRow {
     package static let number: UInt64 = 26
     package var row: TakenFlowRecord
     package init(_ row: TakenFlowRecord) { self.row = row }
 
-    /// Adds to what waits already.
+    /// Adds to the tokens that are already waiting.
     package func apply(to state: any GroupState) throws {
         let flows = state.rows(TakenFlowRecord.self)
         if try !flows.update(row.id, { $0.count &+= row.count }) { try flows.insert(row) }
@@ -168,7 +168,7 @@ package struct FlowArrived: InsertsRow {
     }
 }
 
-/// The gateway took one of each of these waiting flows.
+/// The gateway consumed one token of each of these flows.
 package struct FlowsJoined: EventKind, FieldCoded {
     package static let number: UInt64 = 27
     package static let blank = Self()
@@ -188,13 +188,13 @@ package struct FlowsJoined: EventKind, FieldCoded {
         for flow in flows {
             let id = TakenFlowRecord.ID(scopeKey: scope, gateway: gateway, flow: flow)
             guard let waiting = try rows.get(id) else { continue }
-            // The row goes when none is left.
+            // The row is removed with its last token.
             if waiting.count <= 1 { try rows.remove(id) } else { try rows.update(id) { $0.count -= 1 } }
         }
     }
 }
 
-/// A scope that was kept ACTIVATING by an incident now has a flow on its way to its start event.
+/// A scope that was kept ACTIVATING by an incident now has a pending token for its start event.
 package struct ElementFlowStarted: EventKind, FieldCoded {
     package static let number: UInt64 = 28
     package static let blank = Self()
@@ -210,7 +210,7 @@ package struct ElementFlowStarted: EventKind, FieldCoded {
     }
 }
 
-/// Flows on their way inside a scope that is ending lead nowhere any more.
+/// The pending tokens of an ending scope are discarded.
 package struct FlowsDropped: EventKind, FieldCoded {
     package static let number: UInt64 = 29
     package static let blank = Self()

@@ -1,6 +1,6 @@
 package import StateMachine
 
-/// What metrics count of the engine's events. A new figure is its number and its row below.
+/// Metrics that count the engine's events. To add one, add its number and its row below.
 extension EventCounter {
     package static let instancesCreated = EventCounter(0)
     package static let instancesCompleted = EventCounter(1)

@@ -4,14 +4,14 @@ extension EngineEvents {
     static let instanceDeletions: [any EventKind.Type] = [InstanceDeleted.self, DeletionsForgotten.self]
 }
 
-/// The rows of the instance leave each member's history in its own time: no row of the state is touched.
+/// Each member removes the instance from its history asynchronously. No existing row of the state is changed.
 package struct InstanceDeleted: InsertsRow {
     package static let number: UInt64 = 430
     package var row: DeletedInstanceRecord
     package init(_ row: DeletedInstanceRecord) { self.row = row }
 }
 
-/// No history has the first deleted instances any more.
+/// The oldest deleted instances are no longer in any history.
 package struct DeletionsForgotten: EventKind, FieldCoded {
     package static let number: UInt64 = 431
     package static let blank = Self()

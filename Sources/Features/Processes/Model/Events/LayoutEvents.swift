@@ -5,7 +5,7 @@ extension EngineEvents {
     static let layouts: [any EventKind.Type] = [LayoutChanged.self]
 }
 
-/// The placement table has another version.
+/// The placement table has a new version.
 package struct LayoutChanged: ReplacesRow {
     package static let number: UInt64 = 475
     package var row: ClusterLayoutRecord

@@ -33,7 +33,7 @@ package struct LoopInstanceCreated: InsertsRow {
     }
 }
 
-/// The same for an inner instance whose result nobody wants: it needs no row of its own.
+/// The same for an inner instance whose result is not collected: it needs no row of its own.
 package struct LoopAdvanced: EventKind, FieldCoded {
     package static let number: UInt64 = 338
     package static let blank = Self()
@@ -51,7 +51,7 @@ package struct LoopAdvanced: EventKind, FieldCoded {
 }
 
 extension GroupState {
-    /// Items go with the last one of their row.
+    /// A row of items is removed when its last item starts.
     fileprivate func advance(loop: Key, to position: Int32) throws {
         try rows(LoopRecord.self).update(loop) { $0.created = position + 1 }
         let (number, place) = position.quotientAndRemainder(dividingBy: LoopItemsRecord.itemsPerRow)
@@ -89,8 +89,8 @@ package struct LoopInstanceCompleted: EventKind, FieldCoded {
     }
 }
 
-/// The next so many rows of inner instances are looked at, and neighbours that have completed become one row. So most
-/// rows of a long loop are gone before they would be saved.
+/// Merges completed neighbours among the next rows of inner instances, so that most rows of a long loop are gone before
+/// they would be saved.
 package struct LoopResultsJoined: EventKind, FieldCoded {
     package static let number: UInt64 = 339
     package static let blank = Self()
@@ -115,7 +115,7 @@ package struct LoopResultsJoined: EventKind, FieldCoded {
     }
 }
 
-/// The first rows of a loop that ends are taken away; what they give goes together if it is wanted.
+/// Removes the first rows of an ending loop, and concatenates their results if those are kept.
 package struct LoopRowsRemoved: EventKind, FieldCoded {
     package static let number: UInt64 = 334
     package static let blank = Self()
@@ -151,7 +151,7 @@ package struct LoopEnded: RemovesRow {
     package init(_ key: Key) { self.key = key }
 }
 
-/// A result in the order in which it came, as ad-hoc sub-processes collect them.
+/// Appends a result in order of completion, as ad-hoc sub-processes collect them.
 package struct LoopResultAdded: InsertsRow {
     package static let number: UInt64 = 336
     package var row: LoopInstanceRecord
@@ -165,7 +165,7 @@ package struct LoopResultAdded: InsertsRow {
     }
 }
 
-/// What is active is all there will be.
+/// No further inner instances will be created.
 package struct LoopClosed: EventKind, FieldCoded {
     package static let number: UInt64 = 337
     package static let blank = Self()

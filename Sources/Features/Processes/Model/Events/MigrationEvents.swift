@@ -7,7 +7,7 @@ extension EngineEvents {
     ]
 }
 
-/// An instance goes on with another definition.
+/// An instance was migrated to another definition.
 package struct InstanceMigrated: EventKind, FieldCoded {
     package static let number: UInt64 = 360
     package static let blank = Self()
@@ -66,14 +66,14 @@ package struct ElementMigrated: EventKind, FieldCoded {
     }
 }
 
-/// What can be undone belongs to another element now.
+/// A compensable activity was mapped to another element.
 package struct CompensationMigrated: ReplacesRow {
     package static let number: UInt64 = 368
     package var row: CompensationRecord
     package init(_ row: CompensationRecord) { self.row = row }
 }
 
-/// A flow that waits at a joining gateway, before and after a migration. All are places in a definition's layout.
+/// A token at a join, before and after a migration. All values are positions in a definition's layout.
 package struct MigratedFlow: Hashable, Sendable {
     package var gateway: Int32 = 0
     package var flow: Int32 = 0
@@ -92,7 +92,7 @@ extension MigratedFlow: FieldCoded {
     }
 }
 
-/// What waits at the joining gateways of a scope waits at others now.
+/// The tokens at the joins of a scope were mapped to other joins.
 package struct FlowsMigrated: EventKind, FieldCoded {
     package static let number: UInt64 = 362
     package static let blank = Self()
@@ -105,7 +105,7 @@ package struct FlowsMigrated: EventKind, FieldCoded {
         try visitor.packed("flows", &flows)
     }
 
-    /// All are taken away before the first comes back: two may change places.
+    /// Removes all rows before reinserting any, because two may swap places.
     package func apply(to state: any GroupState) throws {
         let rows = state.rows(TakenFlowRecord.self)
         var moved: [TakenFlowRecord] = []

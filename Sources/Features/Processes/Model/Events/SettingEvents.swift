@@ -4,7 +4,7 @@ extension EngineEvents {
     static let settings: [any EventKind.Type] = [SettingChanged.self]
 }
 
-/// A setting of the cluster is new, has another value, or is gone.
+/// A cluster setting was created, changed or removed.
 package struct SettingChanged: EventKind, FieldCoded {
     package static let number: UInt64 = 560
     package static let blank = Self(.options(.blank))

@@ -8,7 +8,7 @@ extension EngineEvents {
     ]
 }
 
-/// The group has given slots away, has got some, or has learned where some are.
+/// The group has given away or received slots, or has learned their location.
 package struct SlotsAssigned: EventKind {
     package static let number: UInt64 = 476
     package var run: SlotRun

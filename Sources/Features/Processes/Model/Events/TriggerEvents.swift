@@ -36,7 +36,7 @@ package struct TimerRemoved: EventKind, FieldCoded {
     package var counter: EventCounter? { isTriggered ? .timersTriggered : nil }
 }
 
-/// A message has reached something; kept for searches.
+/// A message was correlated. The row is kept for searches.
 package struct SubscriptionCorrelated: InsertsRow {
     package static let number: UInt64 = 460
     package var row: CorrelatedSubscriptionRecord

@@ -69,7 +69,7 @@ package struct TransferReceived: EventKind, FieldCoded {
     }
 }
 
-/// A group has no leader: clients no longer wait for it to have what it was sent.
+/// A group has no leader, so clients no longer wait for it to receive its transfers.
 package struct GroupPassedOver: EventKind, FieldCoded {
     package static let number: UInt64 = 249
     package static let blank = Self()

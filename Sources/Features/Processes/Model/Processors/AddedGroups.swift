@@ -1,7 +1,7 @@
 import Identifiers
 import Records
 
-/// How a group that is added to a running cluster comes to know what the others know (`docs/internals/placement.md`).
+/// Brings a group that is added to a running cluster up to date (`docs/internals/placement.md`).
 extension Execution {
     /// The definitions for a new group are queued by one command, whose events must fit into one entry.
     private static var definitionLimit: Int { 10_000 }
@@ -24,7 +24,7 @@ extension Execution {
             throw Rejection(.invalidArgument, "Expected the step after \(before), but got \(counts)")
         }
         if counts.visible > before.visible {
-            // The first group passes signals on, so it has to know of the new ones.
+            // The first group forwards signals, so it has to know of the new ones.
             try checkInformed([EngineGroups.instances] + known.prefix(counts.visible).dropFirst(before.visible))
         }
         try changeSlots(by: LayoutChanged(layout))
@@ -33,7 +33,7 @@ extension Execution {
         try tellAllGroups { .groups(counts, follows: $0) }
     }
 
-    /// Deployments that a client still waits for do not count: they were promised to nobody yet.
+    /// Deployments that a client is still waiting for do not count, since they have not been acknowledged.
     private func checkInformed(_ groups: [GroupID]) throws {
         for target in groups
         where try state.outbox(targetGroup: target, limit: .max).contains(where: { try !state.isAwaited($0) }) {
@@ -78,8 +78,8 @@ extension Execution {
     /// Sends something from the cluster's group to all groups of instances, under one sequence.
     ///
     /// - Parameters:
-    ///   - request: is answered when all of them have it.
-    ///   - content: gets the last sequence that was sent to the group.
+    ///   - request: gets its response when all of them have it.
+    ///   - content: receives the last sequence that was sent to the group.
     /// - Returns: the sequence.
     @discardableResult
     func tellAllGroups(awaitedBy request: RequestID? = nil, _ content: (Int64) -> Transfer) throws -> Int64 {
@@ -98,8 +98,8 @@ extension Execution {
         return sequence
     }
 
-    /// Where an activation has to go whose idempotency key this group has handed on. Receipts were looked at before,
-    /// and from the hand-over on this group makes none for the key, so a request is never executed in two groups.
+    /// Redirects an activation whose idempotency key this group has handed over. Receipts were checked before, and
+    /// after the handover this group creates none for the key, so a request is never executed in two groups.
     func redirection(of request: RequestID) throws -> Answer? {
         guard case .client(_, let key) = request, let counts = try state.clusterLayout()?.counts else { return nil }
         return counts.nextHome(ofKey: key, after: group).map { .content(Answer.Redirection(to: $0)) }
@@ -107,7 +107,7 @@ extension Execution {
 }
 
 extension Transfer {
-    /// Whether this is the next one for a group that has received all up to `last`.
+    /// Whether this is the next transfer for a group that has received all up to `last`.
     func comes(after last: Int64, as sequence: Int64) -> Bool {
         if case .groups(_, let follows) = self { follows == last } else { sequence == last + 1 }
     }

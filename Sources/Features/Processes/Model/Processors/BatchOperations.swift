@@ -1,8 +1,8 @@
 import Identifiers
 import Records
 
-/// Operations on many instances (camunda8.md, section 2.17): each item is a command of its own, so that others get
-/// their turn in between, and one that fails leaves the rest alone.
+/// Operations on many instances (camunda8.md, section 2.17). Each item is a separate command, so other work can run in
+/// between, and a failure does not affect the rest.
 extension Execution {
     func createBatchOperation(_ command: Command.CreateBatchOperation) throws -> Answer {
         switch command.kind {
@@ -51,12 +51,12 @@ extension Execution {
         )
     }
 
-    /// Has those that ended first go early when there are many.
+    /// Evicts the oldest ended operations early when there are many.
     ///
     /// - Throws: a rejection, if too many have not ended.
     private func makeRoom(operations: Int = 0, items: Int = 0) throws {
         let limits = environment.limits
-        // Those that go now are removed in steps; there are never more of them than of the others.
+        // Evicted operations are removed in steps, and never outnumber the others.
         let rowLimit = 2 * limits.batchOperations
         let known = try state.rows(BatchOperationRecord.self).scan(limit: rowLimit)
         let kept = known.filter { ($0.keptUntil ?? .max) > now }
@@ -100,7 +100,7 @@ extension Execution {
                 "Expected a batch operation that takes items, but \(command.key) is cancelled; send the request again, "
                     + "with another key if it had one"
             )
-        // The request was sent again after all had come.
+        // A retry after all items had arrived.
         case .active, .suspended, .completed: return .done
         }
         guard command.position == operation.itemCount else {
@@ -130,7 +130,7 @@ extension Execution {
         return .done
     }
 
-    /// Also gives the operation more time to get the rest.
+    /// Also extends the operation's deadline for receiving the rest.
     func addRows(for items: [BatchItem], to operation: Key) throws {
         let key = newKey()
         for _ in items.dropFirst() { _ = newKey() }
@@ -141,7 +141,7 @@ extension Execution {
     func setBatchOperation(_ key: Key, to next: BatchOperationState) throws {
         try emit(BatchOperationChanged(key: key, state: next, time: now))
         if next == .active, !isPart(key) { try continueRuleMigration(key) }
-        // Other groups may have done the rest meanwhile. What is cancelled ends in a step of its own.
+        // Other groups may have done the rest meanwhile. A cancelled operation ends in a separate step.
         if next != .canceling { try endBatchOperationIfDone(key) }
     }
 
@@ -182,7 +182,7 @@ extension Execution {
         try end(row, errorMessage: nil)
     }
 
-    /// What an operation was made to do.
+    /// The command that created an operation.
     func change(of operation: BatchOperationRecord) throws -> Command.CreateBatchOperation {
         let plan = try state.batchPlan(operation.key)
         return .init(
@@ -193,7 +193,7 @@ extension Execution {
         )
     }
 
-    /// What an operation does to one of its items.
+    /// Applies an operation to one of its items.
     func change(_ item: Key, by operation: Command.CreateBatchOperation) throws {
         try authorize(operation, item: item)
         switch operation.kind {
@@ -230,7 +230,7 @@ extension Execution {
         return command
     }
 
-    /// Nobody could give each of many jobs another try by hand.
+    /// Adds a retry first, since operators cannot do that by hand for many jobs.
     private func resolveIncidentWithRetry(_ key: Key) throws {
         if let jobKey = try state.incident(key)?.jobKey, let job = try state.job(jobKey), job.retries <= 0 {
             _ = try updateJob(jobKey, Command.JobChange(retries: 1), lease: nil)
@@ -293,7 +293,7 @@ extension Execution {
 }
 
 extension BatchOperationState {
-    /// How messages call it.
+    /// Its name in messages.
     fileprivate var title: String {
         switch self {
         case .created: "still being made"
@@ -305,9 +305,9 @@ extension BatchOperationState {
     }
 }
 
-/// What is to be done next for batch operations, and for deletions.
+/// Schedules the work of batch operations and deletions.
 struct BatchSchedule {
-    /// Operations that go on side by side.
+    /// The number of operations that run concurrently.
     private static let operationLimit = 32
 
     let limits: EngineLimits

@@ -1,39 +1,39 @@
 import Identifiers
 package import Records
 
-/// What groups tell each other about a batch operation (`docs/internals/groups.md`).
+/// Transfers between groups about a batch operation (`docs/internals/groups.md`).
 ///
 /// The first group of instances has the operation. Every other group that has some of its items has a *part*: a row
-/// under the operation's key, whose counts are what the first group has not been told yet.
+/// under the operation's key, whose counts are those not yet reported to the first group.
 package enum BatchTransfer: Hashable, Sendable {
-    /// More items for a part. The first ones make it.
+    /// More items for a part. The first ones create it.
     case items([BatchItem], of: Key, Command.CreateBatchOperation)
-    /// The operation begins or goes on, is suspended, or is cancelled.
+    /// The operation starts, or is resumed, suspended or cancelled.
     case control(Key, BatchAction)
     /// The operation is no longer kept.
     case removal(Key)
-    /// A part has gone through so many more items.
+    /// A part has processed this many more items.
     case progress(Key, completed: Int32, failed: Int32)
-    /// What a part needs beside its items, if the operation has any of it. It travels just before them.
+    /// Further data for a part, if the operation has any. It is sent just before the items.
     case details(Key, BatchAuthorRecord?, RuleMigrationRecord?)
-    /// In a migration by rule: a group may work, has stopped, or says what has become of its items.
+    /// For a migration by rule: a group's turn starts or ends, or it reports its outcomes.
     case turn(Key, MigrationTurn)
     case turnEnded(Key, isDone: Bool)
     case counts(Key, MigrationCounts)
 }
 
 extension Execution {
-    /// A part that is at work reports after so many items.
+    /// A running part reports after this many items.
     private static var itemsPerReport: Int32 { 100 }
 
     /// Whether this group has only a part of the operation.
     func isPart(_ operation: Key) -> Bool { operation.group != group }
 
-    // MARK: Where the operation is
+    // MARK: In the operation's group
 
-    /// Gives the items that other groups keep to those.
+    /// Sends the items of other groups to those groups.
     ///
-    /// - Returns: the rest.
+    /// - Returns: the remaining items.
     func handOutBatchItems(_ items: [BatchItem], of operation: BatchOperationRecord) throws -> [BatchItem] {
         let others = try otherGroups()
         let (author, migration) = (try author(ofBatch: operation.key), try state.ruleMigration(operation.key))
@@ -49,16 +49,16 @@ extension Execution {
         return items.filter { item in !others.contains { $0 == item.key.group } }
     }
 
-    /// Nothing says which groups have a part, so all are told.
+    /// Sends to all groups, since there is no record of which have a part.
     func tellParts(_ content: BatchTransfer) throws {
         for target in try otherGroups() { try tell(target, .batch(content)) }
     }
 
     private func otherGroups() throws -> [GroupID] { try state.instanceGroups().filter { $0 != group } }
 
-    // MARK: Where a part is
+    // MARK: In a part's group
 
-    /// Reports what a part has done, if that is much or if no more is to be expected soon.
+    /// Reports a part's progress, if there is enough of it or no more is expected soon.
     func reportProgress(of part: BatchOperationRecord, isUrgent: Bool = false) throws {
         let (completed, failed) = (part.completedCount, part.failedCount)
         let count = completed + failed
@@ -70,7 +70,7 @@ extension Execution {
         try tell(EngineGroups.instances, .batch(.progress(part.key, completed: completed, failed: failed)))
     }
 
-    // MARK: What arrives
+    // MARK: Receiving
 
     func takeOver(_ content: BatchTransfer) throws {
         switch content {

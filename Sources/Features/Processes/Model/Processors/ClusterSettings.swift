@@ -58,7 +58,7 @@ extension Execution {
         )
     }
 
-    /// What a group that is added has to be told.
+    /// The settings to send to a new group.
     func allSettings() throws -> [ClusterSetting] {
         try state.clusterVariables().map { .variable($0) } + state.globalListeners().map { .listener($0) }
             + state.rows(EngineOptionsRecord.self).scan(limit: 1).map { .options($0) }

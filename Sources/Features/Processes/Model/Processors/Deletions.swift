@@ -2,10 +2,10 @@ import Identifiers
 import Records
 
 extension Execution {
-    /// Takes a definition or other resource out of use; version numbers are not given again.
-    /// A single group of instances decides that itself, since it sees whether instances run. With several, group 0
-    /// does, and an instance that began at the last moment runs to its end. The answer comes when all groups know, so
-    /// that no creation behind it finds the definition, and a deployment makes a new version.
+    /// Deletes a definition or other resource; version numbers are not reused. A single group of instances decides this
+    /// itself, since it sees all running instances. With several, group 0 decides, and an instance that started at the
+    /// last moment runs to completion. The response waits for all groups, so that no later creation finds the
+    /// definition, and a deployment creates a new version.
     func deleteResource(_ key: Key, request: RequestID) throws -> Answer? {
         let file = try state.fileVersion(key)
         if let file, file.deletedAt == nil, let parent = file.parentKey {

@@ -9,12 +9,12 @@ struct DeployedModel {
     let latest: DefinitionRecord?
     /// The file is the one that the latest version came from, byte for byte.
     let isUnchanged: Bool
-    /// Nothing changed for it, neither the file nor what it is bound to: its latest version stays.
+    /// Neither the file nor its bindings changed, so its latest version stays.
     var keepsVersion: Bool
 }
 
-/// Calls with the binding `deployment` go to what was sent together with them. So an unchanged file gets a new version
-/// together with a changed one that it calls in this way, or that calls it, directly or through others.
+/// Calls with the binding `deployment` refer to processes of the same deployment. So an unchanged file gets a new
+/// version together with a changed one that it calls in this way, or that calls it, directly or through others.
 enum DeploymentBinding {
     /// Refuses calls of processes that are not in the deployment.
     static func check(_ models: [DeployedModel]) throws {
@@ -61,7 +61,7 @@ enum DeploymentBinding {
         guard faults.isEmpty else { throw Rejection(.invalidArgument, faults.prefix(100).joined(separator: "\n")) }
     }
 
-    /// Gives a new version also to what is bound to something new.
+    /// Also gives a new version to processes that are bound to a new one.
     static func renew(_ models: inout [DeployedModel]) {
         guard models.contains(where: { !$0.keepsVersion }), models.contains(where: \.keepsVersion) else { return }
         var sets = DisjointSets(count: models.count)
@@ -91,7 +91,7 @@ enum DeploymentBinding {
     }
 }
 
-/// Which positions belong together.
+/// A union-find structure over positions.
 private struct DisjointSets {
     private var parents: [Int]
 

@@ -57,7 +57,8 @@ extension Execution {
         }
         let listed = files.filter { $0.kind != .embeddedForm }
         let result = Answer.Deployment(key: deploymentKey, tenantID: tenantID, processes: deployed, files: listed)
-        // Even when all is known: an earlier deployment may still be on its way, and this answer must not overtake it.
+        // Wait even if nothing is new: an earlier deployment may still be in transit, and this response must not
+        // overtake it.
         let isNothingOnItsWay =
             try group == EngineGroups.instances
             || state.instanceGroups().allSatisfy { try state.outbox(targetGroup: $0, limit: 1).isEmpty }
@@ -149,7 +150,7 @@ extension Execution {
             }
             return .deployed(deployment)
         }
-        // All groups of instances get the same, so one number names it for all of them.
+        // All groups of instances get the same transfer, so one sequence identifies it for all.
         let sequence = try state.lastSequence(sentTo: EngineGroups.instances) + 1
         transaction.receipt = .deployment(
             deployment.key,
@@ -181,11 +182,11 @@ extension Execution {
         )
     }
 
-    /// Takes over what another group sent; a repetition is only acknowledged.
+    /// Applies a transfer from another group. A duplicate is only acknowledged.
     func receive(_ transfer: Transfer, sourceGroup: GroupID, sequence: Int64) throws {
         let last = try state.lastSequence(receivedFrom: sourceGroup)
         if sequence > last {
-            // One before it is missing: both will be sent again, in order.
+            // An earlier transfer is missing. Both will be resent, in order.
             guard transfer.comes(after: last, as: sequence) else { return }
             // This group reaches a feature level a little after the sender. The transfer is sent again.
             guard transfer.neededLevel <= transaction.featureLevel else { return }
@@ -201,7 +202,7 @@ extension Execution {
                 for file in files { try add(file) }
             case .deletion(let key, let time):
                 try withdraw(key, at: time)
-                // A group may have been added while this was on its way.
+                // A group may have been added while this was in transit.
                 if group == EngineGroups.cluster, try state.instanceGroups().count > 1 {
                     try tellAllGroups { _ in transfer }
                 }
@@ -231,7 +232,7 @@ extension Execution {
         release(.forward(.acknowledge(targetGroup: group, sequence: sequence), to: sourceGroup))
     }
 
-    /// Whether a transfer ended the server when it was taken over.
+    /// Whether a transfer crashed the server when it was applied.
     private func isPutAside(_ sequence: Int64, from group: GroupID) -> Bool {
         quarantine(under: QuarantineSubject.text(ofTransfer: sequence, from: group)) != nil
     }
@@ -255,8 +256,8 @@ extension Execution {
         }
     }
 
-    /// Whether a transfer ended the server when it was taken over. It is taken over all the same, so that the ones
-    /// behind it can be, but nothing of it starts by itself; what is kept about it says so from now on.
+    /// Whether a transfer crashed the server when it was applied. It is applied anyway, so that later ones can be, but
+    /// without its automatic starts. Its quarantine record is updated to say so.
     private func quarantinedTransfer(
         _ sequence: Int64,
         from group: GroupID,
@@ -279,7 +280,7 @@ extension Execution {
         fatalError("process '\(definition.processID)' is set to trap the server")
     }
 
-    /// The target has a transfer: the request that led to it gets its answer, once all targets have it.
+    /// The target has acknowledged a transfer. The request that caused it gets its response once all targets have.
     func acknowledged(targetGroup: GroupID, sequence: Int64) throws {
         guard let record = try state.outboxRecord(targetGroup: targetGroup, sequence: sequence) else { return }
         try emit(TransferAcknowledged(targetGroup: targetGroup, sequence: sequence))
@@ -308,14 +309,14 @@ extension Execution {
         release(.answer(request, record.deployment.map { .deployed($0) } ?? .done))
     }
 
-    /// Whether some group of instances has neither acknowledged this transfer nor been passed over.
+    /// Whether some group of instances has neither acknowledged this transfer nor been skipped.
     func isOnItsWay(_ sequence: Int64) throws -> Bool {
         guard group == EngineGroups.cluster else { return false }
-        // The last group is reached last, which spares most acknowledgements a look at all of them.
+        // The last group is reached last, so most acknowledgements need not scan all groups.
         let newest = try state.rows(OutboxRecord.self).scan(isReversed: true, limit: 4)
         if try newest.contains(where: { try $0.sequence == sequence && state.isAwaited($0) }) { return true }
         return try state.instanceGroups().contains { target in
-            // What a new group gets under the same number is something else, and nobody waits for it.
+            // A new group's transfer with the same sequence is unrelated, and no request waits for it.
             guard let record = try state.outboxRecord(targetGroup: target, sequence: sequence) else { return false }
             return try state.isAwaited(record)
         }
@@ -323,7 +324,7 @@ extension Execution {
 }
 
 extension OutboxRecord {
-    /// As it is sent: with the files its definitions come from, which the state keeps once.
+    /// The transfer as it is sent, with the files of its definitions, which the state stores only once.
     package func withResources(from state: any GroupState) throws -> OutboxRecord {
         var complete = self
         complete.content = try content.withVariables(from: state)

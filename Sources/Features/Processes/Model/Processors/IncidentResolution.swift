@@ -1,7 +1,7 @@
 import BPMNModel
 
 extension Execution {
-    /// Lets an instance go on where it stopped: the step that failed is run again.
+    /// Resolves an incident and reruns the step that failed.
     func resolveIncident(_ key: Key) throws -> Answer {
         guard let incident = try state.incident(key), !incident.isResolved else {
             throw Rejection(.notFound, "No active incident with key \(key) exists. It may have been resolved")
@@ -42,7 +42,7 @@ extension Execution {
         return .done
     }
 
-    /// An error end event throws again what nothing caught. Its incident cannot be resolved away, but the instance may
+    /// Rethrows the uncaught error of an end event. Resolving its incident does not fix anything, but the instance may
     /// have been migrated to a model that catches the error.
     private func rethrow(_ incident: IncidentRecord, at active: ActiveElement) throws {
         guard incident.type == .unhandledError else { return }

@@ -1,23 +1,23 @@
 import Identifiers
 import Records
 
-/// Messages for instances in other groups (`docs/internals/groups.md`). The group of a slot keeps its messages and
-/// knows who waits for one; the others tell it who does, and it tells them what has come.
+/// Messages for instances in other groups (`docs/internals/groups.md`). A slot's group buffers its messages and tracks
+/// its subscriptions. Other groups announce their subscriptions to it, and it sends them matching messages.
 extension Execution {
-    /// Tells another group something: once, and in order with all else that it is told.
+    /// Sends a transfer to another group, which receives it once and in order.
     func tell(_ target: GroupID, _ content: Transfer) throws {
         let sequence = try state.lastSequence(sentTo: target) + 1
         try emit(TransferQueued(OutboxRecord(targetGroup: target, sequence: sequence, content: content)))
-        // What does not arrive is sent again out of the outbox.
+        // A lost transfer is resent from the outbox.
         let sent = try content.withVariables(from: state)
         release(.forward(.receive(sent, sourceGroup: group, sequence: sequence), to: target))
     }
 
-    // MARK: Where the instances are
+    // MARK: In the instance's group
 
-    /// Tells the slot of a subscription who waits.
+    /// Announces a subscription to its slot.
     ///
-    /// - Parameter isNew: whether it takes the oldest message that is kept and fits.
+    /// - Parameter isNew: whether it takes the oldest matching buffered message.
     /// - Returns: whether another group serves the slot.
     @discardableResult
     func announce(_ subscription: SubscriptionRecord, isNew: Bool) throws -> Bool {
@@ -28,13 +28,13 @@ extension Execution {
         return false
     }
 
-    /// A message has come for a subscription of this group, which may have ended meanwhile.
+    /// A message has arrived for a subscription of this group, which may have ended meanwhile.
     ///
-    /// - Parameter mayTake: false for one that ended the server when it was taken.
+    /// - Parameter mayTake: false for one that crashed the server when it was taken.
     func takeMessage(_ sent: MessageTransfer, from keeper: GroupID, mayTake: Bool) throws {
         let known = try state.subscription(sent.subscriptionKey)
         guard mayTake, let subscription = known, try isRunnable(subscription.processInstanceKey) else {
-            // It asks anew when it is resumed, and must not be sent a younger message before that.
+            // It subscribes again when it is resumed, and must not be sent a newer message before that.
             if let known, try isSuspended(known) { try known.hasEnded(in: self) }
             return try tell(keeper, .messageTaken(sent.deliveryKey, by: nil, ended: nil))
         }
@@ -45,12 +45,12 @@ extension Execution {
             variables: sent.variables,
             tenantID: subscription.tenantID
         )
-        // One transfer says both, unless all else about the subscription takes another link.
+        // One transfer reports both, unless the subscription's other changes go to a different group.
         let endsByAnswer = try subscription.isInterrupting && elsewhere(message.slot)?.group == keeper
         try trigger(subscription, with: message, tellsSlot: !endsByAnswer)
         let ended: Key? = endsByAnswer ? subscription.key : nil
         let answer = Transfer.messageTaken(sent.deliveryKey, by: subscription.processInstanceKey, ended: ended)
-        // The answer lets the next message go, so the slot must know by then whether the instance waits again.
+        // The reply releases the next message, so the slot must know by then whether the instance has subscribed again.
         closingTransfers.append((target: keeper, content: answer))
     }
 
@@ -58,11 +58,11 @@ extension Execution {
         try state.processInstance(subscription.processInstanceKey)?.suspendedAt != nil
     }
 
-    // MARK: Where the messages are
+    // MARK: In the slot's group
 
-    /// Somebody in another group waits for a message.
+    /// Opens a subscription of another group.
     ///
-    /// - Parameter isNew: whether it takes the oldest that is kept and fits.
+    /// - Parameter isNew: whether it takes the oldest matching buffered message.
     func openRemote(_ waiter: RemoteSubscriptionRecord, isNew: Bool) throws {
         try closeRemote(waiter.subscriptionKey)
         var record = waiter
@@ -72,7 +72,7 @@ extension Execution {
         if isNew { try sendKept(to: record) }
     }
 
-    /// Sends the oldest kept message. The next one follows when that has been taken.
+    /// Sends the oldest buffered message. The next one follows when that has been taken.
     private func sendKept(to record: RemoteSubscriptionRecord) throws {
         let wanted = SubscriptionRecord(
             messageName: record.messageName,
@@ -108,7 +108,7 @@ extension Execution {
         try tell(target, .message(transfer))
     }
 
-    /// Sends a message to those who wait in other groups, for each process that has not had it.
+    /// Sends a message to subscriptions in other groups, for each process that has not had it.
     ///
     /// - Parameter queued: processes with a queue, in which it is held instead.
     /// - Returns: the process ids.
@@ -137,10 +137,10 @@ extension Execution {
         return sent
     }
 
-    /// The other group says whether somebody was there. It tells the group that sent the message, even if the slot has
-    /// moved since.
+    /// Handles the other group's report on whether it had a subscriber. The report goes to the group that sent the
+    /// message, even if the slot has moved since.
     ///
-    /// - Parameter mayOffer: false if offering it to somebody else ended the server.
+    /// - Parameter mayOffer: false if offering it to another subscription crashed the server.
     func messageTaken(_ key: Key, by taker: Key?, ended: Key?, mayOffer: Bool) throws {
         guard let delivery = try state.rows(MessageDeliveryRecord.self).get(key), !delivery.isHeld, delivery.hasMessage
         else { return }
@@ -159,12 +159,12 @@ extension Execution {
         try takeBack(rest, mayAct: mayOffer)
     }
 
-    /// Passes on a row that has left its queue after the slot has left this group.
+    /// Forwards a row that has left its queue after the slot has left this group.
     func returnToSlot(_ delivery: MessageDeliveryRecord) throws {
         var returned = delivery.fromBeginning
         returned.awaitingRequest = nil
         if let request = delivery.awaitingRequest, try isAwaited(request), let run = try elsewhere(delivery.slot) {
-            // Nobody has had it, so the whole request can begin anew where the slot is.
+            // No instance has received it, so the whole request can be retried in the slot's group.
             try giveUpCorrelation(delivery, answering: .content(Answer.Redirection(to: run.group)))
             if delivery.isHeld { return }
             returned = returned.turn
@@ -172,14 +172,14 @@ extension Execution {
         try tellSlot(.returned(returned))
     }
 
-    /// What has become of a message that was offered to those of one process who wait.
+    /// The outcome of offering a message to the subscriptions of one process.
     enum Offer {
         case taken
         case sent
         case declined
     }
 
-    /// Gives a message to who waits here, or else sends it to the next who waits elsewhere.
+    /// Correlates a message to a local subscription, or else sends it to the next remote one.
     func offerToWaiting(_ delivery: MessageDeliveryRecord) throws -> Offer {
         let message = delivery.message
         if let instance = try correlateHere(message, to: delivery.processID) {
@@ -197,9 +197,9 @@ extension Execution {
         return .sent
     }
 
-    /// A message has found nobody, or was held: the next one gets it. Without one it starts an instance, or is kept.
+    /// Offers a returned or held message to the next subscription. Without one it starts an instance, or is buffered.
     ///
-    /// - Returns: the turn that follows; nil if the message is on its way.
+    /// - Returns: the turn that follows; nil if the message is in transit.
     func offerAgain(_ delivery: MessageDeliveryRecord) throws -> MessageDeliveryRecord? {
         var turn = delivery.turn
         switch try offerToWaiting(delivery) {
@@ -223,7 +223,7 @@ extension Execution {
         return turn
     }
 
-    /// Nobody has taken the message, unless others are still asked.
+    /// Ends a correlation that found no instance, unless other deliveries are still in transit.
     private func giveUpCorrelation(_ delivery: MessageDeliveryRecord, answering answer: Answer) throws {
         guard let request = delivery.awaitingRequest, try !state.isUnderWay(delivery.messageKey), try isAwaited(request)
         else { return }
@@ -234,7 +234,7 @@ extension Execution {
         try settle(request, as: receipt, answering: answer)
     }
 
-    /// The first who takes a message is the answer; a repetition of the request gets the same.
+    /// Responds with the first instance that takes a message. A retry gets the same result.
     private func answerCorrelation(_ delivery: MessageDeliveryRecord, with instance: Key) throws {
         guard let request = delivery.awaitingRequest, try isAwaited(request) else { return }
         let answer = Answer.messageCorrelated(
@@ -256,8 +256,8 @@ extension Execution {
         if let slot { try tellSlot(.receipt(RequestAnswered(known), slot)) }
     }
 
-    /// Whether a correlation has no answer yet. Of a server alone nobody repeats a request, so it keeps no receipts; an
-    /// answer that nobody waits for any more does no harm.
+    /// Whether a correlation has no result yet. A single server keeps no receipts, because its requests are not retried
+    /// internally; responding to a request that no longer waits is harmless.
     private func isAwaited(_ request: RequestID) throws -> Bool {
         guard let known = try state.answeredRequest(request) else { return request.lane == .local }
         return known.receipt.correlation?.processInstance == Receipt.undecided

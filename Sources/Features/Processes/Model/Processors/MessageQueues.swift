@@ -1,8 +1,8 @@
 import Identifiers
 import Records
 
-/// One message of a name and correlation key is on its way to a process at a time, so that one which comes back is not
-/// overtaken. The order is: the head of the queue, kept messages, held ones.
+/// Only one message per name and correlation key is in transit to a process at a time, so that a returned one is not
+/// overtaken. The order is: the head of the queue, buffered messages, held ones.
 extension Execution {
     // MARK: Joining a queue
 
@@ -24,7 +24,7 @@ extension Execution {
         return heads.map(\.processID)
     }
 
-    /// Whether a subscription must not take a kept message now. It gets one in its turn.
+    /// Whether a subscription must not take a buffered message now. It gets one in its turn.
     func waitsForQueue(_ subscription: SubscriptionRecord) throws -> Bool {
         guard try hasSlots() else { return false }
         let heads = try state.queueHeads(of: MessageDeliveryRecord(turnOf: subscription))
@@ -32,15 +32,15 @@ extension Execution {
         return !heads.isEmpty
     }
 
-    /// Who waits here may have asked the slot's former group for kept messages, and not be back yet. Then a queue
-    /// begins, so that these come before the one that has just been published.
+    /// A local subscription may have requested buffered messages from the slot's former group, and the request may not
+    /// have bounced back yet. A queue is then started, so that those messages precede the one just published.
     func queueBehindKept(_ message: MessageRecord) throws {
         guard let run = try slotTable()?.run(of: message.slot), run.epoch > 0 else { return }
         let waiting = try oldestWaiters(SubscriptionRecord.self, for: message)
         guard !waiting.isEmpty else { return }
         let values: [IndexValue] = [.text(message.name), .text(message.correlationKey), .text(message.tenantID)]
         let newest = try state.rows(MessageRecord.self).scan(MessageRecord.name, values, isReversed: true, limit: 2)
-        // A process that has had the one before has had all.
+        // A process that has had the previous message has had all of them.
         guard let before = newest.first(where: { $0.key != message.key }) else { return }
         for subscription in waiting where !before.isCorrelated(to: subscription.processID) {
             let turn = MessageDeliveryRecord(turnOf: subscription).fromBeginning
@@ -48,7 +48,7 @@ extension Execution {
         }
     }
 
-    /// - Returns: the key that the row has got.
+    /// - Returns: the row's new key.
     @discardableResult
     func addToQueue(_ delivery: MessageDeliveryRecord) throws -> Key {
         var row = delivery
@@ -64,11 +64,12 @@ extension Execution {
         try mirrorDelivery(row, isThere: false)
     }
 
-    // MARK: Going on
+    // MARK: Advancing a queue
 
-    /// A row has left its queue, here or in a group that had the slot before. Its message, if any, has found nobody.
+    /// A row has left its queue, here or in the slot's former group. Its message, if any, found no subscription.
     ///
-    /// - Parameter mayAct: false if this ended the server. Then the message is given up, and the queue goes on later.
+    /// - Parameter mayAct: false if this crashed the server. The message is then dropped, and the queue continues
+    ///   later.
     func takeBack(_ delivery: MessageDeliveryRecord, mayAct: Bool) throws {
         var row = delivery
         if row.isHeld {
@@ -88,7 +89,8 @@ extension Execution {
         if let turn = try offerAgain(row) { try continueQueue(with: turn) }
     }
 
-    /// Has a step give out the next message, if there may be one. Steps keep an entry small however long the queue is.
+    /// Queues a step that delivers the next message, if there may be one. Steps keep an entry small however long the
+    /// queue is.
     private func continueQueue(with turn: MessageDeliveryRecord, isPutOff: Bool = false) throws {
         if try state.firstHeld(behind: turn) == nil {
             guard let after = turn.keptAfter else { return }
@@ -109,7 +111,7 @@ extension Execution {
         }
     }
 
-    /// Gives out the next message of a queue.
+    /// Delivers the next message of a queue.
     ///
     /// - Returns: false if the key is not that of a turn.
     func takeTurn(_ key: Key) throws -> Bool {
@@ -125,7 +127,7 @@ extension Execution {
         return true
     }
 
-    /// - Returns: whether somebody who waits has got one, or will be asked.
+    /// - Returns: whether a buffered message was correlated, or sent to a remote subscription.
     private func giveOutKept(_ turn: inout MessageDeliveryRecord) throws -> Bool {
         guard let after = turn.keptAfter else { return false }
         guard let kept = try keptMessages(for: turn.waiter, after: after).messages.first else {
@@ -196,7 +198,7 @@ extension MessageDeliveryRecord {
         )
     }
 
-    /// Somebody of its process who wants one message.
+    /// A stand-in for an interrupting subscription of its process.
     fileprivate var waiter: SubscriptionRecord {
         SubscriptionRecord(
             messageName: messageName,
@@ -207,7 +209,8 @@ extension MessageDeliveryRecord {
         )
     }
 
-    /// What the group that gets its slot is told. Nil for a held correlation: that is answered where it was asked.
+    /// The change to send to the group that receives its slot. Nil for a held correlation, which the original group
+    /// responds to.
     func change(isThere: Bool) -> SlotChange? {
         guard isHeld else {
             var head = turn.fromBeginning

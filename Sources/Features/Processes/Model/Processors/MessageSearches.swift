@@ -57,7 +57,7 @@ extension Execution {
     ///
     /// - Parameters:
     ///   - start: the key of a start event's subscription, which takes nothing that is older.
-    ///   - first: for any other, a key up to which the process is known to have had all.
+    ///   - first: for any other subscription, a key up to which the process is known to have had all messages.
     func keptMessages(
         for subscription: SubscriptionRecord,
         since start: Key? = nil,

@@ -3,8 +3,8 @@ import Identifiers
 import Records
 
 extension Execution {
-    /// Publishes a message: correlates it once per process to what waits, starts instances, and buffers it for its
-    /// time to live (camunda8.md, section 2.6).
+    /// Publishes a message: correlates it once per process to open subscriptions, starts instances, and buffers it for
+    /// its time to live (camunda8.md, section 2.6).
     func publish(_ command: Command.PublishMessage) throws -> Answer {
         try checkNames(command.variables)
         if let id = command.messageID, !id.isEmpty {
@@ -22,7 +22,7 @@ extension Execution {
                             + "correlation key is buffered already under key \(known.firstKey)"
                     )
                 }
-                // Its time is over, though nobody has seen to it yet: it must not hide the new one.
+                // It has expired but was not removed yet, and must not hide the new one.
                 try emit(MessageRemoved(known.key))
             }
         }
@@ -50,7 +50,7 @@ extension Execution {
 
     /// Correlates at once; start events come first in the answer. Nothing is buffered.
     ///
-    /// - Returns: nil when it is on its way to another group, which has to say who takes it.
+    /// - Returns: nil if it was sent to another group, which will report the instance.
     func correlate(_ command: Command.CorrelateMessage, for request: RequestID) throws -> Answer? {
         try checkNames(command.variables)
         let message = MessageRecord(
@@ -77,10 +77,10 @@ extension Execution {
         return .messageCorrelated(key: message.key, tenantID: message.tenantID, processInstanceKey: first.instance)
     }
 
-    /// Offers a published message to who waits for it; it starts instances of the processes that nobody waits in. Each
+    /// Offers a published message to its subscriptions, and starts instances of the processes that have none. Each
     /// process takes it once.
     ///
-    /// - Returns: the ids of the processes that have it, or to which it is on its way.
+    /// - Returns: the ids of the processes that have it, or to which it is in transit.
     private func correlate(_ message: MessageRecord) throws -> [String] {
         var reached: [(processID: String, instance: Key)] = []
         try queueBehindKept(message)
@@ -91,16 +91,16 @@ extension Execution {
         return reached.map(\.processID) + sent
     }
 
-    /// Offers a message to one process again, which nobody has taken it for elsewhere.
+    /// Offers a message to one process again, after no remote subscription took it.
     ///
-    /// - Returns: the instance that has it now.
+    /// - Returns: the instance that took it.
     func correlateHere(_ message: MessageRecord, to processID: String) throws -> Key? {
         var reached: [(processID: String, instance: Key)] = []
         try correlateToWaiting(message, only: processID, &reached)
         return reached.first?.instance
     }
 
-    /// Starts an instance of one process by a message that nobody of it waits for, if it is started by such.
+    /// Starts an instance of a process that has no subscription for a message, if it has a matching start event.
     func startInstance(of processID: String, with message: MessageRecord) throws -> Key? {
         let starts = try state.startSubscriptions(messageName: message.name, tenantID: message.tenantID)
         for start in starts where start.processID.hasSameBytes(as: processID) {
@@ -152,7 +152,7 @@ extension Execution {
         }
     }
 
-    /// Whether an instance may go on: a quarantined or suspended one takes nothing.
+    /// Whether an instance is neither quarantined nor suspended, and so can take messages.
     func isRunnable(_ instance: Key) throws -> Bool {
         do {
             return try !self.instance(instance).isSuspended
@@ -206,8 +206,8 @@ extension Execution {
         )
     }
 
-    /// An instance that was started by a message ended: the next buffered message with its key starts another, if it
-    /// was published when the process was there to be started by it.
+    /// After an instance that a message started has ended, the next buffered message with its key starts another,
+    /// provided that the start subscription existed when it was published.
     func startNextBuffered(processID: String, tenantID: String, correlationKey: String) throws {
         guard let latest = try state.latestDefinition(processID: processID, tenantID: tenantID) else { return }
         let candidates = try state.startSubscriptions(definitionKey: latest.key).flatMap {
@@ -228,14 +228,14 @@ extension Execution {
         try markTaken(next.message, by: processID)
     }
 
-    /// A process has had a kept message.
+    /// Records that a process has consumed a buffered message.
     func markTaken(_ message: MessageRecord, by processID: String) throws {
         try emit(MessageCorrelated(key: message.key, processID: processID))
         try mirrorMessage(message)
         waiveCharge()
     }
 
-    /// - Parameter tellsSlot: false if the caller sees to it that the slot learns of the subscription's end.
+    /// - Parameter tellsSlot: false if the caller notifies the slot of the subscription's end.
     func trigger(_ subscription: SubscriptionRecord, with message: MessageRecord, tellsSlot: Bool = true) throws {
         try noteCorrelation(
             of: message,

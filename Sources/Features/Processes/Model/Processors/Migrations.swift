@@ -2,8 +2,8 @@ import BPMNModel
 import Records
 
 extension Execution {
-    /// Has an instance go on with another definition. What is active stays as it is, with its variables, jobs and
-    /// incidents; nothing is evaluated anew but events that were not there before (camunda8.md, section 2.17).
+    /// Migrates an instance to another definition. Active elements keep their variables, jobs and incidents, and only
+    /// new events are evaluated (camunda8.md, section 2.17).
     func migrate(_ command: Command.MigrateInstance) throws -> Answer {
         let instance = try changeable(command.key)
         let tenantID = instance.record.tenantID
@@ -45,7 +45,7 @@ extension Execution {
         try migrateInstructions(of: instance, by: plan)
         let former = instance.process.definition
         if !former.processID.hasSameBytes(as: definition.processID) {
-            // Nothing of that process runs under its names any more.
+            // It no longer holds the locks of the old process.
             try takeLocks(of: record)
             try releaseLocks(of: instance.record)
         }
@@ -75,7 +75,8 @@ extension Execution {
         }
     }
 
-    /// Nothing may be going on at this moment. What listeners keep from ending holds up all around it.
+    /// Requires the instance to be quiescent. An element whose listeners delay its end also blocks its enclosing
+    /// scopes.
     func checkRests(
         _ elements: ActiveElements,
         in instance: InstanceContext,
@@ -106,7 +107,7 @@ extension Execution {
         }
     }
 
-    /// What holds up an element that has not begun or ended yet, and what to do about it.
+    /// Describes why an element has not started or ended yet, and what to do about it.
     private func remedy(for record: ElementInstanceRecord) -> String {
         record.incidentKey == nil
             ? "waits for a listener; complete its job first" : "has an incident; resolve it first"
@@ -174,7 +175,7 @@ extension Execution {
                 try emit(JobChanged(job))
             }
         }
-        // One that has not begun its own work waits for nothing yet.
+        // An element that is still activating has no subscriptions yet.
         guard record.state != .activating else { return }
         let active = try located(record.key)
         let known = plan.source.awaitedEvents(of: index, as: record.kind)
@@ -183,8 +184,8 @@ extension Execution {
         }
         let kept = Set(known.compactMap { plan.counterpart(ofElement: $0) })
         let added = plan.target.awaitedEvents(of: place, as: record.kind).filter { event in
-            // Where an event sub-process has taken over, no other one begins any more. What only waits to be left is
-            // ended by its boundary events alone.
+            // After an event sub-process has interrupted a scope, no other one can start. A completing element can be
+            // ended only by its boundary events.
             let isClosed =
                 record.interruptedBy != nil && plan.target.model.elements[event].kind == .startEvent
                 || record.state == .completing && !element.boundaryEvents.contains(event)
@@ -205,13 +206,13 @@ extension Execution {
 }
 
 extension ElementInstanceRecord {
-    /// Whether it is the part of an ad-hoc sub-process that begins when another one has ended.
+    /// Whether it is an inner instance of a sequential ad-hoc sub-process that waits for an earlier one to end.
     var waitsForItsTurn: Bool { kind == .adHocSubProcessInnerInstance && state == .activating }
 }
 
 extension Element {
-    /// Where the listeners go on that an instance of another element has begun to ask: behind the last of them that is
-    /// here as well; -1 if there is none.
+    /// Maps the progress through another element's listeners to this one: the position of the last listener that has
+    /// run and also exists here; -1 if there is none.
     fileprivate func place(ofListener place: Int, of other: Element) -> Int {
         for asked in other.listeners.prefix(place + 1).reversed() {
             let found = listeners.firstIndex { $0.event == asked.event && $0.job.type == asked.job.type }

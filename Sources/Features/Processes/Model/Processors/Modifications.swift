@@ -2,7 +2,7 @@ import BPMNModel
 import Records
 
 extension Execution {
-    /// Changes where an instance goes on: activations first, then terminations (camunda8.md, section 2.17).
+    /// Modifies an instance: activations first, then terminations (camunda8.md, section 2.17).
     func modify(_ command: Command.ModifyInstance) throws -> Answer {
         guard !command.activations.isEmpty || !command.moves.isEmpty || !command.terminations.isEmpty else {
             throw Rejection(.invalidArgument, "Expected at least one instruction to modify a process instance by")
@@ -65,7 +65,7 @@ extension Execution {
         )
     }
 
-    /// An instance that runs.
+    /// The active instance with this key.
     func changeable(_ key: Key) throws -> InstanceContext {
         guard let record = try state.processInstance(key), record.state == .active else {
             throw Rejection(.notFound, "No active process instance with key \(key) exists. It may have ended")
@@ -87,7 +87,7 @@ extension Execution {
             found = elements[key].map { [$0] } ?? []
             wanted = "an active element instance with key \(key)"
         case .element(let id):
-            // Of an activity in a loop the whole.
+            // For a looping activity, selects the loop's body.
             found = elements.instances(of: id).filter { record in
                 guard let scope = record.scopeKey.flatMap({ elements[$0] }) else { return true }
                 return !scope.elementID.hasSameBytes(as: id)
@@ -120,7 +120,7 @@ extension Execution {
         return found
     }
 
-    /// In which scope a target is activated for something that is moved.
+    /// The scope in which a move activates its target.
     private func ancestor(
         _ selection: AncestorSelection,
         of source: ElementInstanceRecord,
@@ -146,7 +146,7 @@ extension Execution {
         }
     }
 
-    /// What is to be terminated, with the scopes in which nothing is left; what is inside of others is left out.
+    /// The outermost element instances to terminate, including the scopes that would become empty.
     private func uppermost(
         _ ended: [ElementInstanceRecord],
         _ elements: ActiveElements,
@@ -160,10 +160,10 @@ extension Execution {
             guard keys.insert(record.key).inserted else { continue }
             order.append(record)
             guard let scope = record.scopeKey.flatMap({ elements[$0] }) else { continue }
-            // As it is now, with what was activated inside.
+            // The current count, including newly activated children.
             let count = try left[scope.key] ?? state.elementInstance(scope.key)?.activeChildren ?? 0
             left[scope.key] = count - 1
-            // What waits for a process to begin is no child of it yet.
+            // Tokens that wait for a process's activation do not count as its children yet.
             let isBeginning = try scope.state == .activating && !state.takenFlows(scope: scope.key).isEmpty
             if count <= 1, !isBeginning { next.append(scope) }
         }

@@ -67,7 +67,7 @@ extension Execution {
         return try state.definition(Key(key))?.processID
     }
 
-    /// What a correction of the model brings about.
+    /// The redeployment that lifts this quarantine.
     private func occasion(of mark: ExecutionMark) throws -> String? {
         switch mark.kind {
         case .start: try processID(of: mark).map { QuarantineText.newVersion($0) }
@@ -85,7 +85,7 @@ extension Execution {
         return try subjects.map(\.text).first { try state.quarantine(subject: $0)?.incidentKey == incident.key }
     }
 
-    /// An operator wants something to be tried again.
+    /// Lifts a quarantine at an operator's request.
     func liftQuarantine(_ subject: String) throws -> Answer {
         guard let record = try state.quarantine(subject: subject) else {
             throw Rejection(
@@ -96,7 +96,7 @@ extension Execution {
         }
         if let incident = record.incidentKey { return try resolveIncident(incident) }
         if let occasion = record.liftedBy, !Quarantine.isCommand(subject) {
-            // The timer is gone, and what was left out is not done later by itself.
+            // The timer is gone, and skipped work is not made up for automatically.
             throw Rejection(
                 .invalidState,
                 "Expected a quarantine that can be lifted, but what was stopped comes back only with a new version; "

@@ -4,7 +4,7 @@ import Records
 /// Names that only one running instance of a process may have: the correlation key that started it, and a unique
 /// business id. The group of the name's slot knows its own instances, and has a row for each of the others.
 extension Execution {
-    /// What an instance holds while it runs as an instance of this process.
+    /// The locks that an instance holds while it runs as an instance of this process.
     private func locks(of instance: ProcessInstanceRecord, as processID: String) -> [SlotLockRecord] {
         func lock(_ kind: SlotLockRecord.Kind, _ name: String) -> SlotLockRecord {
             SlotLockRecord(
@@ -28,14 +28,14 @@ extension Execution {
         return locks(of: instance, as: definition.processID)
     }
 
-    /// Says that an instance has begun to run under its names.
+    /// Acquires the locks of a started instance.
     func takeLocks(of instance: ProcessInstanceRecord) throws {
         guard instance.mayHoldLocks, try hasSlots() else { return }
         let processID = try process(instance.definitionKey).definition.processID
         for lock in locks(of: instance, as: processID) { try tellSlot(.lock(lock, isHeld: true)) }
     }
 
-    /// Says that an instance runs no more under its names, so that the next buffered message may start another.
+    /// Releases an instance's locks, so that the next buffered message may start another.
     func releaseLocks(of instance: ProcessInstanceRecord) throws {
         guard instance.mayHoldLocks, try instance.startCorrelationKey != nil || hasSlots() else { return }
         let processID = try process(instance.definitionKey).definition.processID

@@ -1,13 +1,13 @@
 import Identifiers
 import Records
 
-/// How a group gives slots to another (`docs/internals/groups.md`). It goes on serving them while it copies their rows,
-/// and sends every change of what it has copied right behind. So nothing is left when the copying ends, and the slots
-/// change hands with one small transfer.
+/// Moves slots to another group (`docs/internals/groups.md`). The source keeps serving them while it copies their rows,
+/// and forwards every change to rows that it has copied. So nothing is left when the copying ends, and the handover is
+/// one small transfer.
 extension Execution {
     private static var pageSize: Int { 32 }
 
-    /// What one step may look at.
+    /// The limits on the work of one step.
     private struct Budget {
         var rows: Int
         var bytes: Int
@@ -26,7 +26,7 @@ extension Execution {
         }
     }
 
-    // MARK: Where the slots are
+    // MARK: In the source group
 
     func beginMove(_ move: SlotMove) throws {
         guard try slotCache.contents(of: state).move == nil else { return try continueMove() }
@@ -34,7 +34,7 @@ extension Execution {
         try advance(SlotMoveRecord(move))
     }
 
-    /// Takes the next step, if the target has the last one.
+    /// Takes the next step, if the target has acknowledged the previous one.
     func continueMove() throws {
         guard let record = try slotCache.contents(of: state).move,
             try state.outboxRecord(targetGroup: record.move.target, sequence: record.sequence) == nil
@@ -134,7 +134,7 @@ extension Execution {
             }
         case .clearingDeliveries:
             return try visit(MessageDeliveryRecord.self, &record.cursor, &budget) { row in
-                // A head of this group's own stays until it is over.
+                // A queue head that this group sent stays until its delivery ends.
                 guard row.isHeld || row.isCopy, try clear(row.slot, by: MessageArrived(row.key)) else { return false }
                 if row.awaitingRequest != nil { try returnToSlot(row) }
                 return true
@@ -142,9 +142,9 @@ extension Execution {
         }
     }
 
-    /// No index leads from a slot to its rows, for a group that is alone would have to keep it, too.
+    /// No index leads from a slot to its rows, because a single group would have to maintain it too.
     ///
-    /// - Parameter body: says whether it has copied or removed the row.
+    /// - Parameter body: returns whether it has copied or removed the row.
     private func visit<Row: Record>(
         _ type: Row.Type,
         _ cursor: inout Key,
@@ -162,7 +162,7 @@ extension Execution {
         }
     }
 
-    /// The target gives a message a key of its own, which no longer says which start events came after it.
+    /// The target gives a message a new key, which no longer shows which start events are newer than it.
     private func copyOfMessage(_ message: MessageRecord) throws -> SlotChange {
         var copied = message
         copied.publishedKey = message.firstKey
@@ -181,24 +181,24 @@ extension Execution {
         return record
     }
 
-    /// Passes a change on if its slot is being copied.
+    /// Forwards a change if its slot is being copied.
     ///
-    /// - Parameter row: for rows whose order matters. One that the copying has yet to reach waits for its turn.
+    /// - Parameter row: for rows whose order matters. A row that the copying has not reached yet is left to it.
     func mirror(_ change: SlotChange, row: (key: Key, phase: SlotMoveRecord.Phase)? = nil) throws {
         guard let record = try copyingMove(of: change.slot) else { return }
         if let row, !record.hasPassed(row.key, in: row.phase) { return }
         try tell(record.move.target, .slots(.copy([change])))
     }
 
-    /// The same for a kept message. That one is removed needs no word: it has expired, and so will its copy.
+    /// The same for a buffered message. Removals are not forwarded, because the copy expires too.
     func mirrorMessage(_ message: MessageRecord) throws {
         guard try copyingMove(of: message.slot) != nil, let kept = try state.message(message.key) else { return }
         try mirror(try copyOfMessage(kept), row: (kept.key, .copyingMessages))
     }
 
-    // MARK: Where they go
+    // MARK: In the target group
 
-    /// Keeps a copied row. Nothing looks at it before its slot is handed over.
+    /// Stores a copied row. Nothing reads it before its slot is handed over.
     func keep(_ change: SlotChange) throws {
         switch change {
         case .message(let message): try keep(message)
@@ -208,12 +208,12 @@ extension Execution {
         case .lock(let lock, let isHeld): try keep(lock, isHeld: isHeld)
         case .receipt(let event, _): try keep(event.request)
         case .queued(let row, let isThere): try keep(row, isThere: isThere)
-        // Nothing of it is a row.
+        // These have no rows.
         case .returned, .start: break
         }
     }
 
-    /// Copies arrive oldest first, so the keys that they get here are their order in time again.
+    /// Copies arrive oldest first, so their new keys preserve their order.
     private func keep(_ message: MessageRecord) throws {
         var row = message
         if let known = try state.message(publishedAs: message.firstKey) {
@@ -229,14 +229,14 @@ extension Execution {
                 tenantID: message.tenantID
             )
         {
-            // By the other group's time its id was free again.
+            // By the other group's clock, its id was free again.
             try emit(MessageRemoved(expired.key))
         }
         row.key = newKey()
         try emit(MessageCopied(row))
     }
 
-    /// Keeps the receipt of an idempotency key, unless the one that is here says more.
+    /// Stores the receipt of an idempotency key, unless the existing one is newer.
     func keep(_ answered: AnsweredRequest) throws {
         if let known = try state.answeredRequest(answered.id) {
             guard known.commandHash == answered.commandHash, answered.receipt.supersedes(known.receipt) else { return }
@@ -277,7 +277,7 @@ extension Execution {
 }
 
 extension ClientReceiptRecord {
-    /// Nil for a receipt that follows no slot. A group that is alone does not write down the slot of a key.
+    /// Nil for a receipt that follows no slot. A single group does not store the slot of a key.
     fileprivate var change: SlotChange? {
         let request = RequestID.client(tenantID: tenantID, key: idempotencyKey)
         guard let slot = receipt.slot ?? (receipt.instance == nil ? nil : request.slot) else { return nil }

@@ -22,8 +22,8 @@ extension Execution {
 
     // MARK: Requests
 
-    /// Executes a request if its slot is served here, and redirects it if not. The receipt of an idempotency key says
-    /// which slot it has to follow.
+    /// Executes a request if its slot is served here, and redirects it if not. The receipt of an idempotency key
+    /// records the slot that it moves with.
     func execute(
         _ command: some CommandKind,
         as request: RequestID,
@@ -47,7 +47,7 @@ extension Execution {
     /// A creation belongs to the slot of its business id, or else of its idempotency key.
     func create(_ command: Command.CreateInstance, as request: RequestID) throws -> Answer? {
         let isSpread = try hasSlots()
-        // Schedules have chosen the group already. Their lane is also that of all clients of a server alone.
+        // Schedules have chosen the group already. Their lane is also that of all clients of a single server.
         guard transaction.request == request, isSpread || request.lane == .client else {
             return try process(command, request: request)
         }
@@ -59,14 +59,14 @@ extension Execution {
         return try process(command, request: request)
     }
 
-    /// The gateway gives a redirected request a new number. So the old one gets a receipt: a copy of it that is still
-    /// on its way must not be executed should the slot be here by then. An idempotency key stays what it is.
+    /// The gateway gives a redirected request a new number, so the old one gets a receipt: a duplicate that is still in
+    /// transit must not be executed if the slot has arrived by then. An idempotency key does not change.
     private func redirect(_ request: RequestID, to target: GroupID) -> Answer {
         if request.lane != .client { transaction.receipt = .redirection(to: target) }
         return .content(Answer.Redirection(to: target))
     }
 
-    // MARK: Telling a slot
+    // MARK: Sending to a slot
 
     /// - Returns: false if the slot is served here, so that nothing was sent.
     func sendToSlot(_ change: SlotChange) throws -> Bool {
@@ -80,10 +80,10 @@ extension Execution {
         if try !sendToSlot(change) { try take(change, mayAct: mayAct) }
     }
 
-    /// Takes over what another group says about slots.
+    /// Applies another group's transfer about slots.
     ///
-    /// - Parameter mayAct: false for what ended the server: then no instance starts or goes on because of it.
-    /// - Returns: false if it has overtaken the hand-over of its slot to this group. It will be sent again.
+    /// - Parameter mayAct: false if it crashed the server; it then starts or advances no instance.
+    /// - Returns: false if it has overtaken the handover of its slot to this group. It will be resent.
     func takeOver(_ transfer: SlotTransfer, from source: GroupID, mayAct: Bool) throws -> Bool {
         func known(_ change: SlotChange) throws -> SlotRun {
             try (slotTable() ?? SlotTableRecord.blank.slots).run(of: change.slot)
@@ -114,11 +114,11 @@ extension Execution {
         return true
     }
 
-    /// Later changes may have reached the slot meanwhile, so it is told how things are now, not how they were.
+    /// Later changes may have reached the slot meanwhile, so this sends the current state instead of the bounced one.
     private func tellAgain(_ change: SlotChange, mayAct: Bool) throws {
         switch change {
         case .waits(let waiter, let isNew):
-            // Its end is a change of its own.
+            // Its end is sent as a separate change.
             guard let subscription = try state.subscription(waiter.subscriptionKey),
                 try !announce(subscription, isNew: isNew), isNew, mayAct,
                 try isRunnable(subscription.processInstanceKey)
@@ -128,7 +128,7 @@ extension Execution {
             let held = try state.processInstance(lock.holder).map { try heldLocks(of: $0) } ?? []
             try tellSlot(.lock(lock, isHeld: held.contains { $0.isSameLock(as: lock) }), mayAct: mayAct)
         case .waitsNoMore(let key, _):
-            // It was said of a suspended instance, which has been resumed.
+            // The change was sent for a suspended instance, which has since been resumed.
             if let subscription = try state.subscription(key), try !isSuspended(subscription) { return }
             try tellSlot(change, mayAct: mayAct)
         case .message, .receipt, .returned, .queued, .start: try tellSlot(change, mayAct: mayAct)
@@ -155,7 +155,7 @@ extension Execution {
             try mirror(.receipt(event, slot))
         case .returned(let delivery): try takeBack(delivery, mayAct: mayAct)
         case .start(let start): try take(start, mayAct: mayAct)
-        // Only copies bring these.
+        // These arrive only as copies.
         case .message, .queued: break
         }
     }

@@ -1,9 +1,9 @@
 import BPMNModel
 import Records
 
-/// What starts instances of a definition by itself: the events of its start events.
+/// The start subscriptions of a definition.
 extension Execution {
-    /// What start events wait for must have its value without any variable.
+    /// The expressions of start events must be evaluable without any variables.
     func checkStartEvents(_ process: CompiledProcess) throws {
         do {
             _ = try startTriggers(of: process)
@@ -36,9 +36,9 @@ extension Execution {
         return triggers
     }
 
-    /// Opens what starts instances of a new definition and closes what started those of the one before. Where there are
-    /// several groups of instances, each has the start events of messages, which come to one of them only. The first
-    /// has the others for all: each would start instances.
+    /// Opens the start subscriptions of a new definition and closes those of the previous one. Every group of instances
+    /// has the message start events, since a message reaches only one group. Only the first group has the other kinds,
+    /// or each group would start instances.
     func openStartTriggers(of definition: DefinitionRecord, replacing earlier: DefinitionRecord?) throws {
         guard group != EngineGroups.cluster else { return }
         let known = try earlier.map { try closeStartTriggers(of: $0.key) } ?? [:]
@@ -46,8 +46,8 @@ extension Execution {
         do {
             triggers = try startTriggers(of: try process(definition.key))
         } catch is StepFailure {
-            // The deployment checked them, but an expression may read the clock. A definition that nothing starts by
-            // itself is better than one that keeps all later ones out.
+            // The deployment checked them, but an expression may read the clock. A definition without start
+            // subscriptions is better than one that blocks all later transfers.
             return
         }
         for trigger in triggers
@@ -56,7 +56,7 @@ extension Execution {
         }
     }
 
-    /// - Returns: for each kind, by name, the keys of what a later version may go on with.
+    /// - Returns: for each kind, by name, the keys that a later version may reuse.
     @discardableResult
     func closeStartTriggers(of definitionKey: Key) throws -> [ObjectIdentifier: [TextID: Key]] {
         var known: [ObjectIdentifier: [TextID: Key]] = [:]

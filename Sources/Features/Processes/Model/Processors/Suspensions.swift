@@ -6,10 +6,10 @@ extension InstanceContext {
 }
 
 extension Execution {
-    /// Has an instance stand still: nothing is activated, workers get no jobs, and what comes for it waits
-    /// (camunda8.md, section 2.17). What it called goes on, and signals pass it by, unless the options say otherwise.
+    /// Suspends an instance: nothing is activated, workers get no jobs, and its input is held (camunda8.md, section
+    /// 2.17). Called instances continue and signals are missed, unless the options say otherwise.
     ///
-    /// - Throws: also for an instance that is being terminated: whoever cancels what called it would wait for ever.
+    /// - Throws: also for a terminating instance, because the cancellation of its caller would wait for ever.
     func suspend(_ key: Key, includesCalled: Bool = false, keepsSignals: Bool = false) throws -> Answer {
         let instance = try changeable(key)
         if try state.elementInstance(key)?.state == .terminating {
@@ -78,24 +78,24 @@ extension Execution {
         return .done
     }
 
-    /// What was held goes on, in the order in which it came, and workers get the jobs again.
+    /// Processes held input in order of arrival, and releases the jobs to workers.
     ///
-    /// - Parameter beforeEnd: whether the instance is about to be terminated. Then only those get theirs who are asked
-    ///   about the end of something; all other jobs end with what they are for.
+    /// - Parameter beforeEnd: whether the instance is about to be terminated. Then only the jobs of listeners to a
+    ///   termination are released; all others end with their elements.
     func endSuspension(of instance: InstanceContext, beforeEnd: Bool = false) throws {
         try emit(InstanceResumed(key: instance.key))
         var record = instance.record
         record.suspendedAt = nil
         _ = try remember(record)
         if try state.rows(SuspensionRecord.self).get(instance.key) != nil { try emit(SuspensionRemoved(instance.key)) }
-        // Keys only grow, so they tell in which order things came.
+        // Keys only grow, so they give the order of arrival.
         var arrivals: [(key: Key, step: Step)] = []
         let latest = Key(Int64.max)
         for held in try state.heldInput(of: instance.key) {
             try emit(HeldInputTaken(held.key))
             for step in held.steps { arrivals.append((held.key, step)) }
             for timer in held.timers {
-                // What it was for may have ended all the same: by the end of what it called.
+                // Its element may have ended during the suspension, because its called instance ended.
                 let host = try timer.elementInstanceKey.flatMap { try state.elementInstance($0) }
                 guard let host, !host.state.isFinal else { continue }
                 try emit(TimerScheduled(timer))
@@ -118,7 +118,7 @@ extension Execution {
         try askHeldConditions(of: instance.key)
     }
 
-    /// Keeps a timer whose time has come.
+    /// Holds a due timer until the instance is resumed.
     func hold(_ timer: TimerRecord, of instance: InstanceContext) throws {
         try emit(TimerRemoved(key: timer.key, isTriggered: false))
         try emit(InputHeld(HeldInputRecord(key: newKey(), processInstanceKey: instance.key, timers: [timer])))

@@ -2,7 +2,7 @@ import BPMNModel
 import Identifiers
 
 extension Execution {
-    /// A timer's time has come.
+    /// Triggers a due timer.
     func triggerTimer(_ key: Key) throws {
         guard let timer = try state.timer(key), timer.dueAt <= now else { return }
         try notePayer(of: timer)
@@ -27,11 +27,11 @@ extension Execution {
         try emit(TimerRemoved(key: timer.key, isTriggered: true))
         let repeats = index != host.index && !host.model.elements[index].isInterrupting
         if repeats { try scheduleNext(timer) }
-        // A cycle has another key each time.
+        // A cycle has a new key each time.
         try trigger(index, host: host, variables: VariableDocument(), part: repeats ? Key(0) : timer.key)
     }
 
-    /// Who pays for what a timer sets going.
+    /// The payer for the work that a timer causes.
     static func payer(of timer: TimerRecord, state: any GroupState) throws -> Payer? {
         guard let instance = timer.processInstanceKey else { return .startTimers(definition: timer.definitionKey) }
         return try state.processInstance(instance).map { .tree($0.rootInstanceKey) }
@@ -41,14 +41,14 @@ extension Execution {
         transaction.payer = try Execution.payer(of: timer, state: state)
     }
 
-    /// The budget that pays for a timer is used up for now.
+    /// Postpones a timer whose budget is used up.
     func putOffTimer(_ key: Key, until time: GroupTime) throws {
         guard let timer = try state.timer(key), timer.dueAt <= now else { return }
         try notePayer(of: timer)
         try putOff(timer, until: time)
     }
 
-    /// An instance that may not run takes no timers; they are tried again later.
+    /// Postpones a timer of an instance that may not run.
     private func putOff(_ timer: TimerRecord, until time: GroupTime) throws {
         var later = timer
         later.dueAt = time
@@ -61,7 +61,7 @@ extension Execution {
         do {
             next = try TimerSchedule.next(after: timer, now: now, rules: environment.timeZoneRules)
         } catch is TimerSchedule.Fault {
-            // The cycle has left the calendar.
+            // The next occurrence is out of range.
             return
         }
         guard var next else { return }
@@ -74,7 +74,7 @@ extension Execution {
         try startAnywhere(timer.definitionKey, at: timer.elementID, variables: VariableDocument())
     }
 
-    /// Goes on with a chain that was too long for one command.
+    /// Continues a chain of steps that was too long for one command.
     func continueSteps(_ key: Key) throws {
         guard let record = try state.continuation(key) else { return }
         if let found = quarantine(under: QuarantineSubject.continuation(key).text) {

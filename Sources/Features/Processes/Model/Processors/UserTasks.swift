@@ -3,7 +3,7 @@ import FEEL
 import Identifiers
 
 extension Execution {
-    /// Bytes of what a client calls a change; listeners are told it.
+    /// The size limit for an action's name, which is passed to listeners.
     private static var actionBytes: Int { 1_000 }
 
     /// - Throws: NOT_FOUND also for a task that has ended, as for jobs and incidents.
@@ -29,9 +29,9 @@ extension Execution {
         return task
     }
 
-    /// What a client wants to happen to a user task. The answer comes later if somebody listens.
+    /// Requests a change of a user task. The response is deferred if it has listeners.
     ///
-    /// - Parameter fallback: how workers are told what happens if the client does not say it.
+    /// - Parameter fallback: the action that workers see if the client names none.
     private func request(
         _ role: JobRole,
         of task: UserTaskRecord,
@@ -61,8 +61,8 @@ extension Execution {
         return nil
     }
 
-    /// What has become of a change that listeners were asked about, while its receipt does not say that it is done:
-    /// they are still being asked, or one has denied it, and it may be tried again.
+    /// The result of a retried change whose receipt does not say that it is done. Either its listeners are still
+    /// running, or one has denied it and it may be tried again.
     func repetition(ofChange key: Key) throws -> Repetition {
         guard let task = try state.userTask(key), let change = try state.userTaskChange(of: task.elementInstanceKey),
             let request = change.request, request == transaction.request
@@ -122,8 +122,8 @@ extension Execution {
         )
     }
 
-    /// The key of the user task at which variables cannot be set without asking who listens. What an incident waits for
-    /// is set at once.
+    /// The key of the user task whose listeners must accept a change of variables. While it has an incident, variables
+    /// are set immediately.
     func taskListenedTo(at record: ElementInstanceRecord) throws -> Key? {
         guard record.kind == .userTask, record.state == .activated, record.incidentKey == nil,
             try isListenedTo(try located(record).element, as: .updatingListener)
@@ -144,7 +144,7 @@ extension Execution {
         )
     }
 
-    /// - Returns: the names of what a client or a listener has set.
+    /// - Returns: the names of the attributes that were set.
     func apply(_ change: Command.UserTaskChange, to attributes: inout UserTaskAttributes) throws -> [String] {
         var names: [String] = []
         if let text = change.dueDate {

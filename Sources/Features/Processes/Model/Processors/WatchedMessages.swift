@@ -2,9 +2,9 @@ import Identifiers
 import Records
 
 /// The observer of messages is in the first group of instances, while messages are published in the groups of their
-/// slots. These pass on the few that it wants to hear of (`docs/internals/groups.md`).
+/// slots. These forward the few that it watches (`docs/internals/groups.md`).
 extension Engine {
-    /// Has the observer hear of messages with this name, whichever group they are published in.
+    /// Notifies the observer of messages with this name, whichever group they are published in.
     package static func watchMessages(named name: String, tenantID: String, in transaction: Transaction) throws {
         let execution = try Execution(transaction)
         let hash = Slot(of: name, tenantID: tenantID)
@@ -36,7 +36,7 @@ extension Execution {
         }
     }
 
-    /// Group 0 says how many groups there are now. New ones learn from the first which names are watched.
+    /// Group 0 reports how many groups there are now. New ones learn from the first which names are watched.
     func takeOver(_ counts: GroupCounts) throws {
         let known = try group == EngineGroups.instances ? state.instanceGroups().count : counts.total
         try changeSlots(by: LayoutChanged(ClusterLayoutRecord(version: 0, counts: counts)))

@@ -147,7 +147,7 @@ extension ByteReader {
 extension Answer.JobsActivated: AnswerKind {
     package static let number: UInt16 = 3
 
-    /// That there were no jobs is no answer yet: the request may be waiting for some.
+    /// An empty result leaves no receipt, because the request may be waiting for jobs.
     package var receipt: Receipt? {
         jobs.isEmpty ? nil : .jobs(jobs.map { Receipt.Activation(job: $0.key, number: $0.activation) })
     }

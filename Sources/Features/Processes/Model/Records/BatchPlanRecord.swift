@@ -1,11 +1,11 @@
 package import Records
 
-/// What a batch operation needs to know beside its kind. Apart from its row, which changes with every item.
+/// A batch operation's parameters. They are separate from its row, which changes with every item.
 package struct BatchPlanRecord: Hashable, Sendable {
     package var operationKey = Key(0)
-    /// What instances are migrated to.
+    /// The target of a migration.
     package var definitionKey: Key?
-    /// What elements become in another process, or where tokens are moved.
+    /// The element mappings of a migration, or the moves of a modification.
     package var mappings: [MappingInstruction] = []
     package var suspension = SuspensionOptions()
 }

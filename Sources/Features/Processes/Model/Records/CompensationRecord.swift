@@ -1,15 +1,15 @@
 package import Records
 
-/// A completed element instance that can be undone: it has a compensation handler, or others inside of it have. The row
-/// goes when that has begun, or with the process instance.
+/// A completed element instance that has a compensation handler, or children with one. The row is removed when
+/// compensation starts, or with the process instance.
 package struct CompensationRecord: Hashable, Sendable {
-    /// Rises with the time of completion.
+    /// Increases in order of completion.
     package var key = Key(0)
-    /// In which it completed.
+    /// The scope in which it completed.
     package var scopeKey = Key(0)
     package var elementInstanceKey = Key(0)
     package var elementID = ""
-    /// Whether its own work is to be undone, not only what is inside.
+    /// Whether it has a handler itself, not only its children.
     package var hasHandler = false
 }
 
@@ -36,7 +36,7 @@ extension CompensationRecord: Record {
 }
 
 extension RecordStore {
-    /// All that completed in a scope and can be undone, in that order.
+    /// The compensable elements of a scope, in order of completion.
     package func compensations(scope: Key) throws -> [CompensationRecord] {
         try rows(CompensationRecord.self).scan(CompensationRecord.scope, [.key(scope)])
     }

@@ -1,14 +1,14 @@
 package import Records
 
-/// A complex gateway that has gone on and waits for the rest of what can still come before it begins anew.
+/// A complex gateway that has fired, and waits for the remaining tokens before it resets.
 package struct ComplexGatewayRecord: Hashable, Sendable {
     package var key = Key(0)
     package var scopeKey = Key(0)
-    /// The gateway's place in the definition's layout (`ProcessLayoutRecord`).
+    /// The gateway's position in the definition's layout (`ProcessLayoutRecord`).
     package var gateway: Int32 = 0
-    /// The flows of which it has used one up when it went on, by their places in the layout.
+    /// The flows from which it consumed a token when it fired, by their positions in the layout.
     package var flows: [Int32] = []
-    /// The element instance that leaves it a second time, now that the rest is there.
+    /// The element instance that leaves the gateway when it resets.
     package var resetKey: Key?
 }
 

@@ -1,6 +1,6 @@
 package import Records
 
-/// An element instance that waits for a condition, or a process that one starts.
+/// A subscription to a condition, by an element instance or a start event.
 package struct ConditionSubscriptionRecord: Hashable, Sendable {
     package var key = Key(0)
     /// Nil for a start event.
@@ -12,9 +12,9 @@ package struct ConditionSubscriptionRecord: Hashable, Sendable {
     package var elementID = ""
     package var isInterrupting = false
     package var tenantID = ""
-    /// Whether something that it reads has changed while its instance is suspended: it is asked at the resumption.
+    /// Whether a variable that it reads changed while its instance was suspended. It is then evaluated on resumption.
     package var hasChanged = false
-    /// The expression as the model has it, cut to `conditionLimit` characters: for people.
+    /// The expression for display, cut to `conditionLimit` characters.
     package var condition = ""
     /// The kinds of changes that count, as a JSON array; empty for all.
     package var variableEvents = Array("[]".utf8)
@@ -81,8 +81,8 @@ extension View {
     )
 }
 
-/// That something waits for a condition somewhere inside of a scope: one row for each scope between the one that waits
-/// and the process. So a variable is asked for by those alone that can see it, however many others there are.
+/// Indexes a condition subscription under each scope between its element and the process, so that a variable change
+/// evaluates only the conditions that can see it.
 package struct ConditionScopeRecord: Hashable, Sendable {
     package var scopeKey = Key(0)
     package var subscriptionKey = Key(0)
@@ -134,8 +134,8 @@ extension RecordStore {
         try rows(ConditionSubscriptionRecord.self).scan(ConditionSubscriptionRecord.process, [.key(processInstance)])
     }
 
-    /// What waits for a condition at an event and sees the variables of a scope: by key, at most `limit`, with keys
-    /// greater than `after`.
+    /// The subscriptions of an event that see a scope's variables: by key, at most `limit`, with keys greater than
+    /// `after`.
     package func conditionSubscriptions(
         of elementID: String,
         seeing scope: Key,
@@ -167,7 +167,7 @@ extension RecordStore {
         return Array((own.map(\.key) + inside.map(\.subscriptionKey)).sorted().prefix(limit))
     }
 
-    /// What starts instances of a definition.
+    /// The conditional start subscriptions of a definition.
     package func startConditions(tenantID: String, definitionKey: Key) throws -> [ConditionSubscriptionRecord] {
         try rows(ConditionSubscriptionRecord.self).scan(
             ConditionSubscriptionRecord.start,
@@ -175,7 +175,7 @@ extension RecordStore {
         )
     }
 
-    /// What starts instances of any definition of a tenant.
+    /// The conditional start subscriptions of a tenant.
     package func startConditions(tenantID: String) throws -> [ConditionSubscriptionRecord] {
         try rows(ConditionSubscriptionRecord.self).scan(ConditionSubscriptionRecord.start, [.text(tenantID)])
     }

@@ -1,7 +1,7 @@
 package import Identifiers
 package import Records
 
-/// That a message was correlated: to something that waited for it, or to a start event.
+/// Records that a message was correlated to a subscription or a start event.
 package struct CorrelatedSubscriptionRecord: Hashable, Sendable {
     package var key = Key(0)
     package var processInstanceKey = Key(0)

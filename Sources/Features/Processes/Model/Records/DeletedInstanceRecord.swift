@@ -1,12 +1,12 @@
 package import Identifiers
 package import Records
 
-/// An ended instance that is to be forgotten. Each member takes it out of its own history, wherever it has it by then,
-/// and does so again when a crash or a snapshot has brought it back: so this stays longer than any history.
+/// A tombstone for an ended instance. Each member removes the instance from its own history, and does so again if a
+/// crash or a snapshot brings it back. So this row must outlive any history.
 package struct DeletedInstanceRecord: Hashable, Sendable {
     /// Of the deletion.
     package var key = Key(0)
-    /// The root of what is deleted: what it called goes with it.
+    /// The root of the deleted tree of instances.
     package var processInstanceKey = Key(0)
     package var deletedAt: GroupTime = 0
 }

@@ -1,6 +1,6 @@
 package import Records
 
-/// What an operator has switched on for all processes. There is no row until then.
+/// Engine options for all processes. There is no row until an operator sets one.
 package struct EngineOptionsRecord: Hashable, Sendable {
     /// Of the only row.
     package static let key = Key(1)

@@ -15,7 +15,7 @@ package enum ResourceKind: String, SpelledWord {
 /// Versions count for each kind, tenant and id. Its bytes are the `ResourceRecord` with its key, or its parent's.
 package struct FileVersionRecord: Hashable, Sendable {
     package var key = Key(0)
-    /// What models call it.
+    /// The id by which models refer to it.
     package var resourceID = ""
     package var name = ""
     package var version: Int32 = 0
@@ -26,7 +26,7 @@ package struct FileVersionRecord: Hashable, Sendable {
     package var deletedAt: GroupTime?
     /// Nil for a plain file.
     package var kind: ResourceKind?
-    /// What people call it, if the file says so.
+    /// Its display name, if the file has one.
     package var title: String?
     /// The resource that this one is a part of. The keys of the parts follow directly on that key.
     package var parentKey: Key?

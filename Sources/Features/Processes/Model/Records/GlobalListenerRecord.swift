@@ -7,14 +7,14 @@ package struct GlobalListenerRecord: Hashable, Sendable {
     package static let eventNames = ["all"] + Listener.Event.allCases.filter(\.isOfTask).map(\.rawValue)
 
     package var key = Key(0)
-    /// What clients call it.
+    /// The id that clients use.
     package var listenerID = ""
     package var jobType = ""
     package var eventTypes: [String] = []
     package var retries: Int32 = 3
-    /// Whether it is asked after the listeners of the model instead of before them.
+    /// Whether it runs after the listeners of the model instead of before them.
     package var isAfterModel = false
-    /// From 0 to 100; the highest is asked first.
+    /// From 0 to 100; the highest runs first.
     package var priority: Int32 = 50
 
     package init(listenerID: String = "", jobType: String = "", eventTypes: [String] = []) {
@@ -73,7 +73,7 @@ extension RecordStore {
         try rows(GlobalListenerRecord.self).scan(limit: .max)
     }
 
-    /// Those that are asked about one kind of change: by priority, then by id.
+    /// The listeners for one kind of change, by priority and then by id.
     func globalListeners(as role: JobRole) throws -> [GlobalListenerRecord] {
         try globalListeners().filter { $0.listens(as: role) }.sorted { left, right in
             guard left.priority == right.priority else { return left.priority > right.priority }

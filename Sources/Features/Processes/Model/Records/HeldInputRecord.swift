@@ -1,11 +1,11 @@
 package import Records
 
-/// What came for a suspended instance: it goes on with it when it is resumed.
+/// Input for a suspended instance, which is processed when it is resumed.
 package struct HeldInputRecord: Hashable, Sendable {
     package var key = Key(0)
     package var processInstanceKey = Key(0)
     package var steps: [Step] = []
-    /// Timers whose time has come.
+    /// Timers that have become due.
     package var timers: [TimerRecord] = []
 }
 
@@ -24,7 +24,7 @@ extension HeldInputRecord: Record {
 }
 
 extension RecordStore {
-    /// What is held for an instance, in the order in which it came.
+    /// An instance's held input, in order of arrival.
     package func heldInput(of instance: Key) throws -> [HeldInputRecord] {
         try rows(HeldInputRecord.self).scan(HeldInputRecord.instance, [.key(instance)])
     }

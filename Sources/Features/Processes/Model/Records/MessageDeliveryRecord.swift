@@ -1,9 +1,9 @@
 package import Records
 
-/// A message on its way to somebody in another group, who may not be there any more when it arrives.
+/// A message in transit to a subscription in another group, which may have ended by the time it arrives.
 ///
-/// The rows of one name, correlation key and process are a queue. Its *head* is the message that is on its way; all
-/// others are held. A head without a message is a *turn*: a step is due that gives out the next one.
+/// The rows of one name, correlation key and process form a queue. Its *head* is the message in transit, and all others
+/// are held. A head without a message is a *turn*: a step is due that delivers the next one.
 package struct MessageDeliveryRecord: Hashable, Sendable {
     package var key = Key(0)
     /// Of the message, which may be gone by now; 0 for a turn or a copy.
@@ -12,18 +12,19 @@ package struct MessageDeliveryRecord: Hashable, Sendable {
     package var correlationKey = ""
     package var tenantID = ""
     package var variables = VariableDocument()
-    /// For this process it is on its way: each takes a message once.
+    /// The receiving process. Each process takes a message once.
     package var processID = ""
-    /// The `RemoteSubscriptionRecord` that it was sent to; should nobody be there, those behind it come next. A held
-    /// row has been sent to nobody, and keeps its `place` here.
+    /// The `RemoteSubscriptionRecord` that it was sent to; if that has ended, later ones are tried next. A held row has
+    /// not been sent, and stores its `place` here.
     package var remoteSubscriptionKey = Key(0)
-    /// Who wants to know which instance takes it.
+    /// The request that waits to learn which instance takes it.
     package var awaitingRequest: RequestID?
-    /// Whether it waits behind the head. Kept messages that the process has not had are older than all that are held.
+    /// Whether it waits behind the head. Buffered messages that the process has not had are older than all that are
+    /// held.
     package var isHeld = false
-    /// Whether it stands for a head in a group that had the slot before, which will say when that is over.
+    /// Whether it mirrors a head in the slot's former group, which will report when that delivery ends.
     package var isCopy = false
-    /// Of a head: kept messages with greater keys may be due to somebody who waits; nil if none is.
+    /// For a head: buffered messages with greater keys may be due to a subscription; nil if none is.
     package var keptAfter: Key?
 }
 
@@ -40,7 +41,7 @@ extension MessageDeliveryRecord {
         )
     }
 
-    /// As far as it is needed to give it to somebody.
+    /// The message, with only the fields that correlation needs.
     var message: MessageRecord {
         MessageRecord(
             key: messageKey,
@@ -71,7 +72,8 @@ extension MessageDeliveryRecord {
         return turn
     }
 
-    /// For a group to which the keys of this one say nothing: it looks at all who wait and all that is kept.
+    /// The row for another group, where this group's keys mean nothing. It scans all subscriptions and buffered
+    /// messages.
     var fromBeginning: MessageDeliveryRecord {
         var row = self
         row.remoteSubscriptionKey = Key(0)
@@ -117,7 +119,7 @@ extension MessageDeliveryRecord: Record {
 }
 
 extension RecordStore {
-    /// Whether a message is on its way to somebody.
+    /// Whether a message is in transit or held.
     package func isUnderWay(_ message: Key) throws -> Bool {
         try !rows(MessageDeliveryRecord.self).scan(MessageDeliveryRecord.message, [.key(message)], limit: 1).isEmpty
     }
@@ -147,7 +149,7 @@ extension RecordStore {
             .scan(MessageDeliveryRecord.queue, row.queueValues(isHeld: true), isReversed: true, limit: 1).first
     }
 
-    /// How many messages are held in a row's queue. They leave at its front, so its two ends tell.
+    /// How many messages are held in a row's queue. They leave only at the front, so the two ends give the count.
     func heldCount(behind row: MessageDeliveryRecord) throws -> Int {
         guard let first = try firstHeld(behind: row), let last = try lastHeld(behind: row) else { return 0 }
         return Int(last.place - first.place) + 1

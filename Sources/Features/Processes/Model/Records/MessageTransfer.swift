@@ -1,6 +1,6 @@
 package import Records
 
-/// A message on its way to a subscription in another group.
+/// A message in transit to a subscription in another group.
 package struct MessageTransfer: Hashable, Sendable {
     /// Of the sender's `MessageDeliveryRecord`.
     package var deliveryKey: Key

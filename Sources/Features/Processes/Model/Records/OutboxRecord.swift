@@ -1,7 +1,7 @@
 package import Identifiers
 package import Records
 
-/// Something for another group, sent until it is acknowledged.
+/// A transfer to another group, resent until it is acknowledged.
 package struct OutboxRecord: Hashable, Sendable {
     package var targetGroup: GroupID = 0
     /// Counted from 1 for each pair of groups.
@@ -9,7 +9,7 @@ package struct OutboxRecord: Hashable, Sendable {
     package var content: Transfer = .definitions([], resources: [])
     /// The request to answer when the target has it.
     package var awaitingRequest: RequestID?
-    /// What it is told.
+    /// The result for that request.
     package var deployment: Answer.Deployment?
 }
 
@@ -56,21 +56,21 @@ package enum Transfer: Hashable, Sendable {
     case slots(SlotTransfer)
     /// A message for a subscription.
     case message(MessageTransfer)
-    /// The instance that has taken a message; nil if nobody was there. `ended` is the subscription, if its slot is to
-    /// learn by this that it waits no more.
+    /// The instance that took a message; nil if there was no subscriber. `ended` is the subscription, if this also
+    /// reports its end to its slot.
     case messageTaken(Key, by: Key?, ended: Key?)
-    /// A signal that was thrown or broadcast; the first group of instances passes it on to all others.
+    /// A signal that was thrown or broadcast; the first group of instances forwards it to all others.
     case signal(SignalRecord)
     /// How many groups there are now. It follows the transfer with that sequence: for a new group, which skips to the
     /// sequence that all groups share, that is not the one right before it.
     case groups(GroupCounts, follows: Int64)
-    /// A change of what holds for all processes.
+    /// A change of a cluster setting.
     case setting(SettingChanged)
     /// Something about a batch operation whose items are in several groups.
     case batch(BatchTransfer)
-    /// For the first group of instances: what has become of a run.
+    /// For the first group of instances: the status of a run.
     case report(RunReport)
-    /// A later run takes the place of this instance.
+    /// A later run replaces this instance.
     case cancellation(Key)
     /// For the first group of instances: an instance of this start event has crashed the server.
     case quarantinedStart(definition: Key, eventID: String)

@@ -1,7 +1,7 @@
 package import Records
 
-/// By which numbers what is stored refers to the elements and flows of a definition: their places in these lists. A
-/// later version that reads the same model in another order goes on with the same numbers.
+/// Stored rows refer to a definition's elements and flows by their positions in these lists. A later release that
+/// parses the same model in another order keeps the same numbers.
 package struct ProcessLayoutRecord: Hashable, Sendable {
     package var definitionKey = Key(0)
     /// The process itself first.
@@ -21,7 +21,7 @@ extension ProcessLayoutRecord: Record {
     }
 }
 
-/// Which flows the numbers of taken ones stand for.
+/// Resolves the numbers of taken flows to their ids.
 extension View {
     package static let processLayout = View(
         "processLayout",

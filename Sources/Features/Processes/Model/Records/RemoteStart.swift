@@ -1,13 +1,13 @@
 package import Identifiers
 package import Records
 
-/// An instance that the first group of instances has another group start (`docs/internals/groups.md`).
+/// An instance that the first group of instances asks another group to start (`docs/internals/groups.md`).
 package struct RemoteStart: Hashable, Sendable {
     /// Of the run that it is for. A start event uses a new key.
     var key = Key(0)
     /// Names its definition by key, so that the version is the one that was the latest when it fired.
     var creation = Command.CreateInstance.blank
-    /// The start event that has fired; nil for a run, which begins at the none start event and is reported on.
+    /// The start event that has fired; nil for a run, which starts at the none start event and is reported on.
     var eventID: String?
     /// Why the receiver rejected it a moment ago. That is reported in place of the start.
     var refusal: String?
@@ -73,7 +73,8 @@ extension RunReport: BinaryCodable {
 }
 
 extension Transfer {
-    /// What is taken in its place after a rejection, if it starts a run. It would hold up all later transfers.
+    /// The transfer to apply instead after a rejection, if this starts a run. Otherwise it would block all later
+    /// transfers.
     func refused(because reason: String) -> Transfer? {
         func refused(_ start: RemoteStart) -> SlotChange? {
             guard start.eventID == nil, start.refusal == nil else { return nil }

@@ -1,8 +1,8 @@
 package import Records
 
-/// Somebody in another group who waits for a message, as the group knows it that keeps the messages.
+/// A message subscription of another group, as stored in the group of its slot.
 package struct RemoteSubscriptionRecord: Hashable, Sendable {
-    /// Given out by the group that keeps the messages, so it says since when it knows of this.
+    /// Issued by the slot's group, so it records when that learned of the subscription.
     package var key = Key(0)
     /// Of the subscription itself; its group is where the instance is.
     package var subscriptionKey = Key(0)

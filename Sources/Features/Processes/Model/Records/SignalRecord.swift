@@ -1,6 +1,6 @@
 package import Records
 
-/// A signal on its way to those who waited for it when it was broadcast.
+/// A signal that is being delivered to the subscriptions that existed when it was broadcast.
 package struct SignalRecord: Hashable, Sendable {
     package var key = Key(0)
     package var name = ""
@@ -10,8 +10,7 @@ package struct SignalRecord: Hashable, Sendable {
     package var instanceKey: Key?
     /// The last subscription that it has reached.
     package var reached = Key(0)
-    /// The root from which the chain of signals came that it belongs to: it pays, also when it and the thrower are
-    /// gone.
+    /// The root instance at the start of its chain of signals. It is charged, even after it and the thrower have ended.
     package var originKey: Key?
 }
 
@@ -31,7 +30,7 @@ extension SignalRecord: Record {
     }
 }
 
-/// An element instance that waits for a signal, or a process that one starts.
+/// A subscription to a signal, by an element instance or a start event.
 package struct SignalSubscriptionRecord: Hashable, Sendable {
     package var key = Key(0)
     package var signalName = ""

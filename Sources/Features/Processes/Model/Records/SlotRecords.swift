@@ -9,7 +9,7 @@ package struct SlotLockRecord: Hashable, Sendable {
         case businessID = 1
     }
 
-    /// Given out by the group that has the row; 0 on the way there.
+    /// Issued by the group that stores the row; 0 in transit.
     package var key = Key(0)
     package var kind = Kind.start
     package var name = ""
@@ -43,8 +43,8 @@ extension SlotLockRecord: Record {
     }
 }
 
-/// The first group of instances wants to hear of messages whose name has this hash: a schedule may wait for them. Rows
-/// stay for ever, but there are no more of them than slots.
+/// The first group of instances watches messages whose name has this hash, because a schedule may wait for them. Rows
+/// are permanent, but there are no more of them than slots.
 package struct WatchedNameRecord: Hashable, Sendable {
     package var id = Key(0)
 }

@@ -1,17 +1,17 @@
 package import Identifiers
 import Records
 
-/// Gives every slot one group again after a recovery has lost transfers, among which a hand-over may have been
-/// (`docs/internals/backups.md`). The highest epoch that any group knows is right.
+/// Gives every slot exactly one group again after a recovery has lost transfers, which may include a handover
+/// (`docs/internals/backups.md`). The highest epoch that any group knows wins.
 package struct SlotRepair {
     private var newest: SlotTable?
     /// The slots that some group is still giving away.
     private var moving: [Range<Int>] = []
-    /// Hand-overs that have yet to arrive, behind their rows.
+    /// Handovers that have yet to arrive, after their rows.
     private var awaited: [SlotRun] = []
     /// Slots that are copied anew. They stay where they are, though a third group may have heard of a lost hand-over.
     private var copying: [Range<Int>] = []
-    /// Where moves go on from.
+    /// The points from which moves resume.
     private var resumed: [GroupID: SlotMoveRecord] = [:]
 
     /// Changes the states, each of which must be in a transaction.
@@ -33,7 +33,7 @@ package struct SlotRepair {
     /// A queue of messages would wait for ever for an answer that is lost. Its head becomes a turn instead.
     private static func restartQueues(in states: [GroupID: any GroupState]) throws {
         let ordered = states.sorted { $0.key < $1.key }
-        // Heads that will be answered, and queues whose slot will hear of their head.
+        // Heads that will get a reply, and queues whose slot will be notified of their head.
         var (answered, told) = (Set<Key>(), Set<[IndexValue]>())
         var heads: [(row: MessageDeliveryRecord, state: any GroupState)] = []
         for (group, state) in ordered {
@@ -86,7 +86,7 @@ package struct SlotRepair {
         resumed[group] = record
     }
 
-    /// A move that the group has made, and has lost from its beginning on.
+    /// A move that the group has made, but has lost all record of.
     private func forgottenMove(of group: GroupID, in state: any GroupState) throws -> SlotMove? {
         for own in try state.slotTable()?.slots.runs ?? [] where own.group == group {
             for run in newest?.runs ?? []
@@ -99,16 +99,16 @@ package struct SlotRepair {
     }
 
     private func mend(_ state: any GroupState, of group: GroupID) throws {
-        // One that is being added learns of slots later.
+        // A group that is being added learns of slots later.
         guard try state.slotTable() != nil else { return }
-        // Group 0 must hear of a move only when the old rows are gone, and a target only when it has the new ones.
+        // Group 0 must learn of a move only when the old rows are gone, and a target only when it has the new ones.
         let untold = group == EngineGroups.cluster ? moving : awaited.filter { $0.group == group }.map(\.slots)
         var news = (newest?.runs ?? []).filter { $0.epoch > 0 }
         for range in untold + copying { news = news.flatMap { $0.parts(outside: range) } }
         for run in news { try SlotsAssigned(run).apply(to: state) }
 
         guard var record = resumed[group] else { return }
-        // Its acknowledgement brings on the next step.
+        // Its acknowledgement triggers the next step.
         record.sequence = try state.lastSequence(sentTo: record.move.target) + 1
         let prompt = OutboxRecord(
             targetGroup: record.move.target,

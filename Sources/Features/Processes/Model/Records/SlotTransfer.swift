@@ -1,36 +1,37 @@
 import Identifiers
 package import Records
 
-/// What groups tell each other about slots (`docs/internals/groups.md`).
+/// Transfers about slots (`docs/internals/groups.md`).
 package enum SlotTransfer: Hashable, Sendable {
     /// For the group that serves the change's slot in this epoch.
     case change(SlotChange, epoch: Int64)
-    /// A change comes back: its slot has moved there.
+    /// A change is returned, because its slot has moved to this run.
     case bounce(SlotChange, SlotRun)
-    /// Rows of slots that are on their way to the receiver. The outbox keeps messages without their variables.
+    /// Rows of slots that are moving to the receiver. The outbox keeps messages without their variables.
     case copy([SlotChange])
     /// The receiver has all rows of these slots, and serves them from now on.
     case handOver(SlotRun)
     /// For group 0: a move is over.
     case moved(SlotRun)
-    /// The first group of instances wants to hear of messages whose names have these hashes.
+    /// The first group of instances watches messages whose names have these hashes.
     case watch([Slot])
     /// Such a message was published.
     case published(MessageRecord)
 }
 
-/// Something new about what a slot holds.
+/// A change to the contents of a slot.
 package enum SlotChange: Hashable, Sendable {
-    /// A kept message is like this now.
+    /// The current state of a buffered message.
     case message(MessageRecord)
-    /// Somebody waits for a message; `isNew` says whether for one that is kept, too.
+    /// A subscription was opened. With `isNew` it also takes buffered messages.
     case waits(RemoteSubscriptionRecord, isNew: Bool)
     /// The subscription with this key has ended.
     case waitsNoMore(Key, Slot)
     case lock(SlotLockRecord, isHeld: Bool)
-    /// What a request with an idempotency key came to.
+    /// The receipt of a request with an idempotency key.
     case receipt(RequestAnswered, Slot)
-    /// A row has left its queue in a group that has given the slot away since. Its message, if any, has found nobody.
+    /// A row has left its queue in a group that has given the slot away since. Its message, if any, found no
+    /// subscription.
     case returned(MessageDeliveryRecord)
     /// A row has joined a queue, or has left it.
     case queued(MessageDeliveryRecord, isThere: Bool)
@@ -92,7 +93,7 @@ extension Transfer {
             if let kept = try state.message(message.key) {
                 message.variables = kept.variables
             } else {
-                // It has expired. The target may have an older copy and a slower clock, and must not hand that out.
+                // It has expired. The target may have an older copy and a slower clock, and must not deliver it.
                 message.expiresAt = 0
             }
             return SlotChange.message(message)
@@ -101,7 +102,7 @@ extension Transfer {
     }
 }
 
-// MARK: Their forms
+// MARK: Encoding
 
 extension SlotTransfer: BinaryCodable {
     package func write(to writer: inout ByteWriter) {

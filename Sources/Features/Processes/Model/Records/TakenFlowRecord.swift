@@ -1,13 +1,12 @@
 public import Records
 
-/// A flow that reached a joining gateway and waits for its siblings, or any element of a process that an incident keeps
-/// from being activated.
+/// A token that waits at a join, or at any element of a process whose activation an incident delays.
 public struct TakenFlowRecord: Hashable, Sendable {
     public var scopeKey = Key(0)
     public var processInstanceKey = Key(0)
-    /// The place of the gateway, or of the other element, in the definition's layout (`ProcessLayoutRecord`).
+    /// The position of the gateway, or of the other element, in the definition's layout (`ProcessLayoutRecord`).
     public var gateway: Int32 = 0
-    /// The flow's place in the layout; -1 where no flow leads to the element.
+    /// The flow's position in the layout; -1 where no flow leads to the element.
     public var flow: Int32 = 0
     public var count: Int32 = 0
 }
@@ -52,7 +51,7 @@ extension TakenFlowRecord: Record {
 }
 
 extension RecordStore {
-    /// All flows that wait in a scope, by where they wait.
+    /// All waiting tokens of a scope, by gateway.
     package func takenFlows(scope: Key) throws -> [TakenFlowRecord] {
         try rows(TakenFlowRecord.self).scan(TakenFlowRecord.gateway, [.key(scope)])
     }

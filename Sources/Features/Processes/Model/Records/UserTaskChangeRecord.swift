@@ -2,31 +2,31 @@ import BPMNModel
 package import Identifiers
 package import Records
 
-/// What happens to a user task once its listeners have agreed (camunda8.md, section 2.18). Until then the task's own
-/// row is as it was.
+/// A pending change of a user task, applied once its listeners have accepted it (camunda8.md, section 2.18). Until then
+/// the task's own row is unchanged.
 package struct UserTaskChangeRecord: Hashable, Sendable {
     package var elementInstanceKey = Key(0)
-    /// Who is asked about it.
+    /// The role of its listeners.
     package var role: JobRole = .updatingListener
-    /// What the client called it, as workers are told.
+    /// The action's name, which is passed to workers.
     package var action = ""
     /// The attributes that it will have.
     package var attributes = UserTaskAttributes()
     /// Those of them that differ, by their names in the API.
     package var changedNames: [String] = []
-    /// With which the task completes, or which are to be set at it.
+    /// The variables to complete the task with, or to set on it.
     package var variables = VariableDocument()
-    /// Whether those that are to be set stay at the task.
+    /// Whether the variables are local to the task.
     package var isLocal = false
-    /// Who waits for the answer.
+    /// The request that waits for the result.
     package var request: RequestID?
-    /// Of the listener that is being asked.
+    /// The job of the current listener.
     package var jobKey: Key?
-    /// The global listeners that are asked, as they were when the change began.
+    /// The global listeners as they were when the change started.
     package var globalListeners: [GlobalListenerRecord] = []
 }
 
-/// What clients and listeners may change of a user task.
+/// The attributes of a user task that clients and listeners may change.
 package struct UserTaskAttributes: Hashable, Sendable {
     package var assignee: String?
     package var candidateUsers: [String] = []
@@ -95,7 +95,7 @@ extension UserTaskChangeRecord: Record {
 }
 
 extension RecordStore {
-    /// What is to happen to the user task of an element instance.
+    /// The pending change of an element instance's user task.
     package func userTaskChange(of elementInstance: Key) throws -> UserTaskChangeRecord? {
         try rows(UserTaskChangeRecord.self).get(elementInstance)
     }
@@ -105,7 +105,7 @@ extension RecordStore {
         try element.waitsFor.flatMap { try userTask($0) }
     }
 
-    /// The job that an element instance waits for: its own, or that of somebody who listens.
+    /// The job that an element instance waits for: its own, or a listener's.
     package func awaitedJob(of element: ElementInstanceRecord) throws -> JobRecord? {
         guard let target = element.waitsFor else { return nil }
         if let job = try job(target) { return job }

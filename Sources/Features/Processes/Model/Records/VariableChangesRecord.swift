@@ -1,11 +1,11 @@
 package import Records
 
-/// Variables that have changed, while more conditions than one step asks still have to be asked for it.
+/// Variable changes that affect more conditions than one step evaluates.
 package struct VariableChangesRecord: Hashable, Sendable {
     package var key = Key(0)
     package var processInstanceKey = Key(0)
     package var changes: [VariableChange] = []
-    /// The last subscription that was asked.
+    /// The last subscription that was evaluated.
     package var reached = Key(0)
 }
 
@@ -13,7 +13,7 @@ package struct VariableChangesRecord: Hashable, Sendable {
 package struct VariableChange: Hashable, Sendable {
     package var name = ""
     package var scopeKey = Key(0)
-    /// Whether it was there before.
+    /// Whether it already existed.
     package var isUpdate = false
 }
 

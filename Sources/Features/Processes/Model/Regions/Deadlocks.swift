@@ -29,7 +29,7 @@ extension Execution {
             let waiter = lock.elementInstanceKey
             if waits[waiter] == nil {
                 let scopes = try chain(waiter)
-                // What waits inside an aborting region is about to be terminated.
+                // A waiter inside an aborting region is about to be terminated.
                 guard try !scopes.dropFirst().contains(where: { try state.region($0)?.state == .aborting }) else {
                     continue
                 }

@@ -19,7 +19,7 @@ struct LockRequest {
         }
     }
 
-    /// Who asks. A client asks under key 0.
+    /// The requesting element instance; 0 for a client.
     let key: Key
     let elementID: String
     let instance: InstanceContext
@@ -27,9 +27,9 @@ struct LockRequest {
     let scopes: [Key]
     /// The isolated regions among them.
     let regions: [RegionRecord]
-    /// The region on whose behalf it asks.
+    /// The region on whose behalf it is made.
     var regionKey: Key?
-    /// Those of a serializable or exclusive region on whose behalf it asks.
+    /// The lock modes of that region, if it is serializable or exclusive.
     var strictModes: (read: LockMode, write: LockMode)?
     var claims: [Claim] = []
     /// Whether the element holds the locks until it ends. Otherwise it uses them in this step only.
@@ -91,7 +91,7 @@ extension Execution {
     func blockers(of request: LockRequest) throws -> [VariableLockRecord?] {
         guard !request.claims.isEmpty else { return [] }
         let own = try state.variableLocks(of: request.key)
-        // Whoever holds locks passes the queue, or it would wait for those who wait for it.
+        // A requester that holds locks skips the queue, or it would wait for those that wait for it.
         let queues = request.isHeld && request.regions.isEmpty && !own.contains { $0.state == .held }
         let position = own.first { $0.state == .waiting }?.position ?? Key(Int64.max)
         let locks = try state.variableLocks(in: request.instance.key, onlyOfRegions: request.regionKey == nil)
@@ -191,10 +191,10 @@ extension Execution {
         for lock in before { try emit(VariableLockReleased(lock.key)) }
     }
 
-    /// Withdraws what an element instance waits for.
+    /// Withdraws an element instance's queued lock requests.
     func leaveQueue(_ key: Key) throws { try unlock(key) { $0.state == .waiting } }
 
-    /// Releases locks of an element instance, and has those that it blocked try again, in the order of the queue.
+    /// Releases locks of an element instance, and wakes the requests that it blocked, in queue order.
     func unlock(_ key: Key, where isMeant: (VariableLockRecord) -> Bool = { _ in true }) throws {
         let locks = try state.variableLocks(of: key).filter(isMeant)
         guard !locks.isEmpty else { return }

@@ -4,7 +4,7 @@ import Records
 /// Aborting a region is terminating it. Once all inside has ended, the region stays TERMINATING while its compensation
 /// handlers run inside of it, under its locks and with its variables.
 extension Execution {
-    /// Aborts a region that nothing interrupts. It then begins again, or is left by its cancel event.
+    /// Aborts a region that nothing interrupts. It then restarts, or is left by its cancel event.
     func abort(_ region: RegionRecord, for reason: AbortReason) throws {
         try beginAbort(of: region, for: reason)
         enqueueNext([.terminate(region.key)])
@@ -20,7 +20,7 @@ extension Execution {
         return region
     }
 
-    /// Has the abort of a region run no handlers, and ends those that are running.
+    /// Makes a region's abort skip its handlers, and terminates those that are running.
     func skipCompensation(ofRegion key: Key) throws {
         guard var region = try state.region(key), region.isActive, region.compensates else { return }
         region.compensates = false
@@ -35,8 +35,8 @@ extension Execution {
         }
     }
 
-    /// An activity in a region is about to be terminated. It is compensated all the same if its work is done and only
-    /// its result waits, or if it is a loop in which some work is done.
+    /// An activity in a region is about to be terminated. It is compensated anyway if its work is done and only its
+    /// result waits, or if it is a loop in which some work is done.
     func keepFinishedWork(of active: ActiveElement) throws {
         guard let plan = active.instance.process.regions, plan.region(around: active.index) != nil,
             plan.definitions[active.index] == nil, active.record.state != .terminating
@@ -108,15 +108,15 @@ extension Execution {
         return try located(event).element.event == .cancel ? .cancel : .interruption
     }
 
-    /// The boundary events of a region that is done several times are on its loop.
+    /// The boundary events of a looping region are on its loop.
     private func holderOfEvents(of active: ActiveElement) throws -> ActiveElement {
         guard active.isLoopInstance, let loop = active.record.scopeKey else { return active }
         return try located(loop)
     }
 
-    /// Begins the handler of what completed last, or those of all.
+    /// Starts the handler of the last completed activity, or those of all.
     ///
-    /// - Returns: whether one has begun.
+    /// - Returns: whether any was started.
     private func beginsHandlers(of region: RegionRecord, _ active: ActiveElement, all: Bool) throws -> Bool {
         var hasBegun = false
         while all || !hasBegun, var next = try lastCompensation(in: region.key) {
@@ -147,7 +147,7 @@ extension Execution {
         .first
     }
 
-    /// Whether what completed inside of something is left to its own handler.
+    /// Whether a completed scope's own handler is responsible for compensating its children.
     private func isUndoneAsWhole(_ completed: CompensationRecord, in region: ActiveElement) throws -> Bool {
         if try isCommittedRegion(completed, undoneIn: region) { return true }
         let place = try region.instance.process.place(of: completed.elementID)
@@ -155,7 +155,7 @@ extension Execution {
             && (place == region.index || region.instance.process.compensationSubProcesses[place] != nil)
     }
 
-    /// Ends an aborted region, unless it aborted by itself: then it begins again, or is left by its cancel event.
+    /// Ends an aborted region, unless it aborted by itself: then it restarts, or is left by its cancel event.
     private func ends(_ region: RegionRecord, _ active: ActiveElement, retries: Int, isAbandoned: Bool) throws -> Bool {
         var region = region
         let isRepeatable = region.abortReason == .deadlock || region.abortReason == .conflict

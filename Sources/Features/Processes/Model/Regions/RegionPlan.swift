@@ -2,7 +2,7 @@ import BPMNModel
 
 /// The settings of `thalweg:region`.
 struct RegionDefinition {
-    /// What a step outside does that reads a variable which the region has locked for writing.
+    /// How a step outside the region reads a variable that the region has locked for writing.
     enum Readers: String {
         case wait
         case preimage
@@ -36,7 +36,7 @@ struct RegionDefinition {
 
 /// The regions of a process, and the variables that its elements use. A process without regions has none.
 final class RegionPlan {
-    /// By the place of the transaction in the model.
+    /// By the index of the transaction in the model.
     let definitions: [Int: RegionDefinition]
     let hasSnapshots: Bool
     /// Whether a region is serializable or exclusive. Only then do steps hold locks while they are active.

@@ -13,10 +13,10 @@ package enum Isolation: String, SpelledWord, CaseIterable {
 }
 
 package enum RegionState: UInt8, NumberedWord {
-    /// For its locks, or for its next attempt.
+    /// Waiting for its locks, or for its next attempt.
     case waiting = 0
     case open = 1
-    /// What is inside is being terminated.
+    /// Its children are being terminated.
     case aborting = 2
     case compensating = 3
     case committed = 4

@@ -1,7 +1,7 @@
 import BPMNModel
 import Records
 
-/// Where the life of an element meets regions and locks. Each function returns at once in a process without regions.
+/// The hooks for regions and locks in an element's life cycle. Each returns immediately in a process without regions.
 extension Execution {
     /// Whether an element may be activated. If not, it waits in ACTIVATING for its locks.
     func locksEntry(of active: ActiveElement) throws -> Bool {
@@ -55,7 +55,7 @@ extension Execution {
             )
     }
 
-    /// A scope has been activated.
+    /// Opens the region of an activated scope, if it is one.
     func openRegion(_ active: ActiveElement) throws {
         guard var region = try activation(of: active) else { return }
         region.state = .open
@@ -97,7 +97,7 @@ extension Execution {
         return true
     }
 
-    /// An element instance has ended.
+    /// Releases the locks and region variables of an ended element instance.
     func releaseVariables(of active: ActiveElement) throws {
         guard active.instance.process.regions != nil else { return }
         try unlock(active.key)
@@ -152,7 +152,8 @@ extension Execution {
         try grant(request)
     }
 
-    /// An element instance has been migrated: its rows get its new id, or go if the new process has no regions.
+    /// An element instance has been migrated: its rows get its new id, or are removed if the new process has no
+    /// regions.
     func migrateLocks(of key: Key, from source: CompiledProcess) throws {
         guard source.regions != nil else { return }
         let active = try located(key)

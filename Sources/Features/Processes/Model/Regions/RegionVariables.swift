@@ -109,7 +109,7 @@ extension Execution {
         }
     }
 
-    /// Takes back what an aborted region wrote, and releases its locks. What compensates a committed region is
+    /// Rolls back an aborted region's writes, and releases its locks. The writes that compensate a committed region are
     /// published instead.
     ///
     /// - Parameter isAbandoned: whether the instance is being canceled, so that nothing is written any more.
@@ -118,7 +118,7 @@ extension Execution {
         let rows = try state.regionVariables(of: region.key)
         let isKept = region.abortReason == .compensation
         let changes = isAbandoned ? [] : rows.filter { $0.role == (isKept ? .written : .beforeImage) }
-        // Holding nothing, it cannot be part of a deadlock, for which it would be no possible victim.
+        // Releases its locks first, so that it cannot be part of a deadlock in which it could not be the victim.
         try unlock(region.key) { $0.state == .held }
         var request = try lockRequest(by: active)
         try claim(VariableUse(writes: Set(changes.map(\.name))), writing: .write, in: &request)

@@ -45,7 +45,7 @@ package struct VariableLockRecord: Hashable, Sendable {
     package var name = ""
     package var mode = LockMode.stepRead
     package var state = LockState.held
-    /// The place in the queue, which all locks of one request share.
+    /// The position in the queue, which all locks of one request share.
     package var position = Key(0)
     /// The element instance that holds a conflicting lock, or is ahead in the queue for one.
     package var blockedByKey: Key?

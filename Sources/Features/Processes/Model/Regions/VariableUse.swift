@@ -47,8 +47,8 @@ struct ElementUse {
     var loopExit = VariableUse()
     /// The variables that it has in its own scope.
     var locals: Set<String> = []
-    /// Whether it computes results from what it has read. It then holds its locks while it is active; scopes and what
-    /// waits for an event do not.
+    /// Whether it computes results from what it has read. It then holds its locks while it is active; scopes and catch
+    /// events do not.
     var isTask = false
 
     init(_ index: Int, in model: ProcessModel) {

@@ -38,7 +38,7 @@ extension Execution {
         )
     }
 
-    /// The job header that tells a worker the keys of its resources.
+    /// The job header that gives a worker the keys of its resources.
     func header(of links: [LinkedResource], for active: ActiveElement) throws -> String {
         var writer = JSONWriter()
         writer.beginArray()

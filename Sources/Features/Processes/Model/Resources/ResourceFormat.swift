@@ -6,7 +6,7 @@ import JSONSchema
 import Records
 import ServiceDescriptions
 
-/// What a deployed file says about itself: all that is needed to version it.
+/// The metadata of a deployed file that is needed to version it.
 struct ResourceOutline {
     /// A resource, or a part of one that has versions of its own.
     struct Identity {

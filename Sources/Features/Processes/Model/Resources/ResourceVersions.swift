@@ -8,7 +8,7 @@ extension Execution {
 
     /// Checks the files that are not process models.
     ///
-    /// - Parameter faults: gets what is wrong with them.
+    /// - Parameter faults: collects their errors.
     func outlines(of resources: [DeploymentResource], faults: inout [String]) throws -> [ResourceOutline] {
         var outlines: [ResourceOutline] = []
         var owners: [ResourceKind?: [TextID: String]] = [:]

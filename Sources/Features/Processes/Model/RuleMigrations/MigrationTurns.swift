@@ -6,7 +6,7 @@ import Records
 /// Without a canary or a failure limit, all groups work at once and share the rate. With one, the group that has the
 /// operation gives one group at a time a turn with what is left of the limits, so that they hold exactly.
 extension Execution {
-    // MARK: Where the operation is
+    // MARK: In the operation's group
 
     /// The operation starts or is resumed. Resuming lifts the limit at which it has paused.
     func continueRuleMigration(_ key: Key) throws {
@@ -109,7 +109,7 @@ extension Execution {
 }
 
 extension MigrationProgress {
-    /// Microseconds of delay that are made up for, and milliseconds whose items are taken up together.
+    /// Microseconds of delay that are made up for, and milliseconds whose items are processed together.
     fileprivate static let catchUp: Int64 = 500_000
     private static let slice: Int64 = 20
     /// Clients' commands wait for the items in their batch, so a group that cannot keep the rate takes few at a time.

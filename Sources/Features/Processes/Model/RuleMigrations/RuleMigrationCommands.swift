@@ -1,7 +1,7 @@
 import Identifiers
 package import Records
 
-/// Creates a batch operation that migrates by rule. Its items follow as for any other.
+/// Creates a batch operation that migrates by rule. Its items follow as for any other operation.
 package struct CreateRuleMigration: EngineCommand, FieldCoded {
     package static let number: UInt16 = 2_601
     package static let name = "CREATE_MIGRATION"

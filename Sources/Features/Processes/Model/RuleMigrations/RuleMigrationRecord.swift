@@ -39,7 +39,7 @@ package struct CompiledMigrationRule: FieldCoded, Hashable, Sendable {
     }
 }
 
-/// What became of one instance.
+/// The outcome for one instance.
 package enum MigrationOutcome: UInt8, NumberedWord, CaseIterable {
     case migrated = 0
     /// No rule matches, or the instance already has the rule's target.
@@ -113,7 +113,7 @@ struct MigrationProgress: FieldCoded, Hashable, Sendable {
     /// When the next item is due, in microseconds of group time.
     var pace: Int64 = 0
 
-    // Only where the operation is:
+    // The rest is used only in the operation's group.
     /// The group that has or gets the exclusive turn; 0 before the start.
     var group: GroupID = 0
     /// It pauses at this many migrations, and above this many failures.

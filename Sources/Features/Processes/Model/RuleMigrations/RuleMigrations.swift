@@ -79,7 +79,7 @@ extension Execution {
 
     // MARK: One instance
 
-    /// The rule that an instance matches, or what becomes of it without one.
+    /// The rule that an instance matches, or its outcome if there is none.
     func match(_ key: Key, by migration: RuleMigrationRecord) throws -> MigrationVerdict {
         guard let record = try state.processInstance(key), record.state == .active,
             record.tenantID == migration.request.tenantID

@@ -2,7 +2,7 @@ package import Identifiers
 package import Records
 
 extension Module {
-    /// What service nodes store and are asked. Their steps are part of the engine's.
+    /// The records and commands of service nodes. Their steps are part of the engine.
     package static let services = Module(
         "services",
         eventNumbers: 2_300...2_399,
@@ -50,7 +50,7 @@ package struct ServiceBindingRecord: Hashable, Sendable {
     package var target: String?
     /// Why this provider was chosen, or why none was.
     package var reason = ""
-    /// What went wrong afterwards.
+    /// A later failure, if any.
     package var note: String?
     /// These five are JSON.
     package var parameters = Array("{}".utf8)
@@ -58,7 +58,7 @@ package struct ServiceBindingRecord: Hashable, Sendable {
     package var billing = Array("{}".utf8)
     package var mapping = Array("[]".utf8)
     package var outputs = Array("[]".utf8)
-    /// What the worker gets.
+    /// The worker's input.
     package var variables = VariableDocument()
     /// The ids of the offers that were bound since the search began, including this one.
     package var tried: [String] = []
@@ -183,7 +183,7 @@ package struct ServiceBindingAdded: InsertsRow {
     }
 }
 
-/// What is nil stays as it is.
+/// Nil fields stay unchanged.
 package struct ServiceBindingChanged: EventKind, FieldCoded {
     package static let number: UInt64 = 2_301
     package static let since: FeatureLevel = 2

@@ -5,7 +5,7 @@ import JSON
 package import Records
 import ServiceDescriptions
 
-/// Gives a page of a tenant's service descriptions as JSON. It changes nothing; it is a command because the engine
+/// Returns a page of a tenant's service descriptions as JSON. It changes nothing; it is a command because the engine
 /// keeps the parsed repository.
 package struct ListServices: EngineCommand, FieldCoded {
     package static let number: UInt16 = 2_300
@@ -17,7 +17,7 @@ package struct ListServices: EngineCommand, FieldCoded {
     package var tenantID: String
     /// Only the descriptions that offer this service, or have this id.
     package var service: String?
-    /// The id behind which the page begins.
+    /// The id after which the page starts.
     package var after: String?
     /// Only the descriptions whose id begins with this.
     package var prefix: String?
@@ -81,7 +81,7 @@ package struct ListServices: EngineCommand, FieldCoded {
     }
 }
 
-/// Tries a selection, and gives its outcome as JSON. Nothing is called or recorded.
+/// Tries a selection, and returns its outcome as JSON. Nothing is called or recorded.
 package struct SelectService: EngineCommand, FieldCoded {
     package static let number: UInt16 = 2_301
     package static let name = "SELECT_SERVICE"
@@ -89,7 +89,7 @@ package struct SelectService: EngineCommand, FieldCoded {
     package static let blank = SelectService(tenantID: "")
 
     package var tenantID: String
-    /// These three take the place of what the node says.
+    /// These three override the node's settings.
     package var service: String?
     package var rule: String?
     package var decision: String?

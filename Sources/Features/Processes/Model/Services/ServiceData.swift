@@ -121,7 +121,7 @@ extension Execution {
         return inputs
     }
 
-    /// The first value that does not have its port's type, in words.
+    /// Describes the first value that does not have its port's type.
     private func misfit(
         of values: VariableDocument,
         for ports: [ServicePort],

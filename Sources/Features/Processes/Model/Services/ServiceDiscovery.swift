@@ -10,7 +10,7 @@ struct ServiceSearch {
     let active: ActiveElement
     let node: ServiceNode
     let chain: [Key]
-    /// What is recorded, as far as it is known.
+    /// The binding to record, as far as it is known.
     var binding: ServiceBindingRecord
     /// The inputs that an item of a generic node brings along.
     var givenInputs = FEELContext()
@@ -38,7 +38,7 @@ extension Execution {
 
     /// Binds the best provider that has not been tried.
     ///
-    /// - Parameter previous: the binding that has just ended; nil begins afresh.
+    /// - Parameter previous: the binding that has just ended; nil starts afresh.
     func seekProvider(at key: Key, after previous: ServiceBindingRecord?) throws {
         let active = try located(key)
         guard active.record.state == .activated, var search = try newSearch(at: active) else { return }

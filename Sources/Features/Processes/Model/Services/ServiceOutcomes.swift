@@ -149,7 +149,7 @@ extension Execution {
 
     // MARK: Failures
 
-    /// Goes on after a job of a provider or broker has failed for the last time.
+    /// Continues after a job of a provider or broker has failed for the last time.
     ///
     /// - Returns: false if the failure is handled like that of any job.
     func failService(_ job: JobRecord, message: String, at active: ActiveElement) throws -> Bool {
@@ -246,7 +246,7 @@ extension Execution {
 
     // MARK: Operators
 
-    /// Begins the selection again after an incident.
+    /// Restarts the selection after an incident.
     ///
     /// - Returns: false if the element was not looking for a provider.
     func retryService(at active: ActiveElement) throws -> Bool {
@@ -257,7 +257,7 @@ extension Execution {
         return true
     }
 
-    /// Has a service node call another provider.
+    /// Makes a service node call another provider.
     ///
     /// - Parameter provider: its name, or `DESCRIPTION/NAME`; nil for the next candidate.
     func rebindService(at elementInstance: Key, to provider: String?) throws {

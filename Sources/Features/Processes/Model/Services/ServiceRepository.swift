@@ -7,9 +7,9 @@ import ServiceDescriptions
 /// The providers of one service in their default order, prepared for rules.
 struct RankedOffers {
     let offers: [ServiceOffer]
-    /// What rules see of each.
+    /// Each offer as rules see it.
     let values: [FEELValue]
-    /// The places of the healthy ones, and the list of their values.
+    /// The indexes of the healthy ones, and the list of their values.
     let healthy: [Int]
     let list: FEELValue
     /// By the name of the provider.
@@ -103,7 +103,7 @@ final class ServiceCache {
     private var repositories: [String: (repository: ServiceRepository, isStale: Bool)] = [:]
     var hasChanged = false
 
-    /// A resource has come or gone in the open transaction. Files that stay are not parsed again.
+    /// A resource was added or deleted in the open transaction. Files that stay are not parsed again.
     func markStale() {
         repositories = repositories.mapValues { ($0.repository, true) }
         hasChanged = true
@@ -122,7 +122,7 @@ final class ServiceCache {
         let repository = ServiceRepository(entries)
         repositories[tenantID] = nil
         var weight = repositories.values.reduce(repository.weight) { $0 + $1.repository.weight }
-        // The largest go first, so that few tenants have to read theirs again.
+        // Evicts the largest first, so that few tenants have to reload theirs.
         while weight > Self.weightLimit,
             let largest = repositories.max(by: { $0.value.repository.weight < $1.value.repository.weight })
         {

@@ -6,7 +6,7 @@ import JSON
 import Records
 import ServiceDescriptions
 
-/// What the default broker is asked.
+/// A query to the default broker.
 struct ServiceQuery {
     var service: String
     var tenantID: String
@@ -19,7 +19,7 @@ struct ServiceQuery {
     var chain: [Key] = []
     var variables: [TextID: FEELValue] = [:]
 
-    /// How many providers are of use at most; nil for all. A plain filter stops when it has found more.
+    /// The maximum number of providers needed; nil for all. A plain filter stops when it has found more.
     var enough: Int?
 
     /// Whether the rule is `services[…]` alone, and so judges each provider by itself and keeps their order.
@@ -48,14 +48,14 @@ struct ServiceQuery {
 /// The providers that qualify, the best first.
 struct ServiceSelection {
     let all: RankedOffers
-    /// Places in `all`.
+    /// Indexes in `all`.
     var eligible: [Int]
-    /// Who chose them, in words.
+    /// Describes what chose them.
     var chooser: String
-    /// The first thing that was amiss in the rule, such as an unknown variable.
+    /// The rule's first warning, such as an unknown variable.
     var warning: String?
 
-    /// The place of the first provider that the rule has not looked at; nil if it has seen all.
+    /// The index of the first provider that the rule has not looked at; nil if it has seen all.
     var unseen: Int?
 
     static let shownLimit = 10
@@ -134,7 +134,7 @@ extension Execution {
             let chooser = query.requirements.isEmpty ? "the repository" : "the requirements"
             return ServiceSelection(all: all, eligible: eligible, chooser: chooser)
         }
-        // The first few in their order usually do. Only if they do not is the rest looked at.
+        // The first few providers usually suffice. The rest are evaluated only if they do not.
         let head = 64
         guard let enough = query.enough, all.healthy.count > 2 * head, query.isPlainFilter,
             case (var selection, isList: true) = try select(query, from: all, among: 0..<head, at: active)
@@ -183,7 +183,7 @@ extension Execution {
         return (selection, false)
     }
 
-    /// A requirement that is null asks for nothing. A list as attribute offers each of its items.
+    /// A null requirement matches everything. A list attribute matches each of its items.
     private static func meets(_ provider: FEELValue, _ name: String, _ wanted: FEELValue) -> Bool {
         guard wanted != .null else { return true }
         guard case .context(let context) = provider, let offered = context[name] else { return false }

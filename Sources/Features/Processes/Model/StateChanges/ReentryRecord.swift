@@ -6,8 +6,8 @@ struct ReentryRecord: Hashable, Sendable {
     var scopeKey = Key(0)
     /// A repetition takes no outgoing flow. Its row stays as long as the process instance.
     var isRepetition = false
-    /// For a rewind: the element instances that must have ended before it starts, and then the compensations to run,
-    /// in order. The row goes when it starts.
+    /// For a rewind: the element instances that must have ended before it starts, and then the compensations to run, in
+    /// order. The row is removed when it starts.
     var awaited: [Key] = []
     var compensations: [Key] = []
 }

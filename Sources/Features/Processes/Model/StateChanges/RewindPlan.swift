@@ -1,10 +1,10 @@
 import BPMNModel
 import Records
 
-/// What going back to an element takes: everything that followed from its last run, within its scope.
+/// The plan for rewinding to an element: everything that followed from its last run, within its scope.
 struct RewindPlan {
     let instance: InstanceContext
-    /// The element's place in the model, its last run, and the scope of that.
+    /// The element's index in the model, its last run, and the scope of that.
     let target: Int
     let start: ElementInstanceRecord
     let scope: ElementInstanceRecord

@@ -1,8 +1,8 @@
 import BPMNModel
 import Records
 
-/// Going back in a running instance. The target is entered at once and stays ACTIVATING, which keeps its scope alive,
-/// until the interrupted work has ended and the compensation handlers have run inside it.
+/// Rewinds a running instance. The target is entered at once and stays ACTIVATING, which keeps its scope alive, until
+/// the interrupted work has ended and the compensation handlers have run inside it.
 extension Execution {
     func rewind(_ plan: RewindPlan, compensates: Bool) throws {
         let (instance, scope) = (plan.instance, plan.scope)
@@ -111,7 +111,7 @@ extension Execution {
         return keys.reversed()
     }
 
-    // MARK: Going on
+    // MARK: Continuing
 
     /// An element instance in the scope was terminated, which a rewind may have waited for.
     func continueRewinds(in scope: Key) throws {
