@@ -2,11 +2,11 @@ import Gateway
 import HTTPAPI
 import ProcessEngine
 
-/// Results of instances that ended while their creation was repeated: the engine knows them no more, searches do.
+/// Recovers the result of an instance that ended before its creation was retried. Only history still has it.
 extension Call {
-    /// What an awaited creation comes to, with the result looked up where the engine has it no more.
+    /// The result of an awaited creation, read from history if the engine no longer has it.
     ///
-    /// - Throws: `Problem`; 504 with the instance's key if its end cannot be told.
+    /// - Throws: `Problem`; 504 with the instance's key if its outcome is unknown.
     func awaited(_ command: Command.CreateInstance, _ answer: Answer) async throws -> Answer {
         guard let key = answer.instanceOfLostResult else { return answer }
         let view = View.processInstance

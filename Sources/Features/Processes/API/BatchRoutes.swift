@@ -4,8 +4,8 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// Operations on many process instances. The search for them runs here, on the node that was asked; their keys go into
-/// the log in pieces, and the operation begins with the last one.
+/// Operations on many process instances. The node that received the request searches for them and writes their keys to
+/// the log in chunks. The operation starts with the last chunk.
 enum BatchRoutes {
     private static let instructionLimit = 1_000
     private static let mappingLimit = 10_000
@@ -160,7 +160,7 @@ enum BatchRoutes {
         try await call.perform(.controlBatchOperation(try call.key("batchOperationKey"), action))
     }
 
-    // MARK: What they do
+    // MARK: Handlers
 
     @Sendable
     private static func migrate(_ call: Call) async throws -> Response {
@@ -230,7 +230,7 @@ enum BatchRoutes {
         return try await call.perform(.deleteInstance(key))
     }
 
-    /// Begins to delete the root instances of a deleted definition, all of which have ended.
+    /// Starts deleting the root instances of a deleted definition, all of which have ended.
     ///
     /// - Returns: the key of the operation.
     static func deleteInstances(ofDefinition definition: Key, _ call: Call) async throws -> Key {
@@ -250,10 +250,9 @@ enum BatchRoutes {
         return key
     }
 
-    // MARK: What they are done to
+    // MARK: Selection
 
-    /// The instances that the filter names, as far as it can be done to them: no others, whatever the filter leaves
-    /// out.
+    /// The instances that match the filter, restricted to those to which the operation applies.
     private static func selection(
         _ body: RequestObject,
         states: [String] = ["ACTIVE", "SUSPENDED"],
@@ -285,7 +284,7 @@ enum BatchRoutes {
         return SearchRequest(view: .incident, filter: .all([isOpen, .related(.processInstance, instances)]))
     }
 
-    // MARK: How they begin
+    // MARK: Creation
 
     private static func begin(
         _ call: Call,
@@ -296,7 +295,7 @@ enum BatchRoutes {
         let call = call.narrowed(to: command.kind.itemPermission)
         var search = selection
         search.limit = Self.pageLimit
-        // Before anything is made: it may be refused.
+        // Search before creating anything, since the request may be rejected.
         let page = try await Self.items(call, search)
         if page.found.hasMoreTotalItems { try await Self.checkCount(call, search) }
         if try call.isDryRun() { return try await call.rehearse(command, on: page.items, of: page.found) }
@@ -304,7 +303,7 @@ enum BatchRoutes {
         return Self.created(key, command.kind)
     }
 
-    /// Makes an operation, and gives it its items.
+    /// Creates an operation and adds its items.
     static func create(
         by command: Command,
         with firstItems: [BatchItem],
@@ -314,12 +313,12 @@ enum BatchRoutes {
         guard case .made(let key, _) = try await call.submit(command) else {
             throw Call.unexpectedAnswer(command.name)
         }
-        // It belongs to no tenant, whatever the answer says.
+        // An operation belongs to no tenant, whatever the result says.
         call.note?.set(created: key, tenantID: nil)
         do {
             try await Self.fill(key, with: firstItems, search, call)
         } catch {
-            // With a key this may be a repetition, and the operation another request's, which is well.
+            // With an idempotency key this may be a retry, and the original request's operation must not be cancelled.
             if call.request.header("Idempotency-Key") == nil {
                 _ = try? await call.submitFurther(.controlBatchOperation(key, .cancel))
             }
@@ -337,9 +336,10 @@ enum BatchRoutes {
         return .json(writer)
     }
 
-    /// Refuses what the engine would refuse after many items.
+    /// Rejects too many items early. The engine would do so only after receiving many of them.
     static func checkCount(_ call: Call, _ selection: SearchRequest) async throws {
-        // A search over several groups cannot skip so many rows; then the engine says it, before anything is done.
+        // A search over several groups cannot skip so many rows. The engine then rejects it before any item is
+        // processed.
         guard await !call.hasSeveralGroups else { return }
         let limit = EngineLimits().batchItems
         var search = selection
@@ -352,7 +352,7 @@ enum BatchRoutes {
         }
     }
 
-    /// Sends the items of an operation, the first page and those after it, which begins with the last of them.
+    /// Submits an operation's items page by page. The operation starts with the last page.
     private static func fill(
         _ operation: Key,
         with firstItems: [BatchItem],
@@ -362,9 +362,9 @@ enum BatchRoutes {
         var search = selection
         var items = firstItems
         var count: Int32 = 0
-        // What is younger than this is left out: there might be no end of it. Keys order by age only within a group.
+        // Newer items are excluded, or the loop might never end. Keys are ordered by age only within a group.
         var youngest = operation
-        // A page may be short though others follow: rows can leave while they are looked for.
+        // A short page may not be the last one, because rows can disappear during the search.
         while let first = items.first, let last = items.last {
             if first.key.group != youngest.group { youngest = try await Self.youngest(beside: first.key, search, call) }
             let taken = items.prefix { $0.key <= youngest }
@@ -391,7 +391,7 @@ enum BatchRoutes {
         return max(item, try await Self.items(call, search).items.last?.key ?? item)
     }
 
-    /// One page of what is to be acted on, by key.
+    /// One page of items, ordered by key.
     static func items(
         _ call: Call,
         _ search: SearchRequest
@@ -411,7 +411,7 @@ enum BatchRoutes {
 }
 
 extension ViewValue {
-    /// 0 for what is none.
+    /// 0 if the value is not a key.
     fileprivate var key: Key {
         if case .integer(let number) = self { Key(number) } else { Key(0) }
     }
@@ -421,7 +421,7 @@ extension Call {
     /// Whether process instances are in more than one group.
     var hasSeveralGroups: Bool { get async { await self.backend.status.clusterStatus().groups.count > 2 } }
 
-    /// The body of a request for all instances that a filter names.
+    /// The body of a request that selects instances by a filter.
     fileprivate func filteredBody(_ name: String? = nil) throws(Problem) -> RequestObject {
         let body = try self.object(allowed: ["filter", "operationReference"] + (name.map { [$0] } ?? []))
         try body.checkOperationReference()

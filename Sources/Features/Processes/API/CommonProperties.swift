@@ -27,14 +27,14 @@ extension RequestObject {
         return text
     }
 
-    /// Checked and dropped: operations cannot be referred to yet.
+    /// Validated and ignored: operation references are not supported yet.
     package func checkOperationReference() throws(Problem) {
         _ = try self.integer("operationReference", in: 1...Int64.max)
     }
 }
 
 extension Shape {
-    /// What every change may carry.
+    /// Accepted by every request that changes something.
     package static let operationReference: Shape = ["operationReference?": .integer(from: 1)]
     package static let payload: Shape = ["variables?": .variables, "tenantId?": .tenant]
 }

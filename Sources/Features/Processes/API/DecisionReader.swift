@@ -4,12 +4,12 @@ import HTTPAPI
 package import JSON
 package import ProcessEngine
 
-/// Reads DMN files for routes. A large one takes long, and must not hold up the connections that share a thread.
+/// Parses DMN files for routes on a separate thread, so that a large file does not block an event loop.
 package enum DecisionReader {
     private static let lane = SlowLane("decisions", limit: 64)
     private static let warningLimit = 100
 
-    /// They are left out when too many files wait to be read.
+    /// Empty when too many files are queued for parsing.
     static func warnings(of resources: [DeploymentResource]) async -> [String] {
         guard resources.contains(where: \.hasDecisions) else { return [] }
         let found = await self.lane.run { () -> [String] in

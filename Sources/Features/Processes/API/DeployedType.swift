@@ -70,7 +70,7 @@ extension Call {
     package func schema(of types: [TypeSource]) async throws -> TypeSchema {
         let sources = try await self.withImports(types)
         do {
-            // A large schema must not hold up the other connections of this thread.
+            // A large schema must not block the other connections of this thread.
             return try await Task.detached { try TypeSchema(sources) }.value
         } catch {
             throw Problem.invalid("\(error)")

@@ -80,7 +80,7 @@ enum DeploymentRoutes {
         let answer = try await call.submit(.deploy(resources: resources, tenantID: tenantID))
         guard let deployment = answer.deployment else { throw Call.unexpectedAnswer(Command.Deploy.name) }
         call.note?.set(created: deployment.key, tenantID: deployment.tenantID)
-        // The deployment stands, whatever becomes of this query.
+        // The deployment has succeeded even if this query fails.
         let missing = (try? await call.missingTypes(in: resources, tenantID: tenantID)) ?? []
         return Self.response(deployment, warnings: warnings + missing + (await DecisionReader.warnings(of: resources)))
     }

@@ -3,12 +3,12 @@ import HTTPAPI
 import JSON
 import ProcessEngine
 
-/// Changes that are only tried: `?dryRun=true`, which Camunda 8 does not have.
+/// Dry runs (`?dryRun=true`), which Camunda 8 does not have.
 extension Call {
-    /// Items of a batch operation that are tried.
+    /// The number of a batch operation's items that a dry run tries.
     private static let triedItems = 250
 
-    /// Says what a change of one instance would come to.
+    /// Responds with the effect that a change would have on one instance.
     func rehearse(_ change: Command.RehearseChange) async throws -> Response {
         guard let forecast = try await self.submit(.rehearse(change)).forecast else {
             throw Self.unexpectedAnswer(Command.RehearseChange.name)
@@ -41,7 +41,7 @@ extension Call {
         return .json(writer)
     }
 
-    /// Says how many items a batch operation would have, and which of the first ones would fail.
+    /// Reports how many items a batch operation would have, and which of the first ones would fail.
     func rehearse(
         _ operation: Command.CreateBatchOperation,
         on items: [BatchItem],

@@ -2,7 +2,6 @@ import HTTPAPI
 import NIOHTTP1
 import ProcessEngine
 
-/// Element instances.
 enum ElementInstanceRoutes {
     static let adHocShape: Shape = [["elementId": .name, "variables?": .variables]]
 
@@ -46,7 +45,7 @@ enum ElementInstanceRoutes {
 
     private static let activationLimit = 1_000
 
-    /// Elements of an ad-hoc sub-process that are to begin.
+    /// The elements to activate in an ad-hoc sub-process.
     static func adHocElements(
         _ object: RequestObject,
         _ name: String
@@ -88,7 +87,7 @@ enum ElementInstanceRoutes {
         return try await call.perform(command)
     }
 
-    /// Incidents of the element, of what is inside of it and of what it called.
+    /// Incidents of the element, its children and the instances that they called.
     @Sendable
     private static func searchIncidents(_ call: Call) async throws -> Response {
         let key = try call.key("elementInstanceKey")

@@ -4,7 +4,7 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// How often each element was there: in one process instance, or in those of a definition.
+/// Counts element instances by element, in one process instance or in all instances of a definition.
 enum ElementStatisticsRoutes {
     private static let countsShape: Shape = [
         "items": [["elementId": .text, "active canceled incidents completed": .integer]]
@@ -48,7 +48,7 @@ enum ElementStatisticsRoutes {
         return try await Self.answer(.compare(field: field, .equal, values: [.key(key)]), call)
     }
 
-    /// The body may say which instances count.
+    /// The body may filter the instances.
     @Sendable
     private static func ofDefinition(_ call: Call) async throws -> Response {
         let key = try call.key("processDefinitionKey")

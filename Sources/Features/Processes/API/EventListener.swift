@@ -6,7 +6,7 @@ import ProcessEngine
 
 /// Turns changes into the server-sent events that one client wants, and may see.
 struct EventListener {
-    /// What a client asks for; an empty list lets all pass.
+    /// A client's subscription. An empty list matches everything.
     struct Filter {
         var instances: [Key] = []
         var processes: [String] = []
@@ -14,7 +14,7 @@ struct EventListener {
         var kinds = ChangeKinds.all
     }
 
-    /// What one event says of a process.
+    /// The content of one event about a process.
     private struct Notice {
         var kinds: ChangeKinds = []
         var instances: Set<Key> = []
@@ -29,13 +29,13 @@ struct EventListener {
     /// Nil on a server without login.
     let access: Access?
     var position: EventPosition
-    /// Whether the last rounds had more instances for this client than it was told.
+    /// Whether recent rounds had more instances than could be sent to this client.
     var isFlooded = false
 
-    /// An event that says only how far the client has heard.
+    /// An event that carries only the client's position.
     func event(_ name: String) -> String { "event: \(name)\nid: \(self.position.text)\ndata: {}\n\n" }
 
-    /// Goes on behind these rounds without telling of them.
+    /// Advances past these rounds without reporting them.
     mutating func skip(_ rounds: [ChangeRound]) {
         for round in rounds { self.position.entries[round.group] = round.through }
     }
@@ -56,14 +56,14 @@ struct EventListener {
         let isComplete = rounds.allSatisfy(\.isComplete)
         var text = ""
         for (place, (name, notice)) in told.enumerated() {
-            // Only the last one has the id: who is cut off before it hears all of them again.
+            // Only the last event has the id, so a client that disconnects earlier receives all of them again.
             let id = isComplete && place == told.count - 1 ? "id: \(self.position.text)\n" : ""
             text += "event: change\n\(id)data: \(Self.data(name, notice))\n\n"
         }
         return isComplete ? text : text + self.event("reset")
     }
 
-    /// What the client wants to hear of a process, and could find out by searching.
+    /// The kinds of change in a process that the client has subscribed to and may read.
     private func kinds(of name: ProcessName) -> ChangeKinds {
         guard self.filter.processes.isEmpty || self.filter.processes.contains(name.processID),
             self.filter.tenants.isEmpty || self.filter.tenants.contains(name.tenantID)

@@ -1,14 +1,14 @@
 import Identifiers
 
-/// How far a client has heard, as the id of an event: the beginning of the cluster's id, then an entry of each group,
-/// like `3f9a21c0.1-520.2-33`. Entries have the same numbers on every node, so any of them can go on from there.
+/// A client's position in the stream, as an event id: a prefix of the cluster's id, then a log index for each group,
+/// like `3f9a21c0.1-520.2-33`. Indexes are the same on every node, so any node can resume the stream.
 struct EventPosition: Equatable {
     private let cluster: Substring
     var entries: [GroupID: LogIndex] = [:]
 
     init(clusterID: String) { self.cluster = clusterID.prefix(8) }
 
-    /// Nil for what is no id of this cluster.
+    /// Nil if the text is not an event id of this cluster.
     init?(_ text: String, clusterID: String) {
         self.init(clusterID: clusterID)
         let parts = text.split(separator: ".", omittingEmptySubsequences: false)

@@ -18,7 +18,7 @@ enum EventRoutes {
         )
     ]
 
-    /// Who cannot be told of every instance anyway is told less often.
+    /// A flooded client misses instances anyway, so it is notified less often.
     private static let beatsInFlood = 3
     private static let heartbeat = Duration.seconds(5)
     private static let valuesPerFilter = 50

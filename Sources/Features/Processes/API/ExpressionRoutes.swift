@@ -3,7 +3,7 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// Expressions that are tried out.
+/// Evaluates FEEL expressions on request.
 enum ExpressionRoutes {
     static let routes: [Route] = [
         Route(

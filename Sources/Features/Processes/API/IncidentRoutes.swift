@@ -2,7 +2,6 @@ import HTTPAPI
 import NIOHTTP1
 import ProcessEngine
 
-/// Incidents.
 enum IncidentRoutes {
     static let routes: [Route] = [
         Route.search("/v2/incidents/search", .incident, needs: .login, audit: .incident),

@@ -2,7 +2,7 @@ import HTTPAPI
 import NIOHTTP1
 import ProcessEngine
 
-/// What is done to a process instance as a whole while it runs.
+/// Operations on a whole running process instance.
 enum InstanceChangeRoutes {
     /// Instructions of one kind in one request.
     private static let instructionLimit = 1_000
@@ -169,7 +169,7 @@ enum InstanceChangeRoutes {
         )
     }
 
-    /// One of two properties names what is meant.
+    /// Exactly one of the two properties must be set.
     private static func selection(_ object: RequestObject, key: String, id: String) throws(Problem) -> ElementSelection
     {
         let found = try object.key(key)

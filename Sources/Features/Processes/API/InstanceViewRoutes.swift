@@ -4,9 +4,9 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// What pictures of a process instance show: which flows were taken, and who called it.
+/// Data for diagrams of a process instance: the flows that it took, and its callers.
 enum InstanceViewRoutes {
-    /// Calls inside each other that are followed; the engine allows no more.
+    /// The maximum call depth, which is the engine's limit.
     private static let callLimit = 1_001
 
     static let routes: [Route] = [
@@ -35,13 +35,13 @@ enum InstanceViewRoutes {
             gives: [["processInstanceKey processDefinitionKey": .key, "processDefinitionName": .text]],
             handler: callHierarchy
         ),
-        // What Camunda 8 calls wait states says nothing of times.
+        // Camunda 8's wait states do not include times.
         Route.search("/thalweg/v1/timers/search", .timer, needs: .login),
         Route.search("/thalweg/v1/condition-subscriptions/search", .conditionSubscription, needs: .login),
     ]
 
-    /// Each flow once, in the order in which they were taken first. Those of before a migration are left out: they
-    /// belong to another definition.
+    /// Each flow once, in the order in which they were first taken. Flows from before a migration are omitted, because
+    /// they belong to another definition.
     @Sendable
     private static func sequenceFlows(_ call: Call) async throws -> Response {
         let key = try call.key("processInstanceKey")
@@ -122,7 +122,7 @@ enum InstanceViewRoutes {
             for name in ["processInstanceKey", "processDefinitionKey"] {
                 if let key = reference(name, of: instance) { writer.keyMember(name, key) }
             }
-            // Clients require a name; a process without one goes by its id.
+            // Clients require a name; a process without one uses its id.
             let names = ["processDefinitionName", "processDefinitionId"].compactMap { name -> String? in
                 guard case .text(let text) = instance.values[View.processInstance.position(name)] else { return nil }
                 return text

@@ -6,7 +6,7 @@ import NIOHTTP1
 import Outcomes
 import ProcessEngine
 
-/// Jobs and what workers do with them.
+/// Jobs and their worker API.
 enum JobRoutes {
     private static let jobShape: Shape = [
         "jobKey processInstanceKey rootProcessInstanceKey processDefinitionKey elementInstanceKey": .key,
@@ -115,7 +115,7 @@ enum JobRoutes {
         let tenantIDs = try (body.strings("tenantIds") ?? []).map { (text) throws(Problem) in
             try RequestObject.checkedTenantID(text)
         }
-        // Without users nobody has tenants assigned but the default one.
+        // Without login, only the default tenant is assigned.
         let isAssigned = try body.word("tenantFilter", of: ["PROVIDED", "ASSIGNED"]) == "ASSIGNED"
         if !isAssigned, !tenantIDs.isEmpty { command.tenantIDs = tenantIDs }
         if isAssigned, let assigned = call.access?.tenants, !assigned.isEmpty { command.tenantIDs = assigned }
@@ -137,8 +137,8 @@ enum JobRoutes {
         )
     }
 
-    /// Asks again and again, for a worker that may have only some of the jobs. A group wakes one waiting worker for
-    /// each job: were that this one, and the job not for it, the others would sleep on.
+    /// Polls for a worker that may take only some of the jobs. A group wakes one waiting worker per job. If it woke
+    /// this one for a job that it may not take, the others would keep waiting.
     private static func poll(_ command: Command, _ options: RequestOptions, for wait: Duration, _ call: Call)
         async throws -> Answer
     {
@@ -195,7 +195,7 @@ enum JobRoutes {
         writer.endObject()
     }
 
-    /// What a listener is told of the user task that it is asked about.
+    /// Writes the user task for a task listener's job.
     private static func write(_ task: Answer.ListenedTask, to writer: inout JSONWriter) {
         writer.key("userTask")
         writer.beginObject()
@@ -233,7 +233,7 @@ enum JobRoutes {
         }
     }
 
-    // MARK: Ends of a job
+    // MARK: Completion and failure
 
     @Sendable
     private static func complete(_ call: Call) async throws -> Response {
@@ -254,7 +254,7 @@ enum JobRoutes {
         return try await call.perform(command)
     }
 
-    /// What the listener of a user task says.
+    /// The result of a task listener's job.
     private static func taskResult(
         _ result: RequestObject,
         of key: Key,
@@ -274,7 +274,7 @@ enum JobRoutes {
         return command
     }
 
-    /// What the worker of an ad-hoc sub-process has chosen.
+    /// The result of an ad-hoc sub-process's job.
     private static func adHocChoice(
         _ result: RequestObject,
         of key: Key,
@@ -341,7 +341,7 @@ enum JobRoutes {
 }
 
 extension RequestObject {
-    /// What an activation with lease handed out; nil if absent.
+    /// The lease token from the activation; nil if absent.
     fileprivate func lease() throws(Problem) -> String? {
         guard self.has("jobLeaseToken") else { return nil }
         return try self.requiredString("jobLeaseToken")

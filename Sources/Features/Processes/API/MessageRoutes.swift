@@ -3,7 +3,6 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// Messages.
 enum MessageRoutes {
     static let routes: [Route] = [
         Route(

@@ -79,7 +79,7 @@ enum MigrationRoutes {
         return request
     }
 
-    /// The conditions are not part of it: they are evaluated when it is an instance's turn.
+    /// Excludes the rules' conditions, which are evaluated when each instance is processed.
     private static func selection(_ request: MigrationRequest, version: Int32?) -> SearchFilter {
         let view = View.processInstance
         var conditions = [
@@ -91,7 +91,7 @@ enum MigrationRoutes {
         return .all(conditions)
     }
 
-    /// Tries the migration on every instance, a few at a time so that other work gets its turn.
+    /// Tries the migration on every instance, a few at a time so that other work is not blocked.
     private static func preview(_ request: MigrationRequest, of filter: SearchFilter, _ call: Call) async throws
         -> Response
     {

@@ -3,7 +3,6 @@ import HTTPAPI
 import NIOHTTP1
 import ProcessEngine
 
-/// Process definitions.
 enum ProcessDefinitionRoutes {
     static let routes: [Route] = [
         Route.search("/v2/process-definitions/search", .processDefinition, needs: .login, audit: .resource),

@@ -4,7 +4,6 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// Process instances.
 enum ProcessInstanceRoutes {
     private static let creationProperties = [
         "processDefinitionId", "processDefinitionVersion", "processDefinitionKey", "variables", "tenantId",
@@ -92,7 +91,7 @@ enum ProcessInstanceRoutes {
         var options = try call.options()
         if requestTimeout > 0 { options.timeout = min(.milliseconds(requestTimeout), call.limits.longestWait) }
         let answer = try await call.submitWaiting(.createInstance(command), options: options)
-        // The result is its creator's, who needs no right to read instances for it.
+        // The creator gets the result without needing permission to read instances.
         return try Self.response(await call.seeingAll.awaited(command, answer), to: call)
     }
 
@@ -148,7 +147,7 @@ enum ProcessInstanceRoutes {
         return .json(writer)
     }
 
-    // MARK: The rest
+    // MARK: Other operations
 
     @Sendable
     private static func cancel(_ call: Call) async throws -> Response {
@@ -168,8 +167,8 @@ enum ProcessInstanceRoutes {
 }
 
 extension SearchFilter {
-    /// Incidents of an element or process instance, of what is inside of it and of what was called from there.
-    /// - Parameter root: the key of the instance at the root of its calls: only there it is worth looking.
+    /// Incidents of an element or process instance, its children and the instances that they called.
+    /// - Parameter root: the key of the root instance, which narrows the search.
     static func incidents(inside key: Key, root: ViewValue) -> SearchFilter {
         let field = View.incident.position("rootProcessInstanceKey")
         let isOfRoot = SearchFilter.compare(field: field, .equal, values: [root])

@@ -87,7 +87,7 @@ enum ProcessViewRules {
 }
 
 extension SearchFilter {
-    /// Whether it asks about rows of another view.
+    /// Whether the filter refers to rows of another view.
     fileprivate var asksRelated: Bool {
         switch self {
         case .all(let filters), .any(let filters): filters.contains(where: \.asksRelated)

@@ -4,7 +4,7 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// What was deployed.
+/// Deployed resources.
 enum ResourceRoutes {
     static let routes: [Route] = [
         Route.search("/v2/resources/search", .file, needs: .login, audit: .resource),
@@ -62,7 +62,8 @@ enum ResourceRoutes {
         return try Response.bytes(file.content, contentType: "application/json").answering(call)
     }
 
-    /// With several groups of instances, only a search sees all that run: also those that the caller may not read.
+    /// With several groups of instances, only a search sees all running instances, including those that the caller may
+    /// not read.
     private static func checkNothingRuns(of definition: Key, _ call: Call) async throws {
         let view = View.processInstance
         let filter = SearchFilter.all([
@@ -118,7 +119,7 @@ enum ResourceRoutes {
         if isSpread || deletesHistory { definition = try await deletable(key, withHistory: deletesHistory, call) }
         if deletesHistory, definition == nil { try await checkHasNoDecisions(key, call) }
         if isSpread, definition != nil { try await checkNothingRuns(of: key, call) }
-        // The history of a definition that is gone already can still be deleted.
+        // The history of a deleted definition can still be deleted.
         if !deletesHistory || definition?.values[View.processDefinition.position("state")] != .text("DELETED") {
             let command = Command.deleteResource(key)
             guard case .done = try await call.submit(command) else { throw Call.unexpectedAnswer(command.name) }

@@ -4,7 +4,7 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// What holds for all processes: cluster variables, global task listeners and the engine's options.
+/// Cluster-wide settings: cluster variables, global task listeners and the engine's options.
 enum SettingRoutes {
     private typealias Action = Command.ChangeSetting.Action
 

@@ -3,7 +3,7 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// Signals, and who waits for them.
+/// Signals and their subscriptions.
 enum SignalRoutes {
     static let routes: [Route] = [
         Route(

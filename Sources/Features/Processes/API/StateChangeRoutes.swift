@@ -74,7 +74,7 @@ enum StateChangeRoutes {
 extension Call {
     private static let reasonBytes = 1_000
 
-    /// Why a change is made; empty if the request does not say. It goes into the audit log.
+    /// The reason for a change, which goes into the audit log; empty if the request has none.
     package func reason(in body: RequestObject) throws(Problem) -> String {
         let reason = try body.string("reason") ?? ""
         guard reason.utf8.count <= Self.reasonBytes else {

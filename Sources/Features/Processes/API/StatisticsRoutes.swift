@@ -2,7 +2,7 @@ import HTTPAPI
 import NIOHTTP1
 import ProcessEngine
 
-/// Summaries for dashboards. They are counted when asked for, from the rows that the caller may see.
+/// Summaries for dashboards. They are computed on request, from the rows that the caller may see.
 enum StatisticsRoutes {
     /// Items of one summary, which is in memory as a whole.
     private static let itemLimit = 20_000
@@ -103,7 +103,7 @@ enum StatisticsRoutes {
         }
     }
 
-    /// Values by key, in the order in which the keys first came.
+    /// Values by key, in insertion order.
     private struct Tally<Group: Hashable, Value> {
         private(set) var entries: [(group: Group, value: Value)] = []
         private var places: [Group: Int] = [:]

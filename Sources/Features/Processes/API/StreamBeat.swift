@@ -1,12 +1,12 @@
 import Synchronization
 
-/// Wakes all event streams of a node together. A timer for each would cost more than what they send.
+/// Wakes all event streams of a node together. A timer for each stream would cost more than sending its events.
 final class StreamBeat: Sendable {
     private static let pace = Duration.milliseconds(100)
 
     private let waiting = Mutex<[CheckedContinuation<Void, Never>]>([])
 
-    /// Returns at the next beat, also in a task that is cancelled. Nothing beats while nobody waits.
+    /// Returns at the next tick, even if the task is cancelled. The timer runs only while there are waiters.
     func next() async {
         await withCheckedContinuation { continuation in
             let isFirst = self.waiting.withLock { waiting in

@@ -3,9 +3,8 @@ import HTTPAPI
 import NIOHTTP1
 import ProcessEngine
 
-/// User tasks.
 enum UserTaskRoutes {
-    /// Scopes above a task that are looked at; models do not nest deeper.
+    /// The maximum number of scopes above a task. Models do not nest deeper.
     private static let scopeLimit = 200
 
     static let changeShape: Shape = [
@@ -135,7 +134,7 @@ enum UserTaskRoutes {
         )
     }
 
-    /// The variables that the task sees: an inner one hides those with its name further out.
+    /// The variables that the task sees. An inner variable shadows outer ones of the same name.
     @Sendable
     private static func searchEffectiveVariables(_ call: Call) async throws -> Response {
         let (scopeField, nameField) = (View.variable.position("scopeKey"), View.variable.position("name"))
@@ -146,7 +145,7 @@ enum UserTaskRoutes {
             let isInScope = SearchFilter.compare(field: scopeField, .equal, values: [scope])
             let isHidden = SearchFilter.compare(field: nameField, .notIn, values: Array(hidden))
             visible.append(hidden.isEmpty ? isInScope : .all([isInScope, isHidden]))
-            // The outermost scope hides nothing, and has most of them.
+            // The outermost scope shadows nothing, and has the most variables.
             guard index < scopes.count - 1 else { break }
             try await call.forEachRow(of: .variable, isInScope) { hidden.insert($0.values[nameField]) }
         }
@@ -175,7 +174,7 @@ enum UserTaskRoutes {
 }
 
 extension RequestObject {
-    /// What a client or a listener wants to change of a user task.
+    /// The changes to a user task that a client or listener requests.
     func userTaskChange() throws(Problem) -> Command.UserTaskChange {
         var change = Command.UserTaskChange()
         change.dueDate = try self.dateOrEmpty("dueDate")
@@ -186,7 +185,7 @@ extension RequestObject {
         return change
     }
 
-    /// A date-time, or an empty text, which clears.
+    /// A date-time, or an empty string to clear it.
     fileprivate func dateOrEmpty(_ name: String) throws(Problem) -> String? {
         guard let text = try self.string(name) else { return nil }
         guard text.isEmpty || DateTime.milliseconds(text) != nil else {

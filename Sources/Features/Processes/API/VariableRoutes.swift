@@ -2,7 +2,6 @@ import HTTPAPI
 import NIOHTTP1
 import ProcessEngine
 
-/// Variables.
 enum VariableRoutes {
     static let routes: [Route] = [
         Route.search("/v2/variables/search", .variable, needs: .login, audit: .variable, flags: ["truncateValues"]),

@@ -4,8 +4,8 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// What element instances wait for: jobs, people, messages, signals, times and conditions. What a boundary event or an
-/// event sub-process waits for belongs to the element instance that it watches over.
+/// What element instances wait for: jobs, user tasks, messages, signals, timers and conditions. The wait state of a
+/// boundary event or event sub-process belongs to its host element instance.
 enum WaitStateRoutes {
     private static let typeShape = Shape.words(["JOB", "USER_TASK", "MESSAGE", "SIGNAL", "TIMER", "CONDITION"])
 
@@ -42,21 +42,21 @@ enum WaitStateRoutes {
         ),
     ]
 
-    /// Element instances whose wait states are looked for together.
+    /// The number of element instances whose wait states are fetched together.
     private static let pageSize = 1_000
-    /// The same in bytes of their rows, for a search. Those of their wait states come on top.
+    /// The same limit in bytes of their rows, for a search. It excludes the rows of their wait states.
     private static let partBytes = 256 << 10
 
-    /// One kind of wait state, and the rows that say it.
+    /// One kind of wait state, and the view that holds it.
     private struct Kind {
         var word: String
         var view: View
-        /// The field that says when the wait was over; nil where the row goes then.
+        /// The field with the wait's end time; nil if the row is deleted when the wait ends.
         var end: String?
-        /// Properties by their names, with the field that each has and its type in JSON, if that is another one.
+        /// Each property's name, its field, and its JSON type if that differs from the field's.
         var details: [(name: String, field: String, type: ViewFieldType?)]
 
-        /// What holds for a row as long as the wait lasts.
+        /// The filters that match a row while the wait lasts.
         var isOpen: [SearchFilter] {
             self.end.map { [.compare(field: self.view.position($0), .exists, values: [.integer(0)])] } ?? []
         }
@@ -102,7 +102,7 @@ enum WaitStateRoutes {
         var row: ViewRow
     }
 
-    /// Pages are those of the element instances: one may wait for several things, or for nothing.
+    /// Paging is by element instance, and each may have several wait states or none.
     @Sendable
     private static func search(_ call: Call) async throws -> Response {
         let state = View.elementInstance.position("state")
@@ -207,7 +207,7 @@ enum WaitStateRoutes {
 }
 
 extension SearchSchema {
-    /// Element instances that wait for something, whose type has another name there.
+    /// Waiting element instances. Their type field has a different name in this API.
     static let waitState: SearchSchema = {
         let names = [
             ("elementInstanceKey", "elementInstanceKey"), ("processInstanceKey", "processInstanceKey"),

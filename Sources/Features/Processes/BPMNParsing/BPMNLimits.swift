@@ -8,8 +8,8 @@ package struct BPMNLimits: Hashable, Sendable {
     package var xmlElementCount = 100_000
     /// Attributes of one XML element.
     package var attributeCount = 128
-    /// Length of one attribute value, and of the text inside one element, in UTF-8 bytes. Modelers keep whole
-    /// examples in attributes, so it is the size of the file that bounds them first.
+    /// Length of one attribute value, and of the text inside one element, in UTF-8 bytes. Modelers keep whole examples
+    /// in attributes, so it is nearly as large as the limit for the file.
     package var valueBytes = 2 * 1024 * 1024
     /// Flow nodes of all executable processes of a file.
     package var elementCount = 10_000

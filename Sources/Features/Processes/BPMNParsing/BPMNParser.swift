@@ -17,7 +17,7 @@ package struct BPMNResource: Hashable, Sendable {
 
 /// Reads BPMN 2.0 models in the `zeebe` dialect. Pure: the same bytes give the same model or the same findings.
 package struct BPMNParser {
-    /// Whether text can stand as a variable's name in an expression.
+    /// Whether the text is a valid variable name in an expression.
     package static func isVariableName(_ text: String) -> Bool { ModelBuilder.isVariableName(text[...]) }
 
     /// Parses and checks a whole file.
@@ -26,7 +26,7 @@ package struct BPMNParser {
     ///   - resourceName: the file's name, for findings only.
     ///   - isDeployed: accepts linked forms and secrets, which an earlier release deployed and ignored.
     ///   - hasForms: with `isDeployed`, says that the file was deployed by a release that does not ignore forms.
-    /// - Throws: everything that is wrong with the file; broken XML ends at its first wrong place.
+    /// - Throws: everything that is wrong with the file; malformed XML stops at its first error.
     package static func parse(
         _ bytes: [UInt8],
         resourceName: String,

@@ -3,7 +3,7 @@ import BPMNModel
 /// How one BPMN element becomes an element of the model.
 struct ElementRow: Sendable {
     let kind: ElementKind
-    /// Fills in what the kind needs; id, name, scope and mappings are there already.
+    /// Reads the settings of this kind. The id, name, scope and mappings are already set.
     let read: @Sendable (inout ModelBuilder, inout ElementContext) -> Void
 
     init(_ kind: ElementKind, _ read: @escaping @Sendable (inout ModelBuilder, inout ElementContext) -> Void) {
@@ -13,7 +13,7 @@ struct ElementRow: Sendable {
 }
 
 extension ModelBuilder {
-    /// The supported flow nodes by their BPMN name. A new one is a row here and its function.
+    /// The supported flow nodes by their BPMN name. To add one, add a row and its function.
     static let elementTable: [String: ElementRow] = [
         "adHocSubProcess": ElementRow(.adHocSubProcess) { $0.readAdHoc(&$1) },
         "boundaryEvent": ElementRow(.boundaryEvent) { $0.readEvent(&$1) },

@@ -25,7 +25,7 @@ struct ExtensionRule: Sendable {
     var required: [String] = []
     var children: [ExtensionRule] = []
     var isRepeatable = false
-    /// Which elements may have it; asked once everything else of the element is read.
+    /// Which elements may have it. Called after the rest of the element has been read.
     var applies: @Sendable (Element) -> Bool = { _ in true }
 
     static let all: [ExtensionRule] = [

@@ -1,4 +1,4 @@
-/// Keeps what is found, up to a limit, and hands it out in file order.
+/// Collects findings up to a limit, and returns them in file order.
 package struct FindingCollector {
     let limit: Int
     private var findings: [ValidationFinding] = []

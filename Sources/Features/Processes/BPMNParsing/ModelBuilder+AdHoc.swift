@@ -57,7 +57,7 @@ extension ModelBuilder {
         return notes
     }
 
-    /// At least one activity, and neither a beginning nor an end.
+    /// Requires at least one activity, and no start or end event.
     mutating func checkAdHoc(_ scope: Int) {
         if self.draft.incompleteElements.contains(scope) { return }
         let children = self.draft.elements[scope].children

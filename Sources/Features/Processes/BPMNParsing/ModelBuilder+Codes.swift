@@ -1,10 +1,10 @@
 import BPMNModel
 
-/// Errors and escalations: what is thrown outwards with a code, until an event catches it.
+/// Errors and escalations, which propagate outwards until an event catches their code.
 extension ModelBuilder {
     /// How one of the two is written in a model.
     private struct CodedKind {
-        /// Of the element beside the processes that has the code.
+        /// The name of the root element that holds the code.
         let name: String
         /// With its article.
         let phrase: String
@@ -59,7 +59,7 @@ extension ModelBuilder {
 
     /// The code that an event throws or catches.
     ///
-    /// - Returns: a code that is nil for an event that catches all; nil if something was reported.
+    /// - Returns: `.some(nil)` for a catch-all event; nil if a finding was reported.
     private mutating func code(_ kind: CodedKind, of node: Int, isThrown: Bool) -> ModelExpression?? {
         guard let reference = self.reference(kind.reference, of: node) else {
             if !isThrown { return .some(nil) }
@@ -129,7 +129,7 @@ extension ModelBuilder {
         }
     }
 
-    /// Tasks throw no escalations, unless a loop does so for them.
+    /// Tasks throw escalations only through their loop's events.
     mutating func checkEscalations(of host: Int, among events: [Int]) {
         let kind = self.draft.elements[host].kind
         if kind.traits.hasChildren || kind == .callActivity { return }

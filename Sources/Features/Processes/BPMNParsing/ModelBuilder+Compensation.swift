@@ -1,6 +1,6 @@
 import BPMNModel
 
-/// What undoes completed activities: compensation events, their handlers, and transactions.
+/// Compensation events, their handlers, and transactions.
 extension ModelBuilder {
     mutating func readCompensationEvent(_ context: inout ElementContext, _ node: Int) {
         var definition = CompensationDefinition()
@@ -68,7 +68,7 @@ extension ModelBuilder {
         )
     }
 
-    /// What undoes others is entered by no flow and leads nowhere.
+    /// A handler must be an activity without incoming or outgoing flows.
     private mutating func checkHandler(_ index: Int) {
         let element = self.draft.elements[index]
         if element.kind.isActivity, element.incoming.isEmpty, element.outgoing.isEmpty { return }
@@ -84,7 +84,7 @@ extension ModelBuilder {
     private mutating func checkCompensated(_ id: String, by event: Int) {
         if self.draft.refusedIDs.contains(id) { return }
         var scope = self.draft.elements[event].parent
-        // From inside an event sub-process, what is around it is undone.
+        // An event sub-process compensates the scope around it.
         if let index = scope, self.draft.elements[index].kind == .eventSubProcess {
             scope = self.draft.elements[index].parent
         }
@@ -99,7 +99,7 @@ extension ModelBuilder {
         )
     }
 
-    /// The events by which an activity is undone: at its border, or at the start of an event sub-process inside.
+    /// An activity's compensation events: boundary events, and start events of its event sub-processes.
     private func compensationEvents(of activity: Int) -> [Int] {
         let elements = self.draft.elements
         let inside = elements[activity].children.filter { elements[$0].kind == .eventSubProcess }
@@ -109,7 +109,7 @@ extension ModelBuilder {
         }
     }
 
-    /// Begins what undoes the sub-process around, once that has completed.
+    /// A compensation start event compensates the enclosing sub-process after that has completed.
     private mutating func checkCompensationStart(_ index: Int) {
         let handler = self.draft.elements[index].parent ?? 0
         let scope = self.draft.elements[handler].parent ?? 0

@@ -1,6 +1,6 @@
 import BPMNModel
 
-/// What waits for a condition: conditional events and complex gateways.
+/// Conditional events and complex gateways.
 extension ModelBuilder {
     mutating func readComplexGateway(_ context: inout ElementContext) {
         // Whether it needs a condition is known once its flows are linked.
@@ -31,7 +31,7 @@ extension ModelBuilder {
         self.tree.children(of: node, .bpmn, "activationCondition").contains { !self.trimmedText(of: $0).text.isEmpty }
     }
 
-    /// The expression in an element of its own; nil if something was reported.
+    /// The expression in a child element; nil if a finding was reported.
     mutating func condition(_ name: String, of node: Int, example: String) -> ModelExpression? {
         guard let condition = self.tree.children(of: node, .bpmn, name).first else {
             self.report(
@@ -64,7 +64,7 @@ extension ModelBuilder {
         context.element.event = .conditional(definition)
     }
 
-    /// What a list with commas says.
+    /// The items of a comma-separated attribute.
     private func words(of attribute: String, at node: Int) -> [String] {
         (self.tree.attribute(attribute, of: node) ?? "").split(separator: ",").compactMap { part in
             let word = part.drop { $0.isWhitespace }

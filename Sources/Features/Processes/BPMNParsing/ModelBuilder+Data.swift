@@ -27,7 +27,7 @@ extension ModelBuilder {
         }
     }
 
-    /// What an element writes, then what it only reads.
+    /// The data objects that an element writes, followed by those that it only reads.
     private func formData(of node: Int, _ objects: [String: DataObject]) -> [DataObject] {
         let tree = self.tree
         func ends(_ association: String, _ end: String) -> [String] {

@@ -1,6 +1,6 @@
 import BPMNModel
 
-/// Rules about event sub-processes: how each of them begins, and how those of a scope stand to each other.
+/// Validates the start events of event sub-processes, and conflicts between those of one scope.
 extension ModelBuilder {
     mutating func checkStartEvent(ofEventSubProcess index: Int) {
         let starts = self.draft.elements[index].children.filter { self.draft.elements[$0].kind == .startEvent }
@@ -15,7 +15,7 @@ extension ModelBuilder {
         }
     }
 
-    /// Those that are directly inside of a scope wait side by side.
+    /// The event sub-processes of one scope are subscribed at the same time, so their events must differ.
     mutating func checkEventSubProcesses(of scope: Int) {
         let handlers = self.draft.elements[scope].children.filter { self.draft.elements[$0].kind == .eventSubProcess }
         if handlers.count < 2 { return }

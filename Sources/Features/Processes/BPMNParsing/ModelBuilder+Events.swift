@@ -4,9 +4,9 @@ import BPMNModel
 struct EventRow: Sendable {
     /// With an article, as findings name it.
     let words: String
-    /// Where it is supported; nowhere if it is not at all. `eventSubProcess` stands for the start event of one.
+    /// The elements that support it; empty if none does. `eventSubProcess` means the start event of one.
     let kinds: Set<ElementKind>
-    /// Fills in what the definition at the node says.
+    /// Reads the definition at the node.
     let read: @Sendable (inout ModelBuilder, inout ElementContext, _ node: Int) -> Void
 
     init(
@@ -22,8 +22,7 @@ struct EventRow: Sendable {
 
 /// Events: none events, and those with one of the supported definitions.
 extension ModelBuilder {
-    /// The event definitions of BPMN, by their names without `EventDefinition`. A new one is a row here and its
-    /// function.
+    /// The event definitions of BPMN, by their names without `EventDefinition`. To add one, add a row and its function.
     static let eventTable: [String: EventRow] = [
         "cancel": EventRow("a cancel", on: [.boundaryEvent, .endEvent]) { builder, context, _ in
             context.element.event = .cancel
@@ -53,10 +52,10 @@ extension ModelBuilder {
     static let catchingKinds = Set(ElementKind.allCases.filter(\.isCatching)).union([.eventSubProcess])
     static let throwingKinds = Set(ElementKind.allCases.filter(\.isThrowing))
     private static let suffix = "EventDefinition"
-    /// Definitions that stand elsewhere in the file.
+    /// Refers to a definition elsewhere in the file.
     private static let reference = "eventDefinitionRef"
 
-    /// What an event can wait for together with others.
+    /// The definitions that a multiple event can combine.
     private static let multipleParts = ["conditional", "message", "signal", "timer"]
     /// These cannot be kept until other events have happened.
     private static let immediateParts = ["error", "escalation"]
@@ -86,7 +85,7 @@ extension ModelBuilder {
         }
     }
 
-    /// The XML nodes of the definitions in an event: its own, and those beside the processes that it refers to.
+    /// The XML nodes of the definitions in an event: its own, and the root-level ones that it refers to.
     ///
     /// - Returns: nil if one that it refers to does not exist.
     mutating func eventDefinitions(in node: Int) -> [Int]? {
@@ -108,13 +107,13 @@ extension ModelBuilder {
         return isComplete ? definitions : nil
     }
 
-    /// The definition beside the processes with this id, which may have the prefix of an `xsd:QName`.
+    /// The root-level definition with this id, which may have the prefix of an `xsd:QName`.
     func eventDefinition(_ reference: String) -> Int? {
         let id = reference.split(separator: ":").last.map(String.init) ?? reference
         return Self.eventTable.keys.lazy.compactMap { self.roots[$0 + Self.suffix]?[id] }.first
     }
 
-    /// The event throws several things: signals, and at most one of another kind.
+    /// Reads a multiple throw event: signals, and at most one definition of another kind.
     private mutating func readThrown(_ definitions: [Int], _ context: inout ElementContext) {
         var signals: [EventDefinition] = []
         var other: EventDefinition?
@@ -146,7 +145,7 @@ extension ModelBuilder {
         context.element.furtherEvents = signals
     }
 
-    /// The event waits for several things.
+    /// Reads an event with several definitions.
     private mutating func readMultiple(_ definitions: [Int], _ context: inout ElementContext) {
         let kind = context.element.kind
         guard kind.isCatching else { return self.readThrown(definitions, &context) }

@@ -1,7 +1,7 @@
 import BPMNModel
 import FEEL
 
-/// Values that are written out or are expressions, and mappings made of them.
+/// Literal values, expressions and mappings.
 extension ModelBuilder {
     /// An attribute that holds a value or, after `=`, an expression; nil when it is absent or empty.
     mutating func expression(_ name: String, of node: Int) -> ModelExpression? {
@@ -71,7 +71,7 @@ extension ModelBuilder {
         return zip(words, words.dropFirst()).contains { $0 == "camunda" && $1 == "secrets" }
     }
 
-    /// An expression of a process's start event is evaluated when there are no variables yet but the cluster's.
+    /// An expression of a process's start event is evaluated when only cluster variables exist.
     mutating func checkReadsNoVariables(_ expression: ModelExpression?, at node: Int) {
         guard case .feel(let source)? = expression,
             let name = Self.variables(of: source).first(where: { $0 != "camunda" })
@@ -84,7 +84,7 @@ extension ModelBuilder {
         )
     }
 
-    /// What the expression reads; nothing if it is faulty, which was reported before.
+    /// The variables that the expression reads; empty if it is invalid, which has been reported already.
     private static func variables(of source: String) -> [String] {
         do throws(FEELSyntaxError) {
             return try FEELExpression(source).variableNames
@@ -150,7 +150,7 @@ extension ElementKind {
     var phrase: String { self.traits.phrase }
     var words: String { self.traits.words }
     var isActivity: Bool { self.traits.role == .activity }
-    /// Whether it may have all mappings, whatever it is.
+    /// Whether this kind always allows input and output mappings.
     var isMapped: Bool { self.isActivity || self.traits.role == .eventSubProcess }
     /// Whether it is a gateway whose flows have conditions.
     var isDeciding: Bool { [.exclusiveGateway, .inclusiveGateway, .complexGateway].contains(self) }

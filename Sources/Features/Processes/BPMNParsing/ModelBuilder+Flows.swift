@@ -1,6 +1,6 @@
 import BPMNModel
 
-/// Sequence flows and boundary events: what connects elements.
+/// Sequence flows and boundary events.
 extension ModelBuilder {
     mutating func linkFlows() {
         for node in self.draft.unlinkedFlows where self.admitsFlow(at: node) {
@@ -89,7 +89,7 @@ extension ModelBuilder {
             return
         }
         self.draft.elements[index].defaultFlow = flow
-        // What is left when no condition holds needs none.
+        // A default flow needs no condition.
         self.draft.flows[flow].condition = nil
         self.draft.conditionNodes[flow] = nil
     }

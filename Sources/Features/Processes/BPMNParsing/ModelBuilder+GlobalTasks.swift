@@ -1,12 +1,12 @@
 import BPMNModel
 
-/// Tasks that stand beside the processes: whoever calls one does it in the place of the call.
+/// Global tasks. A call activity that calls one executes it in place.
 extension ModelBuilder {
-    /// Before the names that the same tasks have inside a process, which then begin with a capital letter.
+    /// Precedes the capitalized name of the ordinary task, as in `globalUserTask`.
     private static let prefix = "global"
 
-    /// The global task that an element calls, and what it is inside a process. One that also names a process for
-    /// Camunda calls that.
+    /// The global task that an element calls, and the name of the equivalent ordinary task. An element that also names
+    /// a process for Camunda calls the process instead.
     func globalTask(calledBy node: Int) -> (node: Int, name: String)? {
         guard self.tree[node].name == "callActivity", let id = self.reference("calledElement", of: node) else {
             return nil

@@ -1,6 +1,6 @@
 import BPMNModel
 
-/// What begins process instances besides start events.
+/// Elements other than start events that instantiate a process.
 extension ModelBuilder {
     mutating func readInstantiation(of context: inout ElementContext) {
         let isGateway = context.element.kind == .eventBasedGateway
@@ -17,7 +17,7 @@ extension ModelBuilder {
         }
     }
 
-    /// It stands where a start event could, and waits for what can be known without an instance.
+    /// An instantiating element must be placed like a start event, and its trigger must not depend on an instance.
     mutating func checkInstantiation(_ index: Int) {
         let element = self.draft.elements[index]
         guard element.instantiation != nil else { return }
@@ -62,8 +62,8 @@ extension ModelBuilder {
         }
     }
 
-    /// What a task or event has that would be passed over where it has happened as soon as it is there; nil for
-    /// nothing.
+    /// The setting that would be skipped if the task or event were triggered as soon as it is created; nil if there is
+    /// none.
     func hindrance(toHappeningAt index: Int) -> String? {
         let element = self.draft.elements[index]
         if element.listeners.contains(where: { $0.event == .start }) { return "a start listener" }

@@ -19,7 +19,7 @@ extension ModelBuilder {
         var link: LinkDefinition
     }
 
-    /// Leads a flow from where a link is thrown to where it is caught.
+    /// Adds a flow from each link throw event to its catch event.
     mutating func joinLinks() {
         var targets: [LinkEnd: Int] = [:]
         for (index, element) in self.draft.elements.enumerated() where element.kind == .intermediateCatchEvent {

@@ -14,7 +14,7 @@ extension ModelBuilder {
 
     private mutating func readListener(_ node: Int, isOfTask: Bool, of context: inout ElementContext) {
         guard let event = self.readEvent(ofListener: node, isOfTask: isOfTask, at: context.element) else { return }
-        // Workers that listen to a task get the task's headers.
+        // Task listeners get the task's headers.
         let own = self.tree.children(of: node, .zeebe, "taskHeaders").first.map { self.readHeaders($0) } ?? []
         let headers = isOfTask ? context.element.userTask?.headers ?? [] : own
         guard let job = self.readJob(node, headers: headers) else { return }
@@ -57,8 +57,8 @@ extension ModelBuilder {
         return event
     }
 
-    /// What to do instead of listening to this; nil if that is possible. Start events and boundary events begin with
-    /// what started them; gateways and error end events end with where they lead.
+    /// Advice if the element does not support this listener; nil if it does. Start and boundary events have no start
+    /// listeners. Gateways and error end events have no end listeners.
     private static func advice(against event: Listener.Event, on element: Element) -> String? {
         switch event {
         case .start:

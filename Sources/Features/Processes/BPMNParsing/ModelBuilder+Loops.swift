@@ -42,10 +42,10 @@ extension ModelBuilder {
     /// Whether each element lets an instance pass at once. A sub-process does when everything inside it does.
     private func passThroughElements() -> [Bool] {
         var result = [Bool](repeating: false, count: self.draft.elements.count)
-        // Scopes stand before what they contain, so going backwards decides the inside first.
+        // Scopes precede their children, so going backwards decides the children first.
         for index in self.draft.elements.indices.reversed() {
             let element = self.draft.elements[index]
-            // Whoever listens is a worker, and is waited for.
+            // A listener is a job, so the element waits.
             guard element.listeners.isEmpty else { continue }
             switch element.kind.traits.passing {
             case .never: break

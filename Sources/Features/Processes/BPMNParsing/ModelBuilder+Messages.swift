@@ -1,6 +1,5 @@
 import BPMNModel
 
-/// Messages.
 extension ModelBuilder {
     mutating func readMessageEvent(_ context: inout ElementContext, _ node: Int) {
         switch context.place {

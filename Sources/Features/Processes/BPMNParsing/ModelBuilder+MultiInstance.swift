@@ -1,6 +1,6 @@
 import BPMNModel
 
-/// Markers of activities that are done more than once.
+/// Multi-instance and standard loop markers.
 extension ModelBuilder {
     static let loopSuffix = "LoopCharacteristics"
 
@@ -111,7 +111,7 @@ extension ModelBuilder {
         return .cardinality(expression)
     }
 
-    /// A condition that stands inside a marker.
+    /// A condition inside a loop marker.
     mutating func readLoopExpression(_ name: String, of node: Int) -> ModelExpression? {
         guard let child = self.tree.children(of: node, .bpmn, name).first else { return nil }
         let (text, position) = self.trimmedText(of: child)

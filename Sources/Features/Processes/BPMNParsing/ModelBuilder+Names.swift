@@ -1,6 +1,6 @@
 import BPMNModel
 
-/// Ids, names and `zeebe` extensions: what all elements have.
+/// Ids, names and `zeebe` extensions, which all elements have.
 extension ModelBuilder {
     /// The id of an element that the engine refers to.
     mutating func identifier(of node: Int) -> String? {
@@ -86,14 +86,14 @@ extension ModelBuilder {
         return !isFirst
     }
 
-    /// A variable's name, or a path such as `order.total`, in its parts; nil for text that is none.
+    /// The parts of a variable name or a path such as `order.total`; nil if the text is neither.
     func variablePath(_ text: String) -> [String]? {
         let parts = text.split(separator: ".", maxSplits: self.limits.pathParts, omittingEmptySubsequences: false)
         guard parts.count <= self.limits.pathParts, parts.allSatisfy({ Self.isVariableName($0) }) else { return nil }
         return parts.map(String.init)
     }
 
-    /// Whether text can stand as a variable's name in an expression: a word, but not one of the language's own.
+    /// Whether the text is a valid variable name in an expression: a word that FEEL does not reserve.
     static func isVariableName(_ text: Substring) -> Bool {
         let reserved: Set<Substring> = [
             "and", "between", "else", "every", "false", "for", "function", "if", "in", "instance", "not", "null", "of",

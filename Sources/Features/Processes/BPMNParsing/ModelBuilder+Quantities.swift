@@ -1,6 +1,6 @@
 import BPMNModel
 
-/// How many flows begin an activity, and how often it takes those that lead on.
+/// `startQuantity` and `completionQuantity`: the tokens that an activity consumes and produces.
 extension ModelBuilder {
     private static let greatestQuantity: Int32 = 1_000
 

@@ -12,7 +12,7 @@ extension ExtensionRule {
         applies: { $0.isTransaction }
     )
 
-    /// The variables that an activity uses, or the tasks inside of it that do not say so themselves.
+    /// The variables that an activity uses. Tasks inside it inherit the lists unless they have their own.
     static let access = ExtensionRule(
         name: "access",
         attributes: ["read": .variables, "write": .variables],

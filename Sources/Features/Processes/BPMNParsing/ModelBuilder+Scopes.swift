@@ -9,7 +9,7 @@ extension ModelBuilder {
         var nextChild = 0
     }
 
-    /// Elements that only tell people something, and parts of flow nodes that have no meaning at run time.
+    /// Documentation elements, and parts of flow nodes that have no meaning at run time.
     static let ignoredElements: Set<String> = [
         "association", "auditing", "category", "completionCondition", "correlationSubscription",
         "dataInputAssociation", "dataObject",
@@ -167,7 +167,7 @@ extension ModelBuilder {
 struct ElementContext {
     let node: Int
     var element: Element
-    /// What decides on the events that it may have: its kind, or for the start event of an event sub-process that one.
+    /// The kind that decides which events it may have: its own, or `eventSubProcess` for the start event of one.
     let place: ElementKind
     /// The XML nodes of its extensions.
     var extensions: [ModelExtension: Int]

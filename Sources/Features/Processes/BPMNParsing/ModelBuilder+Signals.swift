@@ -1,6 +1,5 @@
 import BPMNModel
 
-/// Signals.
 extension ModelBuilder {
     mutating func readSignalEvent(_ context: inout ElementContext, _ node: Int) {
         guard let reference = self.reference("signalRef", of: node) else {

@@ -1,6 +1,6 @@
 import BPMNModel
 
-/// Rules about how elements stand to each other; they run when everything of a process is linked.
+/// Structural rules, which run after the whole process is linked.
 extension ModelBuilder {
     mutating func checkStructure() {
         for index in self.draft.elements.indices {
@@ -76,7 +76,7 @@ extension ModelBuilder {
                 )
             }
         }
-        // What is behind a gateway is an event of its own.
+        // Each target of a gateway counts as a separate event.
         let further = others.flatMap { index in
             let element = self.draft.elements[index]
             return element.kind == .receiveTask ? [index] : element.outgoing.map { self.draft.flows[$0].target }
@@ -90,7 +90,7 @@ extension ModelBuilder {
         self.checkConditionsDiffer(among: complete)
     }
 
-    /// Tasks and catch events that begin a process do not wait for whoever listens to its start.
+    /// Instantiating tasks and catch events do not wait for the process's start listeners.
     private mutating func checkListeners(amongStarts starts: [Int]) {
         guard self.draft.elements[0].listeners.contains(where: { $0.event == .start }) else { return }
         for start in starts where !self.draft.elements[start].listeners.isEmpty {
@@ -185,7 +185,7 @@ extension ModelBuilder {
 }
 
 extension ModelExpression {
-    /// As it stands in the file.
+    /// As written in the file.
     var text: String {
         switch self {
         case .literal(let text): text

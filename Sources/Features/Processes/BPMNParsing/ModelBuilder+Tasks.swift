@@ -1,6 +1,6 @@
 import BPMNModel
 
-/// Tasks and call activities: who does the work, and with which settings.
+/// Tasks and call activities.
 extension ModelBuilder {
     /// Service and send tasks, and other tasks without a script or a decision.
     mutating func readJobTask(_ context: inout ElementContext) {
@@ -157,7 +157,7 @@ extension ModelBuilder {
         context.element.calledElement = called
     }
 
-    /// `zeebe:linkedResources`. Only workers are told of them, so they mean nothing on an element without a job.
+    /// `zeebe:linkedResources`. Only workers receive them, so they have no effect on an element without a job.
     mutating func readLinkedResources(of context: inout ElementContext) {
         guard let list = context.extensions[.linkedResources] else { return }
         var links: [LinkedResource] = []

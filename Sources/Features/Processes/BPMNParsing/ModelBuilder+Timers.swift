@@ -1,8 +1,7 @@
 import BPMNModel
 
-/// Timers.
 extension ModelBuilder {
-    /// Where a timer stands, in the words of findings.
+    /// A timer's position, as findings name it.
     enum TimerPlace: String {
         case processStart = "a start event"
         case intermediateCatch = "an intermediate catch event"

@@ -1,6 +1,5 @@
 import BPMNModel
 
-/// User tasks.
 extension ModelBuilder {
     /// With `zeebe:userTask`, or a form that the inbox can show, the engine keeps the task itself. Otherwise a worker
     /// gets a job.
@@ -86,7 +85,7 @@ extension ModelBuilder {
         return formKey
     }
 
-    /// The job that stands for a user task without `zeebe:userTask`: its settings travel as headers.
+    /// The job for a user task without `zeebe:userTask`. Its settings are passed as headers.
     private mutating func job(for task: UserTaskDefinition, formKey: ModelExpression?, at node: Int) -> JobDefinition {
         if task.externalFormReference != nil {
             self.reportSetting(
@@ -98,7 +97,7 @@ extension ModelBuilder {
         }
         var job = JobDefinition(
             type: .literal("io.camunda.zeebe:userTask"),
-            // A task list answers once: a second try would only show the same task again.
+            // No retries: another attempt would only show the same task again.
             retries: .literal("1"),
             headers: task.headers
         )

@@ -1,7 +1,7 @@
 import BPMNModel
 
-/// Turns the XML tree into process models and collects everything that is wrong with it. Where something is refused,
-/// building goes on with what is left, so that one run names every fault; its result counts only without findings.
+/// Turns the XML tree into process models and collects all findings. It continues after an error, so that one run
+/// reports every fault. Its result is valid only if there are no findings.
 struct ModelBuilder {
     let tree: XMLTree
     let resourceName: String
@@ -11,9 +11,9 @@ struct ModelBuilder {
     var ignoresLinkedForms = false
     var findings: FindingCollector
     var warnings: [String] = []
-    /// The XML nodes of what stands beside the processes (`message`, `error`, …), by name and id.
+    /// The XML nodes of the root elements (`message`, `error`, …), by name and id.
     private(set) var roots: [String: [String: Int]] = [:]
-    /// What was read of a message, or of the code of an error, already, so that its faults are reported once.
+    /// Caches messages and error codes, so that their faults are reported once.
     var readMessages: [Int: MessageDefinition?] = [:]
     var readCodes: [Int: ModelExpression?] = [:]
     var draft = ProcessDraft()
@@ -180,12 +180,12 @@ struct ProcessDraft {
     var featureLevel: UInt32 = 1
     /// XML nodes of the sequence flows, to be linked when all elements are known.
     var unlinkedFlows: [Int] = []
-    /// Ids of elements that were refused, so that what refers to them is not reported as well.
+    /// Ids of elements that were refused, so that references to them are not reported as well.
     var refusedIDs: Set<String> = []
-    /// Elements of which a part was refused; rules that count or compare leave them alone.
+    /// Elements of which a part was refused; rules that count or compare skip them.
     var incompleteElements: Set<Int> = []
-    /// XML nodes of the associations: one leads from a compensation event to what undoes the activity.
+    /// XML nodes of the associations, which link compensation events to their handlers.
     var associations: [Int] = []
-    /// Conditions as they stand in the file, by flow.
+    /// The XML nodes of the conditions, by flow.
     var conditionNodes: [Int: Int] = [:]
 }

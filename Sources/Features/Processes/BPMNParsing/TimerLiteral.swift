@@ -1,7 +1,7 @@
 import BPMNModel
 import FEEL
 
-/// The texts of timers as a model may write them out: only their form is checked here, the engine computes with them.
+/// Checks the syntax of literal timer values. The engine computes their times.
 enum TimerLiteral {
     /// A duration such as `P1Y2M3DT4H5M6.5S`, or `P2W`.
     static func isDuration(_ text: String) -> Bool { TimerInterval(text) != nil }

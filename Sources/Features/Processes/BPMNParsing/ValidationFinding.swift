@@ -109,7 +109,7 @@ package enum ValidationRule: String, Hashable, Sendable, CaseIterable {
     case bundleFlow = "bundle-flow"
 }
 
-/// One thing that is wrong with a model file: where, what, and what to do.
+/// One error in a model file, with its position and advice.
 package struct ValidationFinding: Hashable, Sendable, CustomStringConvertible {
     package var resourceName: String
     /// Counted from 1.
@@ -119,7 +119,7 @@ package struct ValidationFinding: Hashable, Sendable, CustomStringConvertible {
     /// The nearest element with an id; nil where the file as a whole is meant.
     package var elementID: String?
     package var rule: ValidationRule
-    /// "Expected X, but got Y."
+    /// What is wrong.
     package var message: String
     /// What the author of the model can do about it.
     package var advice: String
@@ -188,7 +188,7 @@ package func quoted(_ text: String) -> String {
     "'" + shown(text, limit: 120) + "'"
 }
 
-/// Text of a file without anything that could break a line, or the reader's trust in it, cut to a number of characters.
+/// Text from a file, truncated and without characters that could break a line or mislead the reader.
 package func shown(_ text: String, limit: Int) -> String {
     var result = ""
     for (position, scalar) in text.unicodeScalars.enumerated() {

@@ -1,6 +1,6 @@
 import XMLReading
 
-/// A place in a file, both counted from 1.
+/// A line and column, both counted from 1.
 struct XMLPosition: Hashable {
     var line: Int
     var column: Int
@@ -32,7 +32,7 @@ struct XMLNode {
     var textPosition: XMLPosition?
 }
 
-/// The kept elements of a file; the root is node 0 and parents stand before their children.
+/// The kept elements of a file; the root is node 0 and parents precede their children.
 struct XMLTree {
     var nodes: [XMLNode] = []
 
@@ -66,7 +66,7 @@ extension XMLTree {
         "rule", "timeCycle", "timeDate", "timeDuration", "userTaskForm",
     ]
 
-    /// - Throws: what is wrong with the XML, at its first wrong place.
+    /// - Throws: the first error in the XML.
     init(_ bytes: [UInt8], resourceName: String, limits: BPMNLimits) throws(BPMNError) {
         let document: XMLDocument
         do {

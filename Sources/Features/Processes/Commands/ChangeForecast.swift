@@ -1,7 +1,7 @@
 import CommandLineClient
 import JSON
 
-/// What a change of a process instance would come to, for people.
+/// Formats the result of a dry run on a process instance.
 enum ChangeForecast {
     static func lines(_ forecast: JSONValue, of key: KeyArgument) -> [String] {
         func ids(_ name: String) -> [String] { (forecast.member(name)?.arrayValue ?? []).compactMap(\.stringValue) }

@@ -4,7 +4,7 @@ import Glibc
 import JSON
 import ProcessKit
 
-/// `check`: what it takes to run a project here.
+/// `check`: reports what a project needs in order to run on Thalweg.
 package struct CheckCommand: ParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "check",
@@ -24,7 +24,7 @@ package struct CheckCommand: ParsableCommand {
     )
 
     private static let endings = [".bpmn", ".bpmn20.xml", ".dmn", ".form"]
-    /// These hold copies, or files of others.
+    /// These folders hold copies or third-party files.
     private static let skipped = ["build", "node_modules", "target"]
 
     @Argument(help: ArgumentHelp("Files or folders.", valueName: "path"), completion: .file())

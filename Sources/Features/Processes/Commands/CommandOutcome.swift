@@ -17,15 +17,14 @@ struct CommandWork: JobWork {
     }
 }
 
-/// How a command ended, as the operating system told it.
+/// How a command exited, and its output.
 struct CommandResult: Equatable, Sendable {
-    /// The way a command came to its end.
     enum Ending: Equatable, Sendable {
         case exited(Int32)
         case signaled(Int32)
-        /// Killed by the worker because its time was over.
+        /// Killed by the worker after its timeout.
         case timedOut(after: Duration)
-        /// Killed by the worker because the worker itself was told to end at once.
+        /// Killed because the worker had to stop immediately.
         case abandoned
         /// `/bin/sh` could not be run at all.
         case couldNotStart(String)
@@ -52,7 +51,7 @@ struct OutcomeRules: Equatable, Sendable {
 
     /// The wait before a failed job is offered again.
     let backoff: Duration
-    /// How many bytes of standard output are taken.
+    /// The limit on standard output.
     let outputLimitBytes: Int
 
     /// What to report for a job with `retries` left whose command ended like this.
@@ -67,7 +66,7 @@ struct OutcomeRules: Equatable, Sendable {
             let text = DurationArgument(milliseconds: Int64(limit.wholeMilliseconds)).description
             return self.failure("killed because it ran longer than \(text)", result, retries: retries)
         case .abandoned:
-            // Nobody's fault: the job keeps its retries and is offered again at once.
+            // Not the job's fault, so it keeps its retries and is offered again immediately.
             return .failed(retries: retries, message: "the worker was ended", backoff: .zero)
         case .couldNotStart(let reason):
             return self.failure("could not be started: \(reason)", result, retries: retries)
@@ -147,7 +146,8 @@ struct OutcomeRules: Equatable, Sendable {
         return names[number].map { "\(number) (\($0))" } ?? String(number)
     }
 
-    /// The last lines of standard error, bounded in lines and characters; the end is what matters, so the start goes.
+    /// The last lines of standard error, bounded in lines and characters; the start is cut off, because the end matters
+    /// most.
     static func lastLines(_ bytes: [UInt8]) -> String {
         let text = TerminalText.sanitizedLines(String(decoding: bytes, as: UTF8.self))
         let lines = text.split(separator: "\n").suffix(Self.messageLinesLimit)

@@ -11,7 +11,7 @@ import SystemPackage
     import Darwin
 #endif
 
-/// Runs one shell command for one job: input, output, time limit, and the end of everything it started.
+/// Runs one shell command for one job, with a timeout, and cleans up its child processes.
 struct CommandRunner: Sendable {
     /// Time between SIGTERM and SIGKILL; with it a killed command is still reported within
     /// ``JobQuery/reportingMargin``.
@@ -25,15 +25,15 @@ struct CommandRunner: Sendable {
     let outputLimitBytes: Int
     var killDelay: Duration = CommandRunner.killDelay
 
-    /// What came first: the command's end or the end of its time.
+    /// Whether the command's exit, its timeout or a cancellation came first.
     private enum Race: Sendable {
         case ended(CommandResult.Ending)
         case timeIsOver
         case cancelled
     }
 
-    /// Runs the command to its end. When the time is over, or this task is cancelled, the command's whole process
-    /// group gets SIGTERM and, ``killDelay`` later, SIGKILL.
+    /// Runs the command until it exits. On timeout or cancellation, the command's whole process group gets SIGTERM and,
+    /// ``killDelay`` later, SIGKILL.
     func run(input: [UInt8], environment: [(name: String, value: String)]) async -> CommandResult {
         let output = CommandOutput(limitBytes: self.outputLimitBytes, tailBytesLimit: Self.errorTailBytesLimit)
         let ending = await withTaskGroup(of: Race.self) { group in
@@ -103,7 +103,7 @@ struct CommandRunner: Sendable {
     }
 
     /// Feeds standard input and drains both outputs at the same time, since a full pipe in any of them would stop the
-    /// command. Errors are no news: a command need not read its input, and the exit status tells the rest.
+    /// command. Errors are ignored: a command need not read its input, and the exit status tells the rest.
     private static func exchange(
         with execution: Execution<CustomWriteInput, SequenceOutput, SequenceOutput>,
         input: [UInt8],
@@ -150,7 +150,7 @@ final class CommandOutput: Sendable {
         self.tailBytesLimit = tailBytesLimit
     }
 
-    /// The command runs, as leader of the process group of this number.
+    /// Records the process group that the command leads.
     func began(_ processGroup: Int32) {
         self.state.withLock { $0.processGroup = processGroup }
     }
@@ -171,8 +171,8 @@ final class CommandOutput: Sendable {
         }
     }
 
-    /// Kills what is left of the command's process group after its leader has ended. A number that still names a group
-    /// is not given to a new process, so this can only hit the command's own children.
+    /// Kills the rest of the command's process group after its leader has exited. A process group's id is not reused
+    /// while the group exists, so this can only hit the command's own children.
     func killSurvivors() {
         guard let group = self.state.withLock({ $0.processGroup }), group > 1 else { return }
         _ = kill(-group, SIGKILL)

@@ -1,7 +1,7 @@
 import ArgumentParser
 import CommandLineClient
 
-/// `delete`: takes deployed process definitions out of use.
+/// `delete`: deletes deployed process definitions.
 struct DeleteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete",
@@ -27,7 +27,6 @@ struct DeleteCommand: AsyncParsableCommand {
 }
 
 extension Session {
-    /// Takes versions of processes out of use.
     func deleteDefinitions(_ keys: [KeyArgument]) async throws {
         try await self.forEach(keys) { key in
             let request = APIRequest(

@@ -118,7 +118,7 @@ package struct DeployCommand: AsyncParsableCommand {
     }
 }
 
-/// Where each kind of deployed thing keeps its id, version and key in a deployment's answer.
+/// Where each kind of resource keeps its id, version and key in a deployment's response.
 private struct DeployedKind {
     let name: String
     let member: String

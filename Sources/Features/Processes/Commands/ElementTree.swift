@@ -5,7 +5,7 @@ import JSON
 struct ElementTree: Equatable, Sendable {
     /// How deep lines are indented at most; deeper ones are shown at that depth.
     static let depthLimit = 20
-    /// Types that can contain other element instances, and so are worth asking for their content.
+    /// Types that can contain other element instances, whose children must be fetched.
     static let scopeTypes = [
         "SUB_PROCESS", "EVENT_SUB_PROCESS", "AD_HOC_SUB_PROCESS", "AD_HOC_SUB_PROCESS_INNER_INSTANCE",
         "MULTI_INSTANCE_BODY", "TRANSACTION",
@@ -19,9 +19,9 @@ struct ElementTree: Equatable, Sendable {
 
     let lines: [Line]
 
-    /// `items` in the order they shall keep among brothers; `parents` maps the key of an element instance to that of
-    /// its scope, where it is not the process itself. An item whose scope is not among `items` is put at the top, and
-    /// items whose scopes form a ring are put at the end, so that nothing is ever left out.
+    /// `items` are in sibling order. `parents` maps an element instance's key to its scope's key, unless that is the
+    /// process. An item whose scope is not in `items` goes at the top, and items whose scopes form a cycle go at the
+    /// end, so none is omitted.
     init(items: [JSONValue], parents: [String: String]) {
         let keys = items.map { $0.text("elementInstanceKey") }
         let known = Set(keys)
@@ -36,7 +36,7 @@ struct ElementTree: Equatable, Sendable {
         }
         var lines: [Line] = []
         var isShown = [Bool](repeating: false, count: items.count)
-        // An own stack, since the depth comes from the server.
+        // An explicit stack, since the depth comes from the server.
         var stack = roots.reversed().map { (index: $0, depth: 0) }
         while let (index, depth) = stack.popLast() {
             guard !isShown[index] else { continue }
@@ -51,7 +51,6 @@ struct ElementTree: Equatable, Sendable {
         self.lines = lines
     }
 
-    /// The table for people.
     func table() -> Table {
         var table = Table([
             .text("ELEMENT"), .text("TYPE").dropped(2), .text("STATE"), .key("KEY"), .time("STARTED").dropped(3),

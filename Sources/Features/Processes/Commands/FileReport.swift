@@ -37,7 +37,7 @@ struct FileReport {
 
     private let file: String
     private var items: [Item] = []
-    /// Like `form approval`: what the file has, and what its elements refer to.
+    /// The resources that the file provides and that its elements refer to, like `form approval`.
     private var provided: [String] = []
     private var references: [(elementID: String, subject: String)] = []
 

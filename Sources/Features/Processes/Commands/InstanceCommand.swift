@@ -22,7 +22,7 @@ struct InstanceCommand: AsyncParsableCommand {
             """
     )
 
-    /// How many scopes are asked for their content; beyond this, elements are shown without indentation.
+    /// The maximum number of scopes whose children are fetched. Further elements are shown without indentation.
     static let scopesLimit = 100
 
     @Argument(help: "Key of the process instance.", transform: KeyArgument.argument)
@@ -50,7 +50,7 @@ struct InstanceCommand: AsyncParsableCommand {
                 let label = { @Sendable in "reading process instance \(self.key)" }
                 let details = try await session.withProgress(label, isQuiet: isQuiet) { try await self.read(session) }
                 if details != shown {
-                    // Over what was there before, where that can be.
+                    // Clears the screen, if the terminal supports it.
                     if self.isWatching, session.terminal.style.isColoured { Console.progress("\u{1B}[H\u{1B}[2J") }
                     try session.show(details.document) {
                         details.lines(width: session.terminal.width, style: session.terminal.style)
@@ -146,7 +146,7 @@ struct InstanceCommand: AsyncParsableCommand {
     /// As a filter: the field has no value.
     private static let absent = JSONValue(members: ["$exists": .bool(false)])
 
-    /// The first page of a search, and behind it what is still open: a long instance must not hide what it waits for.
+    /// The first page of a search, followed by the open items, so that a long instance still shows what it waits for.
     private func latest(
         _ connection: ServerConnection,
         _ search: SearchRequest,
@@ -197,7 +197,7 @@ struct InstanceDetails: Equatable, Sendable {
         return fields.value
     }
 
-    /// The page for people.
+    /// The human-readable output.
     func lines(width: Int?, style: TextStyle) -> [String] {
         var lines = self.head(style: style)
         let tree = ElementTree(items: self.elements.items, parents: self.parents)

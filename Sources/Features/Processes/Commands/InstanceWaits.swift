@@ -1,7 +1,7 @@
 import CommandLineClient
 import JSON
 
-/// What the active elements of a process instance wait for, as the server's lists say it.
+/// The wait states of a process instance's active elements.
 struct InstanceWaits: Equatable, Sendable {
     var messages: [JSONValue] = []
     var signals: [JSONValue] = []
@@ -51,7 +51,7 @@ struct InstanceWaits: Equatable, Sendable {
         return table
     }
 
-    /// The elements that were entered, in their order: what followed upon what.
+    /// The path that the instance took: the elements that it entered, in order.
     static func way(_ elements: [JSONValue], areAll: Bool = true) -> String? {
         guard elements.contains(where: { $0.text("state") != "ACTIVE" }) else { return nil }
         let ids = elements.map { $0.text("elementId") + ($0.text("state") == "TERMINATED" ? " (ended early)" : "") }

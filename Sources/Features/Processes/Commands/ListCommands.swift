@@ -73,7 +73,7 @@ struct InstancesCommand: AsyncParsableCommand {
 
 }
 
-/// `incidents`: lists what waits for an operator.
+/// `incidents`: lists incidents.
 struct IncidentsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "incidents",
@@ -107,7 +107,7 @@ struct IncidentsCommand: AsyncParsableCommand {
     }
 }
 
-/// `jobs`: lists the work units of service tasks.
+/// `jobs`: lists jobs.
 struct JobsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "jobs",

@@ -2,7 +2,7 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// Options that name process instances by what they have in common, in place of keys.
+/// Options that select process instances by a filter instead of by key.
 struct ManyInstancesOptions: ParsableArguments {
     @Option(name: .customLong("process"), help: ArgumentHelp("All instances of this BPMN process id.", valueName: "id"))
     var processID: String?
@@ -13,11 +13,11 @@ struct ManyInstancesOptions: ParsableArguments {
     @Flag(name: .customLong("yes"), help: "Do not ask for confirmation.")
     var isConfirmed = false
 
-    /// Whether instances are named in this way.
+    /// Whether a filter was given.
     var isUsed: Bool { self.processID != nil || self.state != nil }
 
-    /// Keys or these options have to be there, not both.
-    /// - Parameter needsActive: whether nothing can be done to suspended instances.
+    /// Requires either keys or these options, not both.
+    /// - Parameter needsActive: whether the operation excludes suspended instances.
     func check(_ keys: [KeyArgument], needsActive: Bool = false) throws {
         guard keys.isEmpty == self.isUsed else {
             throw ValidationError(
@@ -48,11 +48,11 @@ struct ManyInstancesOptions: ParsableArguments {
 struct ManyInstancesChange {
     /// Below `/process-instances`.
     var path: String
-    /// What is counted, as in "412 process instances"; without its last letter it is one.
+    /// The plural noun, as in "412 process instances". The singular drops its last letter.
     var noun = "process instances"
-    /// What they will be, as in "cancelled".
+    /// The past participle, as in "cancelled".
     var result: String
-    /// What the request has beside the filter.
+    /// The request's fields other than the filter.
     var fields = JSONFields()
 
     /// As in "1 process instance".
@@ -60,12 +60,12 @@ struct ManyInstancesChange {
 }
 
 extension Session {
-    /// How often progress is asked for.
+    /// The interval between progress polls.
     private static let pause = Duration.milliseconds(500)
     private static let shownFailures = 20
 
-    /// Counts the instances and tries the change on the first of them; then, if that is what the user wants, changes
-    /// all and waits for the end.
+    /// Counts the instances and dry-runs the change on the first ones. After confirmation, changes all of them and
+    /// waits for completion.
     func change(_ many: ManyInstancesOptions, _ change: ManyInstancesChange, isDryRun: Bool = false) async throws {
         var body = change.fields
         body["filter"] = many.filter
@@ -91,7 +91,7 @@ extension Session {
         try await self.follow(answer.text("batchOperationKey"), change)
     }
 
-    /// Has the user type how many it will be, or that it is to be all where that is not known.
+    /// Asks the user to type the number of instances, or "all" if that is unknown.
     private func confirm(_ forecast: JSONValue, _ change: ManyInstancesChange) throws(ClientFailure) {
         let expected = BatchText.confirmation(forecast)
         for line in BatchText.forecast(forecast, change) { Console.note(line) }
@@ -103,7 +103,7 @@ extension Session {
         }
     }
 
-    /// Shows how far a batch operation is until it has ended.
+    /// Shows a batch operation's progress until it ends.
     private func follow(_ key: String, _ change: ManyInstancesChange) async throws {
         if !self.isJSON {
             Console.note("batch operation \(key) has started; it continues if you interrupt this command")
@@ -133,7 +133,7 @@ extension Session {
     }
 }
 
-/// What is said of a batch operation.
+/// Formats the status of a batch operation.
 enum BatchText {
     static func forecast(_ forecast: JSONValue, _ change: ManyInstancesChange) -> [String] {
         let count = (Self.isMore(forecast) ? "at least " : "") + change.counted(forecast.digits("operationsTotalCount"))
@@ -148,7 +148,7 @@ enum BatchText {
         return lines
     }
 
-    /// Whether counting ended before all were counted.
+    /// Whether the count is only a lower bound.
     private static func isMore(_ forecast: JSONValue) -> Bool {
         forecast.member("hasMoreTotalItems")?.boolValue == true
     }

@@ -2,7 +2,7 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `migrate`: has process instances go on with another definition.
+/// `migrate`: migrates process instances to another definition.
 struct MigrateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "migrate",

@@ -2,7 +2,7 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `migrations`: watches and steers what `migrate --rule` has started.
+/// `migrations`: shows and controls the migrations that `migrate --rule` has started.
 struct MigrationsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "migrations",

@@ -2,7 +2,7 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `modify`: changes where a process instance goes on.
+/// `modify`: activates, moves or terminates elements of a process instance.
 struct ModifyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "modify",
@@ -110,7 +110,7 @@ struct ModifyCommand: AsyncParsableCommand {
     }
 }
 
-/// From what is active at an element, or under a key, to another element.
+/// A move from an element's active instances, or from one by its key, to another element.
 struct ElementMove: Equatable, Sendable {
     var source: String
     var target: String

@@ -54,7 +54,7 @@ struct CancelCommand: AsyncParsableCommand {
     }
 }
 
-/// `resolve`: lets what waits go on.
+/// `resolve`: resolves incidents.
 struct ResolveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "resolve",
@@ -203,7 +203,6 @@ struct VariablesCommand: AsyncParsableCommand {
     )
 }
 
-/// `variables set`.
 struct VariablesSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set",

@@ -2,7 +2,7 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `processes`: what is deployed.
+/// `processes`: deployed process definitions.
 struct ProcessesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "processes",
@@ -17,7 +17,6 @@ struct ProcessesCommand: AsyncParsableCommand {
     )
 }
 
-/// `processes list`.
 struct ProcessesListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
@@ -42,7 +41,6 @@ struct ProcessesListCommand: AsyncParsableCommand {
     }
 }
 
-/// `processes show`.
 struct ProcessesShowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
@@ -110,7 +108,6 @@ struct ProcessesShowCommand: AsyncParsableCommand {
     }
 }
 
-/// `processes delete`.
 struct ProcessesDeleteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete",

@@ -2,7 +2,7 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `signal`: broadcasts signals and lists who waits for them.
+/// `signal`: broadcasts signals and lists their subscriptions.
 struct SignalCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "signal",

@@ -1,7 +1,7 @@
 import ArgumentParser
 import CommandLineClient
 
-/// `suspend`: has process instances stand still.
+/// `suspend`: suspends process instances.
 struct SuspendCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "suspend",
@@ -38,7 +38,7 @@ struct SuspendCommand: AsyncParsableCommand {
     }
 }
 
-/// `resume`: lets suspended process instances go on.
+/// `resume`: resumes suspended process instances.
 struct ResumeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "resume",

@@ -2,7 +2,7 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `tasks`: user tasks; lists them unless told otherwise.
+/// `tasks`: user tasks. The default subcommand lists them.
 struct TasksCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tasks",
@@ -20,7 +20,6 @@ struct TasksCommand: AsyncParsableCommand {
     )
 }
 
-/// `tasks list`.
 struct TasksListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
@@ -54,7 +53,6 @@ struct TasksListCommand: AsyncParsableCommand {
     }
 }
 
-/// `tasks assign`.
 struct TasksAssignCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "assign",
@@ -88,7 +86,6 @@ struct TasksAssignCommand: AsyncParsableCommand {
     }
 }
 
-/// `tasks claim`.
 struct TasksClaimCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "claim",
@@ -118,7 +115,6 @@ struct TasksClaimCommand: AsyncParsableCommand {
     }
 }
 
-/// `tasks unassign`.
 struct TasksUnassignCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "unassign",
@@ -145,7 +141,6 @@ struct TasksUnassignCommand: AsyncParsableCommand {
     }
 }
 
-/// `tasks complete`.
 struct TasksCompleteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "complete",

@@ -2,7 +2,7 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// A variable that instances are looked for by: `name=value`.
+/// A variable filter for instances: `name=value`.
 struct VariableCondition: Equatable, Sendable {
     let name: String
     /// As JSON text.
@@ -22,7 +22,7 @@ struct VariableCondition: Equatable, Sendable {
         }
     }
 
-    /// As the API's filters have it.
+    /// In the format of the API's filters.
     var filter: JSONValue {
         var fields = JSONFields()
         fields["name"] = .string(self.name)

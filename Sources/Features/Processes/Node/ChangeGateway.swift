@@ -1,21 +1,21 @@
 package import Identifiers
 package import StateMachine
 
-/// What about a process or one of its instances has changed.
+/// The kinds of change to a process or one of its instances.
 package struct ChangeKinds: OptionSet, Hashable, Sendable {
-    /// Travels between nodes: new kinds take the next bit.
+    /// Sent between nodes, so new kinds take the next bit.
     package let rawValue: UInt64
 
     package init(rawValue: UInt64) { self.rawValue = rawValue }
 
-    /// It began, ended, or was suspended, resumed, migrated or deleted.
+    /// It started, ended, or was suspended, resumed, migrated or deleted.
     package static let instance = ChangeKinds(rawValue: 1 << 0)
     package static let element = ChangeKinds(rawValue: 1 << 1)
     package static let job = ChangeKinds(rawValue: 1 << 2)
     package static let incident = ChangeKinds(rawValue: 1 << 3)
     package static let variable = ChangeKinds(rawValue: 1 << 4)
     package static let task = ChangeKinds(rawValue: 1 << 5)
-    /// It began to wait for a message, or got one.
+    /// It subscribed to a message, or received one.
     package static let message = ChangeKinds(rawValue: 1 << 6)
     /// A version was deployed or deleted.
     package static let process = ChangeKinds(rawValue: 1 << 7)
@@ -31,7 +31,7 @@ package struct ChangeKinds: OptionSet, Hashable, Sendable {
     package var names: [String] { Self.named.filter { contains($0.kind) }.map(\.name) }
 }
 
-/// A process in all its versions: what rights are granted for.
+/// A process in all its versions, which is the unit that permissions are granted on.
 package struct ProcessName: Hashable, Comparable, Sendable {
     package var tenantID: String
     package var processID: String
@@ -46,9 +46,9 @@ package struct ProcessName: Hashable, Comparable, Sendable {
     }
 }
 
-/// What has changed of one process.
+/// The changes to one process.
 package struct ProcessChanges: Hashable, Sendable {
-    /// Whether its versions have.
+    /// Whether a version was deployed or deleted.
     package var hasOtherVersions = false
     package private(set) var instances: [Key: ChangeKinds] = [:]
     /// Those of all instances together, so that a listener need not look at each.
@@ -62,14 +62,14 @@ package struct ProcessChanges: Hashable, Sendable {
     }
 }
 
-/// What some committed entries of a group's log have changed.
+/// The changes in a range of committed entries of a group's log.
 package struct ChangeRound: Hashable, Sendable {
     package var group: GroupID
-    /// The entries are those behind this one, up to `through`.
+    /// The entries are those after this one, up to `through`.
     package var after: LogIndex
     package var through: LogIndex
     package var processes: [ProcessName: ProcessChanges] = [:]
-    /// False if more may have changed than is told: whoever listens has to read anew what they show.
+    /// False if changes may be missing, in which case listeners must reload their data.
     package var isComplete: Bool
 
     package init(group: GroupID, after: LogIndex, through: LogIndex, isComplete: Bool = true) {
@@ -80,11 +80,11 @@ package struct ChangeRound: Hashable, Sendable {
     }
 }
 
-/// Tells what has changed, from the committed entries of the groups of instances. It works only while it is asked.
+/// Reports changes from the committed entries of the groups of instances. It does work only while it is polled.
 package protocol ChangeGateway: Sendable {
-    /// What is known by now, without waiting for more; the rounds of each group in their order.
+    /// The rounds known so far, in order for each group. It does not wait for more.
     ///
-    /// - Parameter positions: how far the caller has heard; the same on every node. Of a group that is not named there
-    ///   comes an incomplete round, which says where it stands.
+    /// - Parameter positions: the caller's log positions, which are the same on every node. A group that is not named
+    ///   yields an incomplete round with its current position.
     func changes(after positions: [GroupID: LogIndex]) async -> [ChangeRound]
 }

@@ -9,11 +9,10 @@ import ReplicaCore
 import StateStore
 import Synchronization
 
-/// Reads what has changed from this node's log of a group, as the history does: behind the group's thread, which does
-/// not know of it.
+/// Reads changes from this node's log of a group. Like history, it trails the group's thread and does not involve it.
 final class ChangeReader: Sendable {
     private static let bytesPerRead = 1 << 20
-    /// Beyond this it is cheaper for listeners to read anew what they show.
+    /// Beyond this it is cheaper for listeners to reload their data.
     private static let bytesPerVisit = 32 << 20
 
     private let runner: GroupRunner
@@ -40,7 +39,7 @@ final class ChangeReader: Sendable {
             let replay = EntryReplay(catalogue: base.configuration.installation.catalogue)
             state.position = nil
             if !isContinued {
-                // Rows that were made since the last save cannot be looked up.
+                // Rows that were created since the last save cannot be looked up.
                 state.tally = ChangeTally()
                 let compacted = try base.log.status(of: runner.group).snapshot.index
                 try visit(after: max(saved, compacted), through: after) { entry in

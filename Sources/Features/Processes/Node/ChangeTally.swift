@@ -1,10 +1,10 @@
 import Identifiers
 import ProcessEngine
 
-/// Works out from events which instances of which processes they have changed.
+/// Derives from events which instances of which processes have changed.
 ///
-/// Most events name only their own row. Whose that is, is remembered from the event that made the row; what is older
-/// than this tally, or was forgotten, is looked up in the saved state.
+/// Most events name only their own row. Its owner is remembered from the event that created it. Rows that are older
+/// than this tally, or were evicted, are looked up in the saved state.
 struct ChangeTally {
     /// A row of the saved state or the history.
     typealias Lookup = (View, Key) throws -> ViewRow?
@@ -25,7 +25,7 @@ struct ChangeTally {
 
     private var run = Run()
     private var rowOwners = RecentValues<Key>()
-    /// Apart from other rows, because no event says that a variable is gone.
+    /// Separate from other rows, because no event reports that a variable is gone.
     private var variableOwners = RecentValues<Key>()
     private var definitions = RecentValues<Key>()
     private var names = RecentValues<ProcessName>()
@@ -67,7 +67,7 @@ struct ChangeTally {
         }
     }
 
-    /// What concerns an instance or a definition as a whole.
+    /// Notes events that concern a whole instance or definition.
     private mutating func noteOfWhole(_ event: Event) {
         switch event.number {
         case InstanceCreated.number:
@@ -138,7 +138,7 @@ struct ChangeTally {
 
     // MARK: Rounds
 
-    /// Ends a round that nobody is told of: its events were only noted to learn whose rows are.
+    /// Discards a round whose events were read only to learn the owners of rows.
     mutating func dropRound() {
         endRun()
         for key in ended { _ = definitions.remove(key) }

@@ -7,8 +7,8 @@ import Records
 import ReplicaCore
 import Synchronization
 
-/// The latest changes of one group, read once for all who listen: from this node's log, or from a node that has the
-/// group. It begins when it is first asked, and forgets everything soon after the last question.
+/// A group's latest changes, read once for all listeners: from this node's log, or from a node that has the group. It
+/// starts at the first poll, and discards everything soon after the last.
 actor GroupChanges {
     private static let pace = Duration.milliseconds(100)
     private static let patience = Duration.seconds(10)
@@ -22,9 +22,9 @@ actor GroupChanges {
     private var rounds: [ChangeRound] = []
     /// The last entry that was read; nil while that is not known.
     private var position: LogIndex?
-    /// Nil while nobody listens.
+    /// Nil while there are no listeners.
     private var askedAt: ContinuousClock.Instant?
-    /// From when on a listener that is behind what is kept may be served; nil while one is.
+    /// The earliest time at which a listener that is behind the buffer may be served; nil while one is being served.
     private var nextCatchUp: ContinuousClock.Instant? = .now
 
     init(_ runner: GroupRunner, _ base: NodeContext) {
@@ -47,7 +47,8 @@ actor GroupChanges {
         guard after < begin else {
             return Array(rounds[(rounds.lastIndex { $0.through <= after }.map { $0 + 1 } ?? 0)...])
         }
-        // One at a time, with rests: however many come back, they keep one thread busy a quarter of the time.
+        // One at a time, with pauses, so that any number of reconnecting listeners keep one thread busy at most a
+        // quarter of the time.
         let now = ContinuousClock.now
         guard let due = nextCatchUp, due <= now else { return [] }
         nextCatchUp = nil

@@ -6,7 +6,7 @@ import Records
 import StateMachine
 import Synchronization
 
-/// Tells what has changed in all groups of instances, on this node or not.
+/// Reports the changes of all groups of instances, local or remote.
 struct NodeChanges: ChangeGateway, NodeService {
     private let groups: NodeGroups
     /// By the number of the group.
@@ -35,7 +35,7 @@ struct NodeChanges: ChangeGateway, NodeService {
         return rounds
     }
 
-    /// Answers a node that has no replica of the group. Nothing is passed on a second time.
+    /// Responds to a node that has no replica of the group. The request is never forwarded again.
     private func answer(_ incoming: IncomingRequest, group: GroupID, after: LogIndex?) async {
         guard group != .cluster, let runner = groups[group], runner.isHosted, !runner.isElsewhere,
             (after?.rawValue ?? 0) <= UInt64(Int64.max)
@@ -48,7 +48,7 @@ struct NodeChanges: ChangeGateway, NodeService {
     }
 }
 
-/// From a node that has no replica of the group, and clients that listen.
+/// Sent by a node that has listening clients but no replica of the group.
 struct ChangesRequest: Hashable {
     let group: GroupID
     let after: LogIndex?
