@@ -1,7 +1,7 @@
 import ProcessKit
 import Synchronization
 
-/// Where the nodes listen for clients; changes when a node is replaced.
+/// The nodes' client addresses, which change when a node is replaced.
 final class AddressBook: Sendable {
     private let addresses: Mutex<[HTTPAddress]>
 
@@ -9,7 +9,7 @@ final class AddressBook: Sendable {
 
     var count: Int { self.addresses.withLock { $0.count } }
 
-    /// The address at this place, counted round and round.
+    /// The address at this index, wrapping around.
     subscript(place: Int) -> HTTPAddress {
         self.addresses.withLock { $0[place % $0.count] }
     }

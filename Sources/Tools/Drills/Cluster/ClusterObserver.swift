@@ -1,17 +1,17 @@
 import ProcessKit
 import Synchronization
 
-/// A node's role from one moment on.
+/// A change of a node's role.
 struct RoleChange: Hashable, Sendable {
     /// Seconds since the drill began.
     var time: Double
-    /// The node's place, from 0.
+    /// The node's index, from 0.
     var node: Int
     var role: NodeView.Role
     var term: Int64
 }
 
-/// Looks at all nodes all the time, as somebody from outside would.
+/// Polls the roles of all nodes through their public API.
 final class ClusterObserver: Sendable {
     private static let interval = 0.05
 
@@ -22,8 +22,8 @@ final class ClusterObserver: Sendable {
     private let changes = Mutex<[RoleChange]>([])
     private let onChange: @Sendable (RoleChange) -> Void
 
-    /// Begins to look.
-    /// - Parameter onChange: called on threads of the observer's own.
+    /// Starts polling.
+    /// - Parameter onChange: called on the observer's threads.
     init(addresses: AddressBook, stopwatch: Stopwatch, onChange: @escaping @Sendable (RoleChange) -> Void) {
         self.addresses = addresses
         self.stopwatch = stopwatch
@@ -51,14 +51,14 @@ final class ClusterObserver: Sendable {
         }
     }
 
-    /// Ends looking and returns all changes in the order of time.
+    /// Stops polling and returns all changes in chronological order.
     func stop() -> [RoleChange] {
         self.isOver.set()
         self.threads.join(seconds: 5)
         return self.changes.withLock { $0 }.sorted { $0.time < $1.time }
     }
 
-    /// Asks all nodes now who leads; nil when nobody says so.
+    /// Asks all nodes for the current leader; nil if none claims to be it.
     func leader() -> Int? { Self.leader(self.addresses) }
 
     static func leader(_ addresses: AddressBook) -> Int? {

@@ -6,22 +6,21 @@ import Synchronization
 /// The nodes of a drill: real processes with folders, certificates and addresses. Nodes are counted from 0; the ids
 /// that the cluster knows them by begin with 1 and change when a node is replaced.
 final class DrillCluster: Sendable {
-    /// How nodes are run.
     struct Settings: Sendable {
         /// Path of the executable `thalweg`.
         var executable: String
         /// What nodes run until they are upgraded; nil for the same.
         var olderExecutable: String?
-        /// Holds everything of the drill that is not worth keeping.
+        /// Holds the drill's temporary files.
         var folder: String
         var serveOptions: [String] = []
-        /// Whether somebody may watch in a browser, which is to go on at another node when its own is killed.
+        /// Whether the console may be open in a browser, and should fail over when its node is killed.
         var isWatched = false
         /// Changes to every node's environment, by node.
         var environment: [Int: [String: String]] = [:]
-        /// How many seconds node certificates are good; nil is the command's default.
+        /// The lifetime of node certificates in seconds; nil for the command's default.
         var certificateSeconds: Double?
-        /// Told about every process, so that none outlives the drill.
+        /// Called for every process, so that none outlives the drill.
         var watch: @Sendable (Int32) -> Void = { _ in }
         /// Whether the nodes form a cluster; one that does not is a single server.
         var isCluster = true
@@ -42,15 +41,15 @@ final class DrillCluster: Sendable {
         var data: String
         var certificates: String
         var launches = 0
-        /// False before it has joined, and once it has left for good.
+        /// False before it has joined, and after it has left permanently.
         var isInCluster = true
-        /// Whether it is meant to stay without a vote.
+        /// Whether it is meant to stay a learner.
         var isStandby = false
         /// Whether it runs as the next release.
         var isUpgraded = false
-        /// Whether the drill wants it to run; who ends although it should run is started again by the supervisor.
+        /// Whether the drill wants it to run. If so, the supervisor restarts it when it exits.
         var isWanted = false
-        /// Ends that the drill did not bring about.
+        /// Exits that the drill did not cause.
         var crashes: [ChildProcess.Ending] = []
     }
 
@@ -60,7 +59,7 @@ final class DrillCluster: Sendable {
     let network: any DrillNetwork
     let addresses: AddressBook
     private let members: Mutex<[Member]>
-    /// How often a new cluster has taken the place of the old one.
+    /// How often the cluster has been replaced by a new one.
     private let foundings = Mutex(0)
 
     init(nodes: Int, settings: Settings, network: any DrillNetwork) {
@@ -92,7 +91,7 @@ final class DrillCluster: Sendable {
 
     var certificateAuthority: String { "\(self.settings.folder)/authority-\(self.foundings.withLock { $0 })" }
 
-    /// From now on certificates are those of a new cluster, whose authority is yet to be made.
+    /// Switches to the certificates of a new cluster, whose authority is yet to be created.
     func giveUpAuthority() { self.foundings.withLock { $0 += 1 } }
 
     // MARK: Founding
@@ -112,25 +111,25 @@ final class DrillCluster: Sendable {
         }
     }
 
-    /// Gives a node a new id, and a place for the certificates that go with it.
+    /// Gives a node a new id, and a folder for its new certificates.
     func rename(_ node: Int, id: Int) {
         let folder = "\(self.settings.folder)/node-\(node + 1)/certificates-\(self.foundings.withLock { $0 })-\(id)"
         self.change(node) { ($0.id, $0.certificates) = (id, folder) }
     }
 
-    /// What `cluster join`, `cluster replace`, `restore` and `recover` have to know of a node.
+    /// A node's options for `cluster join`, `cluster replace`, `restore` and `recover`.
     func formatOptions(_ node: Int) -> [String] {
         let member = self.member(node)
         let address = self.network.peerAddress(node)
         return ["--data", member.data, "--certs", member.certificates, "--address", address] + self.listenOptions(node)
     }
 
-    /// Where a node listens for others, when that is not the address they are told.
+    /// The option for a node's peer listen address, if that differs from its advertised one.
     func listenOptions(_ node: Int) -> [String] {
         self.network.peerListenAddress(node).map { ["--listen", $0] } ?? []
     }
 
-    /// Makes a node's certificate; one that is soon over where the scenario wants it so.
+    /// Creates a node's certificate, short-lived if the scenario asks for that.
     func certify(_ node: Int, id: Int, into folder: String) throws {
         var command = ["certs", "create-node", "--ca", self.certificateAuthority, "--node", String(id)]
         for host in self.network.certificateHosts(node) { command += ["--host", host] }
@@ -145,7 +144,7 @@ final class DrillCluster: Sendable {
         try CommandResult.require([self.settings.executable] + arguments, environment: environment)
     }
 
-    // MARK: Start and end
+    // MARK: Starting and stopping
 
     /// Starts a node and waits until it listens.
     func start(_ node: Int) throws {
@@ -163,7 +162,7 @@ final class DrillCluster: Sendable {
         guard isListening == true else {
             throw DrillFailure("Expected node \(node + 1) to listen within \(Self.startLimit) s: \(self.logTail(node))")
         }
-        // Only now: who does not get so far is reported to who started it, not to the supervisor.
+        // Set only now, so that a failed start is reported to the caller, not to the supervisor.
         self.change(node) { $0.isWanted = true }
     }
 
@@ -217,8 +216,8 @@ final class DrillCluster: Sendable {
         }
     }
 
-    /// Runs `thalweg cluster …` against a node. Each such command may be repeated, and has to be when a leader changes
-    /// under it; the last attempt says what is wrong.
+    /// Runs `thalweg cluster …` against a node. These commands are idempotent, and are retried because the leader may
+    /// change. The last attempt reports the error.
     func operate(_ arguments: [String], at server: Int) throws {
         let command = ["cluster"] + arguments + ["--server", self.addresses[server].description]
         for _ in 0..<5 where !Interruption.signal.value {
@@ -234,7 +233,7 @@ final class DrillCluster: Sendable {
         return try JSONParser.parse(Array(result.output.utf8))
     }
 
-    /// What a node answers to a question; null if it does not.
+    /// A node's response to a GET; null if it does not respond.
     func ask(_ path: String, of node: Int) -> JSONValue {
         (try? HTTPConnection.send(.get(path), to: self.addresses[node], timeoutSeconds: 5))?.json ?? .null
     }
@@ -259,10 +258,10 @@ final class DrillCluster: Sendable {
         return nil
     }
 
-    /// The drill takes a node away; the supervisor leaves it alone.
+    /// Tells the supervisor not to restart a node.
     func markUnwanted(_ node: Int) { self.change(node) { $0.isWanted = false } }
 
-    /// Ends all nodes.
+    /// Stops all nodes.
     func stopAll() {
         for node in 0..<self.count {
             self.markUnwanted(node)
@@ -272,7 +271,7 @@ final class DrillCluster: Sendable {
         for node in 0..<self.count { self.process(node)?.stop(seconds: 15) }
     }
 
-    /// Starts nodes again that ended by themselves, and writes down how. Runs until `isOver`.
+    /// Restarts nodes that exited unexpectedly, and records how. Runs until `isOver`.
     func supervise(isOver: Latch, onCrash: (Int, ChildProcess.Ending) -> Void) {
         while !isOver.value {
             for node in 0..<self.count {
@@ -287,7 +286,7 @@ final class DrillCluster: Sendable {
         }
     }
 
-    /// How a process of a node ended, with the last thing it called critical.
+    /// Describes how a node's process exited, with its last critical log line.
     func ending(_ node: Int, _ ending: ChildProcess.Ending) -> String {
         let lines = (Files.text(self.logPath(node)) ?? "").split(separator: "\n")
         guard let line = lines.last(where: { $0.contains(" critical ") || $0.contains("Fatal error") }) else {

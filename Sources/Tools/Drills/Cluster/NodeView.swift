@@ -1,11 +1,11 @@
 import JSON
 import ProcessKit
 
-/// What a node says about itself.
+/// A node's self-reported status.
 struct NodeView: Hashable, Sendable {
     enum Role: String, Hashable, Sendable {
         case leader, follower, candidate, learner, none
-        /// It does not answer.
+        /// It does not respond.
         case away
     }
 
@@ -13,7 +13,7 @@ struct NodeView: Hashable, Sendable {
     struct Group: Hashable, Sendable {
         var group: Int64
         var role: Role
-        /// The node it takes for the leader; nil when it knows none.
+        /// The leader according to this node; nil if it knows none.
         var leader: Int64?
         var term: Int64
         var appliedIndex: Int64
@@ -33,7 +33,7 @@ struct NodeView: Hashable, Sendable {
 
     var role: Role { self.isReachable ? self.main?.role ?? .none : .away }
 
-    /// Asks a node; a server without a cluster tells by its topology.
+    /// Fetches a node's status, or the topology of a single server.
     static func ask(_ connection: HTTPConnection) -> NodeView {
         guard let reply = try? connection.send(.get("/thalweg/v1/cluster/status")) else { return .away }
         if reply.status == 404 {
@@ -63,7 +63,7 @@ struct NodeView: Hashable, Sendable {
         self.init(nodeID: status.integer("nodeId"), groups: groups, isReachable: true)
     }
 
-    /// From `GET /v2/topology` of a server alone.
+    /// From `GET /v2/topology` of a single server.
     init(topology: JSONValue) {
         let broker = topology["brokers"].arrayValue?.first ?? .null
         let groups = (broker["partitions"].arrayValue ?? []).map { item in

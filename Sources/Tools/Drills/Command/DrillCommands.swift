@@ -2,7 +2,7 @@ package import ArgumentParser
 
 /// The drill's commands, to be mounted in an executable.
 package enum DrillCommands {
-    /// `drill` for people; `drill-worker` and `drill-probe` are the drill's own further processes.
+    /// `drill` is for users; `drill-worker` and `drill-probe` are the drill's child processes.
     package static var subcommands: [any ParsableCommand.Type] {
         [DrillCommand.self, DrillWorkerCommand.self, DrillProbeCommand.self]
     }

@@ -20,7 +20,7 @@ struct DrillWorkerCommand: AsyncParsableCommand {
     }
 }
 
-/// Small questions that have to be asked from within a namespace or through a library; started by the drill.
+/// Probes that must run inside a namespace or with a preloaded library; started by the drill.
 struct DrillProbeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drill-probe",
@@ -68,7 +68,7 @@ struct DrillProbeCommand: AsyncParsableCommand {
 
     struct Guard: ParsableCommand {
         func run() {
-            // Ctrl-C is for the drill alone; this process ends behind it.
+            // Ctrl-C is only for the drill. This process exits after it.
             for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, SIG_IGN) }
             ProcessGuard.run()
         }

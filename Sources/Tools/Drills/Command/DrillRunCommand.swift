@@ -139,7 +139,7 @@ struct DrillRunCommand: AsyncParsableCommand {
         while !Interruption.signal.value { MonotonicClock.sleep(seconds: 0.1) }
     }
 
-    /// With `--cluster` the nodes are those that run there, and only what does no harm is done.
+    /// With `--cluster` the drill uses that cluster's nodes, and injects only harmless faults.
     private func chooseCluster(_ options: inout DrillOptions, _ scenario: inout Scenario) throws {
         guard let text = self.cluster else { return }
         for url in text.split(separator: ",") {

@@ -3,7 +3,7 @@ import JSON
 import ProcessKit
 
 extension FaultInjector {
-    /// Another node leads.
+    /// Transfers leadership to another node.
     func transfer(_ record: inout FaultRecord) throws {
         guard let before = ClusterObserver.leader(self.cluster.addresses) else {
             throw DrillFailure("Expected a leader to take the leadership from")
@@ -41,7 +41,7 @@ extension FaultInjector {
         try self.joinAnew(node, &record)
     }
 
-    /// A node whose folder is gone leaves, and another joins in its place, under another id.
+    /// Removes a node that has lost its folder, and joins a replacement under a new id.
     func joinAnew(_ node: Int, _ record: inout FaultRecord) throws {
         let member = self.cluster.member(node)
         let helper = try self.helper(without: node)
@@ -56,7 +56,7 @@ extension FaultInjector {
             return try CommandResult.of(command).isSuccess ? true : nil
         }
         record.prove("node \(id) took the place of node \(member.id), says the command", isPromoted == true)
-        // Whoever is asked may be a moment behind the leader, which has answered.
+        // The queried node may lag a moment behind the leader, which has responded.
         var roles: [String] = []
         let _: Bool? = waitFor(seconds: 5, every: 0.1) {
             roles = self.roles(of: id, seenBy: helper)
@@ -78,7 +78,7 @@ extension FaultInjector {
         return id
     }
 
-    /// What a member is in each group.
+    /// A member's role in each group.
     private func roles(of id: Int, seenBy node: Int) -> [String] {
         let members = self.cluster.ask("/thalweg/v1/cluster/members", of: node)["items"].arrayValue
         let member = members?.first { $0["nodeId"].int64Value == Int64(id) }
@@ -91,7 +91,7 @@ extension FaultInjector {
         return helper
     }
 
-    /// The certificates of all nodes are over: a node that starts again is refused, until they are renewed.
+    /// The certificates of all nodes expire, so a restarted node is refused until they are renewed.
     func expireCertificates(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         let file = { (node: Int) in "\(self.cluster.member(node).certificates)/node.pem" }
         let limit = (self.cluster.settings.certificateSeconds ?? 0) + 30
@@ -132,7 +132,8 @@ extension FaultInjector {
         return result?.ending == .exited(1)
     }
 
-    /// An element that ends every process that executes it: the cluster goes on, the instance waits for an operator.
+    /// An element that crashes every process that executes it. The cluster must continue, and the instance must wait
+    /// for an operator.
     func trap(_ plan: FaultPlan, _ record: inout FaultRecord) throws {
         record.target = "whoever executes \(LoadModels.trapElement)"
         record.nodes = []

@@ -2,7 +2,7 @@ import Glibc
 import JSON
 import ProcessKit
 
-/// What can happen to a file of a server that is not running.
+/// Kinds of damage to a file of a stopped server.
 private enum FileDamage: String, CaseIterable {
     case flippedHead = "a bit flipped in its head"
     case flippedMiddle = "a bit flipped in its middle"

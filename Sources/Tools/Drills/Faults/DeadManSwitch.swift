@@ -2,7 +2,7 @@ import Glibc
 import ProcessKit
 import Synchronization
 
-/// The outside service that a cluster pings every second, and that raises the alarm when the cluster no longer can.
+/// An external service that the cluster pings every second, and that raises an alarm when the pings stop.
 final class DeadManSwitch: Sendable {
     /// Three pings, in nanoseconds.
     private static let patience: Int64 = 3_000_000_000

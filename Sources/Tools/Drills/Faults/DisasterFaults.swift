@@ -2,14 +2,14 @@ import Foundation
 import JSON
 import ProcessKit
 
-/// Machines that are gone for good, and the ways back of `docs/guides/recovery.md`, by an operator's commands.
+/// Permanent loss of machines, and the recovery procedures of `docs/guides/recovery.md`, using an operator's commands.
 extension FaultInjector {
     /// How long a new node may take to get all data and its vote, in seconds.
     private static let rejoinLimit = 900.0
     /// How far a log that is archived every second may lag on a busy machine, in seconds.
     private static let archiveLag = 8.0
 
-    /// A minority is lost, and the others serve on while it is replaced.
+    /// A minority is lost, and the others keep serving while it is replaced.
     func replace(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         guard let helper = self.cluster.present.first(where: { !targets.contains($0) }) else {
             throw DrillFailure("Expected a node that survives")
@@ -60,7 +60,7 @@ extension FaultInjector {
         try self.regrow(from: 0, after: try self.loss(announcedBy: report), &record)
     }
 
-    /// Groups are added, and every machine is lost soon after. The archived log must have gone on meanwhile.
+    /// Groups are added, and every machine is lost soon after. The archived log must have continued meanwhile.
     func addGroupsThenRestore(_ plan: FaultPlan, _ record: inout FaultRecord) throws {
         let before = Date()
         try self.cluster.operate(["groups", "add", "--total", String(plan.total), "--no-wait"], at: 0)
@@ -102,7 +102,7 @@ extension FaultInjector {
         try self.regrow(from: 0, after: loss, &record)
     }
 
-    // MARK: Losing
+    // MARK: Loss
 
     private func destroy(_ targets: [Int], _ record: inout FaultRecord) throws {
         try self.killAtOnce(targets, &record)
@@ -139,7 +139,7 @@ extension FaultInjector {
         self.say("noticed after \(Figures.milliseconds(seconds)) by \(sign)")
     }
 
-    // MARK: Coming back
+    // MARK: Recovery
 
     private static let timeFormat = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
 
@@ -189,7 +189,7 @@ extension FaultInjector {
         try self.awaitWholeCluster(seenBy: founder, &record)
     }
 
-    /// Waits until the members are those that should be, each with the vote that it should have.
+    /// Waits until the cluster has the expected members, each with its expected role.
     private func awaitWholeCluster(seenBy node: Int, _ record: inout FaultRecord) throws {
         let members = self.cluster.present.map { self.cluster.member($0) }.sorted { $0.id < $1.id }
         let wanted = members.map { "\($0.id) \($0.isStandby ? "learner" : "voter")" }

@@ -2,7 +2,7 @@ import Glibc
 import ProcessKit
 
 extension FaultInjector {
-    /// Nothing more fits onto the file systems of the data folders.
+    /// Fills the file systems of the data folders.
     func fillDisk(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         self.begin(&record)
         defer { for node in targets { SmallDisk.release(self.diskFolder(node)) } }
@@ -14,12 +14,12 @@ extension FaultInjector {
                 free < 65_536
             )
         }
-        // What was acknowledged while there still was space says nothing.
+        // Acknowledgements from before the disk was full do not count.
         record.recoveryBase = self.stopwatch.seconds
         let end = self.stopwatch.seconds + plan.lasting
         while self.stopwatch.seconds < end, !self.isAborted.value {
             self.last(0.2)
-            // What the node gives back meanwhile is taken away again.
+            // Fills any space that the node has freed meanwhile.
             for node in targets { _ = try? SmallDisk.fill(self.diskFolder(node)) }
         }
         for node in targets {

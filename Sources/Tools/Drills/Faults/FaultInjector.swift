@@ -1,7 +1,7 @@
 import Glibc
 import ProcessKit
 
-/// Does faults to a cluster, proves them from outside, and undoes them.
+/// Injects faults into a cluster, verifies their effect from outside, and undoes them.
 struct FaultInjector: Sendable {
     let cluster: DrillCluster
     let stopwatch: Stopwatch
@@ -10,10 +10,10 @@ struct FaultInjector: Sendable {
     let shims: [ShimControl]
     /// The executable for probes: this program.
     let probe: String
-    /// Set when the drill is broken off: what lasts is ended at once.
+    /// Set when the drill is aborted. Running faults then end immediately.
     let isAborted: Latch
     let narrator: any DrillNarrator
-    /// What the checks while a majority was away found wrong.
+    /// The results of the checks made while a majority was down.
     let quorumChecks: QuorumChecks
     /// Whether kills and pauses wait for their alarm.
     var timesAlarms = false
@@ -29,23 +29,23 @@ struct FaultInjector: Sendable {
 
     func say(_ text: String) { self.narrator.tell(.note(text)) }
 
-    /// The fault strikes now: from here on the next acknowledged command is awaited.
+    /// Marks the start of the fault. Recovery is measured from here to the next acknowledged command.
     func begin(_ record: inout FaultRecord) {
         record.began = self.stopwatch.seconds
         record.recoveryBase = record.began
         self.narrator.tell(.struck(record.kind, target: record.target, at: record.began))
     }
 
-    /// What was away is given back now; before that nothing could be acknowledged.
+    /// Marks the end of an outage during which nothing could be acknowledged. Recovery is measured from here.
     func awaitFromNow(_ record: inout FaultRecord) {
         record.recoveryBase = self.stopwatch.seconds
         self.narrator.tell(.struck(record.kind, target: "\(record.target) given back", at: record.recoveryBase))
     }
 
-    /// Whether nodes are enough to leave no majority.
+    /// Whether losing these nodes leaves no majority.
     func leavesNoMajority(_ targets: [Int]) -> Bool { targets.count > self.nodes - (self.nodes / 2 + 1) }
 
-    /// One strike, from the fault to its end. Never throws: what went wrong is in the record.
+    /// Injects one fault and undoes it. Never throws; errors are in the record.
     func strike(_ plan: FaultPlan) -> FaultRecord {
         let targets: [Int]
         do {
@@ -85,7 +85,7 @@ struct FaultInjector: Sendable {
         return record
     }
 
-    /// Starts what a failed fault left lying, so that the audit can ask every node.
+    /// Restarts the nodes that a failed fault left stopped, so that the audit can query every node.
     private func restore() {
         for node in self.cluster.present where !self.isForeign {
             if self.cluster.process(node)?.isRunning != true { try? self.cluster.start(node) }
@@ -135,7 +135,7 @@ struct FaultInjector: Sendable {
         }
     }
 
-    /// Who is meant now.
+    /// Resolves the plan's target to nodes.
     private func targets(_ plan: FaultPlan) throws -> [Int] {
         let all = self.cluster.present
         switch plan.kind.needsBackup || [.busy, .grow, .upgrade].contains(plan.kind) ? .all : plan.target {
@@ -145,7 +145,7 @@ struct FaultInjector: Sendable {
         case .leader: return [try self.leader()]
         case .follower:
             let leader = try self.leader()
-            // Turn by turn, so that repetitions reach every follower.
+            // Rotates, so that repetitions reach every follower.
             let others = all.filter { $0 != leader }
             return [others[Int(self.stopwatch.seconds) % others.count]]
         case .majority:
@@ -160,7 +160,7 @@ struct FaultInjector: Sendable {
         return leader
     }
 
-    /// Lets a fault last; less when the drill is broken off.
+    /// Waits for a fault's duration, or until the drill is aborted.
     func last(_ seconds: Double) {
         let end = self.stopwatch.seconds + seconds
         while self.stopwatch.seconds < end, !self.isAborted.value {
@@ -181,7 +181,7 @@ struct FaultInjector: Sendable {
         if let reason { throw DrillFailure("Expected everything to be back, but \(reason)") }
     }
 
-    /// Whether a node answers a simple question within this time.
+    /// Whether a node responds to a liveness check within this time.
     func answers(_ node: Int, seconds: Double) -> Bool {
         let address = self.cluster.addresses[node]
         let reply = try? HTTPConnection.send(.get("/thalweg/v1/live"), to: address, timeoutSeconds: seconds)

@@ -1,13 +1,13 @@
 import Synchronization
 
-/// What became of flipped bits, round by round.
+/// The outcomes of flipped bits, by round.
 final class FlipTally: Sendable {
     enum Finding: String, CaseIterable, Sendable {
-        /// A scan, a search, the archiver: somebody who compares pages with their sums.
+        /// Found by a scan, a search or the archiver, which verify page checksums.
         case files = "in its files"
-        /// The replica, when it needed a page, or the others, when they compared states.
+        /// Found by the replica when it read a page, or by the others when they compared states.
         case work = "at work"
-        /// The process ended rather than go on.
+        /// The process exited rather than continue.
         case ended = "its process ended"
         case harmless
         case none = "not found"
@@ -18,7 +18,7 @@ final class FlipTally: Sendable {
         var isLeader: Bool
         var bits = 0
         var finding = Finding.none
-        /// Seconds from the flip until it was known, and until all was sound.
+        /// Seconds from the flip until it was detected, and until it was repaired.
         var found = 0.0
         var mended = 0.0
     }
@@ -67,10 +67,10 @@ final class FlipTally: Sendable {
     }
 }
 
-/// What a node's metrics say of damage.
+/// A node's damage metrics.
 struct FlipMetrics: Sendable {
     var findings = 0.0
-    /// Known now.
+    /// Damage that is currently known.
     var present = 0.0
     var damages = 0.0
     var repairs = 0.0

@@ -3,8 +3,8 @@ import ProcessKit
 import Randomness
 
 extension FaultInjector {
-    /// Strangers on the cluster port: random bytes, a frame of a huge length, connections that say nothing, and one
-    /// that says its first words very slowly.
+    /// Sends garbage to the cluster port: random bytes, a frame of a huge length, silent connections, and a very slow
+    /// handshake.
     func sendGarbage(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         self.begin(&record)
         for node in targets {
@@ -41,7 +41,7 @@ extension FaultInjector {
     }
 }
 
-/// A connection of somebody who is no peer.
+/// A connection from a client that is not a peer.
 private final class Stranger {
     private let descriptor: Int32
 
@@ -64,7 +64,7 @@ private final class Stranger {
 
     deinit { close(self.descriptor) }
 
-    /// Sends what the other side takes; returns how many bytes.
+    /// Sends as much as the other side accepts, and returns the number of bytes.
     func send(_ bytes: [UInt8]) -> Int {
         var position = 0
         while position < bytes.count {

@@ -42,7 +42,7 @@ extension FaultInjector {
         try self.bringBack([0], &record)
     }
 
-    /// Connects to a node again and again while `work` is done.
+    /// Connects to a node repeatedly while `work` runs, and counts the refusals.
     private func refusedConnections(of node: Int, during work: () throws -> Void) rethrows -> Int {
         let (threads, isOver, refusals) = (ThreadGroup(), Latch(), Ledger())
         let address = self.cluster.addresses[node]

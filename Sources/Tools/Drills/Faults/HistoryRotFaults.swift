@@ -3,16 +3,16 @@ import JSON
 import ProcessKit
 
 extension FaultInjector {
-    /// What the models of the load call an element: its name stands in the rows of what has ended.
+    /// An element id of the load's models, which appears in the history's rows.
     private static let value = "Event_Wait"
     /// Searches that read every kind of row, so that nothing stays unread.
     private static let searches = ["process-instances", "element-instances", "variables", "jobs", "incidents"]
-    /// How long a node may take to notice, and then to get other files, in seconds.
+    /// How long a node may take to detect the damage, and then to repair it, in seconds.
     private static let noticeLimit = 90.0
     private static let attempts = 5
 
-    /// One value in the history of a node is changed on its disk, from outside, while the node runs. Proven when the
-    /// node says so, and when other files have taken their place.
+    /// Corrupts one value in a running node's history on disk. Verified when the node reports it and has replaced the
+    /// files.
     func rotHistory(_ targets: [Int], _ record: inout FaultRecord) throws {
         self.begin(&record)
         for node in targets {
@@ -33,8 +33,8 @@ extension FaultInjector {
         try self.awaitReturn(targets, &record)
     }
 
-    /// Changes a value, and reads the history until the node has met it. A value may lie in a page that is about to be
-    /// written anew: then another one is changed.
+    /// Changes a value, and reads the history until the node detects it. If the value's page is rewritten first,
+    /// another value is changed.
     private func changeHistory(of node: Int, findingsBefore: Double) throws -> String {
         for attempt in 0..<Self.attempts {
             let changed: String? = waitFor(seconds: 30, every: 0.5) { self.changeValue(of: node, attempt) }
@@ -56,10 +56,10 @@ extension FaultInjector {
         throw DrillFailure("Expected node \(node + 1) to notice that its history was changed, but it did not")
     }
 
-    /// Changes one byte of a value in the newest partition: of the oldest rows in its database file, which are not
-    /// written again and which a search shows first; or of the newest in its write-ahead part. Each attempt begins
-    /// further behind in the file, for what lies together may be events, which no search reads; and every other one
-    /// looks at the write-ahead part first, which may have the same pages anew.
+    /// Changes one byte of a value in the newest partition: either among the oldest rows of its database file, which
+    /// are not rewritten and which a search shows first, or among the newest in its write-ahead log. Each attempt
+    /// starts further into the file, because neighbouring values may be events, which no search reads. Every other
+    /// attempt tries the write-ahead log first, which may hold newer copies of the same pages.
     private func changeValue(of node: Int, _ attempt: Int) -> String? {
         let base = "\(self.cluster.member(node).data)/history/1"
         guard let generation = Files.names(in: base).compactMap({ UInt64($0) }).max() else { return nil }
@@ -83,7 +83,7 @@ extension FaultInjector {
         return nil
     }
 
-    /// The first or the last place of a value behind a start.
+    /// The first or last offset of a value after `start`.
     static func place(of value: [UInt8], in bytes: [UInt8], from start: Int = 0, fromTheEnd: Bool) -> Int? {
         guard bytes.count >= start + value.count, let first = value.first else { return nil }
         let isHere = { (place: Int) in
@@ -93,7 +93,7 @@ extension FaultInjector {
         return fromTheEnd ? places.last(where: isHere) : places.first(where: isHere)
     }
 
-    /// The value of a metric of a node, as its line begins.
+    /// The value of a node's metric, selected by the prefix of its line.
     private func metric(_ line: String, of node: Int) -> Double? {
         let address = self.cluster.addresses[node]
         guard let reply = try? HTTPConnection.send(.get("/metrics"), to: address, timeoutSeconds: 2) else { return nil }

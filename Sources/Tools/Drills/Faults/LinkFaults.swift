@@ -17,8 +17,8 @@ extension FaultInjector {
             )
         }
         if condition.loss > 0 {
-            // One link alone may be lucky with its few probes; all together are not. Behind a relay, what waits for a
-            // repetition is late as well, so that more looks lost than is.
+            // One link has too few probes to be reliable, so all are summed. Behind a relay, data queued after a
+            // retransmission is late too, so the loss appears higher.
             let share = Double(sent - received) / Double(max(1, sent))
             record.prove(
                 "together \(Figures.percent(share)) of \(sent) probes were lost",
@@ -63,7 +63,7 @@ extension FaultInjector {
         }
     }
 
-    /// Whether what was measured is what was meant. Few probes: chance is given room.
+    /// Whether a measurement matches the condition, with a tolerance because there are few probes.
     private static func shows(_ measurement: LinkMeasurement, _ condition: LinkCondition) -> Bool {
         if condition.isCut { return measurement.received == 0 && measurement.sent > 0 }
         if condition.delay > 0 { return measurement.received > 0 && measurement.delayMedian >= condition.delay * 0.9 }

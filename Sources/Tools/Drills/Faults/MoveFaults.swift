@@ -3,7 +3,7 @@ import ProcessKit
 
 /// Moves of replicas and of slots, each interrupted by `kill -9` at one of its steps.
 extension FaultInjector {
-    /// Who is killed. Source and target of slots are the leaders of the two groups, and their leader is group 0's.
+    /// The node to kill. For slots, source and target are the leaders of the two groups, and `leader` is group 0's.
     private enum Victim: String, CaseIterable {
         case source, target, leader
     }
@@ -11,9 +11,9 @@ extension FaultInjector {
     private static let placementPath = "/thalweg/v1/cluster/placement"
     /// The group whose replica moves.
     private static let movedGroup: Int64 = 2
-    /// A step may pass unseen; then it is looked for in another move.
+    /// A step may be missed, in which case another move is tried.
     private static let movesPerStep = 3
-    /// So many that a group's share is more than one step of a move copies.
+    /// Enough messages that a group's share takes more than one step of a move to copy.
     private static let keptMessages = 8_000
 
     /// Kills each party of a move at each of its steps, in a move of its own. Slow links make the steps last.
@@ -36,13 +36,13 @@ extension FaultInjector {
             try self.moveSlots(killing: victim, at: step, plan, &record)
         }
         try self.setAllLinks(.good)
-        // The id of a message that is kept cannot be used again.
+        // The id of a buffered message cannot be used again.
         let kept = self.publishKeptMessages(round: 2, expecting: 409)
         record.prove("\(kept) of them are still in their slots", kept == published)
     }
 
-    /// Writes down for each step and victim whether it was struck.
-    /// - Parameter move: makes one move, and returns the node that it killed; nil if it did not see the step.
+    /// Records for each step and victim whether the kill took place.
+    /// - Parameter move: runs one move, and returns the node that it killed; nil if it missed the step.
     private func strike(
         each steps: [MoveStep],
         of what: String,
@@ -158,12 +158,12 @@ extension FaultInjector {
         return leaders
     }
 
-    /// The place of the member that the cluster knows by this id.
+    /// The index of the member that the cluster knows by this id.
     func node(withID id: Int64?) -> Int? {
         self.cluster.present.first { Int64(self.cluster.member($0).id) == id }
     }
 
-    /// Not by the command line: the first step would be over before that has ended.
+    /// Uses the API, because the first step would be over before a command line had exited.
     private func changePlacement(_ action: String, _ body: String, at node: Int) throws {
         let request = HTTPRequest.post("\(Self.placementPath)/\(action)", body)
         var last = "no answer"
@@ -181,8 +181,8 @@ extension FaultInjector {
         }
     }
 
-    /// Publishes messages that nobody waits for, in each round the same.
-    /// - Returns: how many were answered with the status.
+    /// Publishes messages without subscribers, the same ones in each round.
+    /// - Returns: how many got the status.
     private func publishKeptMessages(round: Int, expecting status: Int) -> Int {
         var client = RetryingClient(
             addresses: self.cluster.addresses,

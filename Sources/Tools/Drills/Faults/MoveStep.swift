@@ -1,7 +1,7 @@
 import JSON
 import ProcessKit
 
-/// How far a move is, as it can be seen from outside (`docs/internals/placement.md`, `docs/internals/groups.md`).
+/// The progress of a move, as seen from outside (`docs/internals/placement.md`, `docs/internals/groups.md`).
 enum MoveStep: String, Hashable, Sendable {
     /// The table has the move, and the group has done nothing about it yet.
     case decided
@@ -46,7 +46,7 @@ enum MoveStep: String, Hashable, Sendable {
 }
 
 extension JSONValue {
-    /// What a placement says of a group; null if nothing.
+    /// A group's row in a placement; null if there is none.
     func row(of group: Int64?) -> JSONValue {
         self["groups"].arrayValue?.first { $0.integer("group") == group } ?? .null
     }

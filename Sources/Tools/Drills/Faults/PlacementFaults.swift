@@ -48,7 +48,7 @@ extension FaultInjector {
         self.awaitPlacement("node \(node + 1) has none", &record) { self.replicas(on: node, $0) == 0 }
     }
 
-    /// A node is killed for good. Nobody does anything until its replicas are made anew; then it is removed.
+    /// A node is killed permanently. It is removed after the cluster has recreated its replicas by itself.
     func lose(_ plan: FaultPlan, _ node: Int, _ record: inout FaultRecord) throws {
         let delay = "\(max(1, Int(plan.lasting)))s"
         self.awaitPlacement("node \(node + 1) has replicas", &record) { self.replicas(on: node, $0) > 0 }
@@ -131,7 +131,7 @@ extension FaultInjector {
         }
     }
 
-    /// Proves that the cluster comes to rest with all replicas of every group, and that something holds then.
+    /// Verifies that the cluster settles with all replicas of every group, and that a condition holds then.
     func awaitPlacement(_ claim: String, _ record: inout FaultRecord, _ holds: (JSONValue) -> Bool) {
         let began = self.stopwatch.seconds
         var last = "no answer"

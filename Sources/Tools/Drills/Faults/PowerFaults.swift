@@ -2,10 +2,10 @@ import Glibc
 import ProcessKit
 
 extension FaultInjector {
-    /// A follower dies within a sync, is started again at once, and then the power of its machine goes; the leader's as
-    /// well. The others are dead meanwhile (not just stopped: what waits in a socket would reach them later), so that
-    /// whatever is acknowledged rests on leader and victim alone. The leader stays away until the others have gone on
-    /// without it: what the victim had answered for must be there.
+    /// A follower is killed during a sync and restarted immediately; then it and the leader lose power. The other nodes
+    /// are killed meanwhile (not just paused, since data in their sockets would reach them later), so that acknowledged
+    /// writes depend on the leader and the victim alone. The leader stays down until the others have continued without
+    /// it. Everything that the victim had acknowledged must survive.
     func cutPowerAfterKill(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         let victim = targets[0]
         let control = try self.shim(victim)
@@ -17,10 +17,11 @@ extension FaultInjector {
         defer { control.setLogSyncDelay(seconds: 0) }
         self.begin(&record)
         self.end(others)
-        // What they had confirmed is committed by now: the next sync is one that counts.
+        // What they had acknowledged is committed by now, so the next sync is the one that matters.
         self.last(0.1)
         try self.killWithinSync(process, victim, control, &record)
-        // Whoever starts is held up as well: what it says before its first sync is over rests on the cache alone.
+        // The restarted node's syncs are delayed too, so until its first sync completes it relies on the page cache
+        // alone.
         _ = try self.cluster.launch(victim)
         self.last(plan.lasting)
         self.end([victim, leader])
@@ -64,10 +65,10 @@ extension FaultInjector {
         )
     }
 
-    /// Seconds that a sync of the victim's log is held up.
+    /// Seconds that a sync of the victim's log is delayed.
     private static let syncDelay = 4.0
 
-    /// Takes from the files of nodes that do not run what was not synced.
+    /// Discards the unsynced writes of stopped nodes.
     private func dropUnsynced(_ nodes: [Int], _ record: inout FaultRecord) throws {
         for node in nodes {
             let undone = try WriteJournal.cutPower(try self.shim(node).journal)
@@ -83,15 +84,14 @@ extension FaultInjector {
         let leader: Int? = waitFor(seconds: 30, every: 0.05) { ClusterObserver.leader(addresses) }
         let names = nodes.map { "\($0 + 1)" }.joined(separator: " and ")
         record.prove("nodes \(names) go on without the old leader", leader != nil)
-        // They must have decided something of their own before it is back.
+        // They must commit entries of their own before it returns.
         if let reason = self.cluster.notReady(nodes, seconds: 30) {
             throw DrillFailure("Expected nodes \(names) to take commands, but \(reason)")
         }
         self.last(1)
     }
 
-    /// The file system with log, state and history of a node is not mounted when it starts again; what remains is who
-    /// it is.
+    /// A node restarts without the file system of its log, state and history. Only its identity remains.
     func loseMemory(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         let node = targets[0]
         let data = self.cluster.member(node).data
@@ -117,7 +117,7 @@ extension FaultInjector {
         self.cluster.process(node)?.stop(seconds: 5)
         self.last(plan.lasting)
         for name in names {
-            // What a node that starts all the same has made is in the way.
+            // Removes what the node has created, if it started anyway.
             Files.removeTree("\(data)/\(name)")
             rename("\(data).\(name)", "\(data)/\(name)")
         }

@@ -2,7 +2,7 @@ import Glibc
 import ProcessKit
 
 extension FaultInjector {
-    /// `kill -9`: the processes are gone; all at the same moment when there are several.
+    /// `kill -9`, at the same moment for all targets.
     func kill(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         try self.killAtOnce(targets, &record)
         if self.timesAlarms { self.awaitAlarm(about: targets, &record) }
@@ -49,7 +49,7 @@ extension FaultInjector {
         return (ticks.dropFirst(3).prefix(2).reduce(0, +), ticks.reduce(0, +))
     }
 
-    /// SIGSTOP: the processes are there, but do nothing.
+    /// SIGSTOP: the processes exist, but do nothing.
     func pause(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         let processes = try targets.map { try self.localProcess($0) }
         self.begin(&record)
@@ -118,7 +118,7 @@ extension FaultInjector {
         if ending == nil { process.stop(seconds: 0) }
     }
 
-    /// The process of a node that should be running; one that ended by itself is started again in a moment.
+    /// The process of a node that should be running. Waits for the supervisor to restart one that has exited.
     func running(_ node: Int) throws -> ChildProcess {
         let process: ChildProcess? = waitFor(seconds: 15) {
             self.cluster.process(node).flatMap { $0.isRunning ? $0 : nil }

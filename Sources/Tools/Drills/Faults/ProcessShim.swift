@@ -1,9 +1,9 @@
 import Glibc
 import ProcessKit
 
-/// A small library that is loaded into a node before everything else: it makes writes and syncs really take longer,
-/// shifts the wall clock, and keeps a journal of what was written and not synced. What it does is told by a file that
-/// all sides map into their memory; it counts there what it did, so that the effect is seen from outside.
+/// A small library that is preloaded into a node. It delays writes and syncs, shifts the wall clock, and journals
+/// unsynced writes. It is controlled through a shared memory-mapped file, where it also counts what it did, so that its
+/// effect is visible from outside.
 struct ProcessShim: Sendable {
     let library: String
     private let folder: String
@@ -40,7 +40,7 @@ final class ShimControl: @unchecked Sendable {
     private static let count = 6
     private static let size = count * MemoryLayout<Int64>.size
     let path: String
-    /// Where the processes write what a power cut would take (`WriteJournal`).
+    /// The journal of the writes that a power cut would lose (`WriteJournal`).
     let journal: String
     let environment: [String: String]
 
@@ -64,12 +64,12 @@ final class ShimControl: @unchecked Sendable {
 
     func setDelay(seconds: Double) { self.words[0] = Int64(seconds * 1_000_000) }
     func setClockShift(seconds: Double) { self.words[1] = Int64(seconds * 1_000) }
-    /// How long a sync of the log is held up, before it has any effect.
+    /// How long a sync of the log is delayed before it takes effect.
     func setLogSyncDelay(seconds: Double) { self.words[4] = Int64(seconds * 1_000_000) }
-    /// How many such syncs have been held up so far.
+    /// How many such syncs have been delayed so far.
     var heldLogSyncs: Int64 { self.words[5] }
-    /// How many writes and syncs of the process were held up so far.
+    /// How many writes and syncs of the process were delayed so far.
     var delayedCalls: Int64 { self.words[2] }
-    /// How often the process was told a shifted time so far.
+    /// How often the process has read a shifted time so far.
     var shiftedCalls: Int64 { self.words[3] }
 }

@@ -2,7 +2,7 @@ import JSON
 import ProcessKit
 import Synchronization
 
-/// What nodes say while a majority is away.
+/// Checks how nodes respond while a majority is down.
 final class QuorumChecks: Sendable {
     private let results = Mutex<[FaultRecord.Proof]>([])
 
@@ -16,7 +16,7 @@ final class QuorumChecks: Sendable {
     func run(_ injector: FaultInjector, without gone: [Int]) {
         for node in 0..<injector.nodes where !gone.contains(node) {
             let address = injector.cluster.addresses[node]
-            // A message that nobody waits for and that is not kept: harmless, should it be carried out later.
+            // An unbuffered message without subscribers, which is harmless if it is executed later.
             let command = HTTPRequest.post(
                 "/v2/messages/publication",
                 JSONValue(members: ["name": .string("drill-nobody"), "timeToLive": .int(0)])

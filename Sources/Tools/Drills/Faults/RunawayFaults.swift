@@ -9,14 +9,14 @@ extension FaultInjector {
     private static let cancelPatience = 5.0
     /// What a run-away may make a data folder grow by in a minute.
     private static let growthLimit = 10 << 20
-    /// Files grow in steps, the log and the write-ahead files to their working size first: that is over before growth
-    /// is measured, and it is measured for long enough to see several steps. Shares of the fault's time, and at most
-    /// this many seconds.
+    /// Files grow in steps, and the log and write-ahead files first grow to their working size. Growth is measured
+    /// after that, for long enough to see several steps. Each phase is a share of the fault's duration, with a limit in
+    /// seconds.
     private static let warmUp = (share: 0.3, seconds: 20.0)
     private static let baseline = (share: 0.4, seconds: 30.0)
 
-    /// Two instances that never wait and never end: one goes round, the other doubles each time. All others must not
-    /// notice; they must be stopped by an incident or end when they are cancelled, and the next start must not wait.
+    /// Two instances that never wait and never end: one loops, the other doubles each time. Other work must be
+    /// unaffected. They must be stopped by an incident or end when cancelled, and must not delay the next server start.
     func runAway(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         guard let node = targets.first else { throw DrillFailure("Expected a node for the run-away") }
         var client = self.patientClient()
@@ -47,7 +47,7 @@ extension FaultInjector {
                 + "\(Int(quiet * 60) >> 10) KiB a minute before",
             grown < Double(Self.growthLimit)
         )
-        // The next start has to go by a run-away in full swing.
+        // The next server start must cope with an active runaway.
         let fresh = try self.startRunaway(LoadModels.runaways[0].name, &client, self.stopwatch.seconds)
         instances.append(fresh)
         try self.restartBeside(node, &record)

@@ -23,7 +23,7 @@ extension FaultInjector {
         let instant = try self.saveSchedules()
         self.last(instant - 1 - Self.wallSeconds)
         var targets = targets
-        // Saving the schedules takes long enough for the lead to change on a busy machine.
+        // Saving the schedules takes long enough for leadership to change on a busy machine.
         if plan.target == .leader {
             let leader = try self.leader()
             targets = [leader]

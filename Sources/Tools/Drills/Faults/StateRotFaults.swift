@@ -1,9 +1,9 @@
 import Glibc
 import ProcessKit
 
-/// Values that change on disk, or in the memory of a machine, without anybody having written them.
+/// Silent corruption of values on disk or in memory.
 extension FaultInjector {
-    /// How long a node may take to notice, and then to get another state, in seconds.
+    /// How long a node may take to detect the damage, and then to replace its state, in seconds.
     private static let noticeLimit = 60.0
 
     /// Changes one value of the newest variables through a connection that is not the node's.
@@ -18,8 +18,8 @@ extension FaultInjector {
         print(changed.rowcount)
         """
 
-    /// One value of a node's state is changed from outside while the node runs. It has to notice before anybody is told
-    /// the wrong value, and to get another member's state.
+    /// Corrupts one value of a running node's state. The node must detect it before serving the wrong value, and fetch
+    /// another member's state.
     func rotState(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         let node = targets[0]
         guard let python = SystemText.tool("python3") else {

@@ -1,28 +1,27 @@
 import Glibc
 import ProcessKit
 
-/// What the shim has noted of a node's database files: every change with what was there before, and every sync that
-/// returned. Dropping what no sync has covered leaves the files as a power cut may leave them.
+/// The shim's journal of a node's database files: every write with the previous content, and every completed sync.
+/// Undoing the unsynced writes leaves the files as a power cut might.
 enum WriteJournal {
-    /// A change that no sync has covered.
+    /// An unsynced write.
     struct Change: Hashable {
         var path: String
         /// The file that was changed; another one may have its name by now.
         var inode: Int64
         var offset: Int64
-        /// What was there before.
+        /// The previous content.
         var bytes: [UInt8]
-        /// The file's size before.
+        /// The file's previous size.
         var size: Int64
     }
 
-    /// Lets the nodes of a control keep a journal; to be called before they start.
+    /// Enables the journal. Call it before the nodes start.
     static func begin(_ path: String) throws { try Files.write([UInt8](), to: path) }
 
-    /// Changes that a power cut would take now, oldest first. Pure.
-    /// - Throws: `DrillFailure` for bytes that are no journal. A last record that was cut short by a kill is left out:
-    ///   what
-    ///   it announces was not done.
+    /// The writes that a power cut would lose now, oldest first. Pure.
+    /// - Throws: `DrillFailure` for an invalid journal. A last record that a kill has truncated is ignored, since its
+    ///   write was not done.
     static func unsynced(_ journal: [UInt8]) throws -> [Change] {
         var changes: [(place: Int64, change: Change)] = []
         var position = 0
@@ -61,8 +60,8 @@ enum WriteJournal {
     private static let written: Int64 = 1
     private static let synced: Int64 = 2
 
-    /// Undoes what no sync has covered, newest first, and begins the journal anew. The node must not run.
-    /// - Returns: changes that were undone, and the bytes of them.
+    /// Undoes the unsynced writes, newest first, and resets the journal. The node must be stopped.
+    /// - Returns: the number of undone writes and their bytes.
     static func cutPower(_ path: String) throws -> (changes: Int, bytes: Int) {
         let changes = try self.unsynced(Files.contents(path) ?? [])
         var undone = (changes: 0, bytes: 0)

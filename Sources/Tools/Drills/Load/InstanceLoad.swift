@@ -1,26 +1,26 @@
 import JSON
 import ProcessKit
 
-/// Begins instances through all nodes at a rate, and publishes the messages that they wait for.
+/// Starts instances through all nodes at a rate, and publishes the messages that they wait for.
 struct InstanceLoad: Sendable {
-    /// Makes ids of this drill unlike those of every other.
+    /// Makes this drill's ids unique.
     let run: String
     let addresses: AddressBook
     let stopwatch: Stopwatch
     let ledger: Ledger
     let pace: LoadPace
-    /// No new instance is begun.
+    /// Set to stop starting instances.
     let isClosing: Latch
-    /// What is unanswered is given up.
+    /// Set to abandon pending requests.
     let isOver: Latch
 
     /// A message that is published later.
     private typealias Postponed = (id: String, due: Double)
 
-    /// For how many seconds a message of the model `mailbox` is kept, or its instance waits.
+    /// For how many seconds a message of the model `mailbox` is buffered, or its instance waits.
     private static let mailboxTime = 2
 
-    /// One client; returns when the load closes and everything it began is settled.
+    /// Runs one client until the load closes and all of its requests have settled.
     func run(client: Int) {
         var messenger = self.client(client)
         var patient = self.client(client, timeoutSeconds: 2 * Double(Self.patience) / 1_000)
@@ -56,7 +56,7 @@ struct InstanceLoad: Sendable {
         let id = "\(self.run)-\(ticket.model.rawValue)-\(ticket.number)"
         self.ledger.begin(id, ticket.model, at: self.stopwatch.seconds)
         let isAwaited = ticket.model == .awaited
-        // In turn the message comes first and the instance does.
+        // Alternates between publishing the message first and starting the instance first.
         let isKept = ticket.model == .mailbox && ticket.number % 2 == 0
         let delay = isKept ? "PT\(Self.mailboxTime)S" : "PT0.5S"
         let body = JSONValue(members: [
@@ -88,7 +88,7 @@ struct InstanceLoad: Sendable {
     /// How long the creator of an instance waits for its result, in milliseconds.
     private static let patience: Int64 = 10_000
 
-    /// Waits for a result. Whatever happens to leaders meanwhile, it is the result of the whole instance, or its key.
+    /// Waits for a result. Even across leader changes, the response must be the instance's complete result or its key.
     private func await(_ creation: HTTPRequest, _ id: String, _ client: inout RetryingClient) {
         guard
             case .answered(let reply, let acknowledgement) = client.settle(creation, isOver: { self.isOver.value })

@@ -1,26 +1,26 @@
 import Synchronization
 
-/// One acknowledged command: when the request that was answered left the client, and when its answer was there.
+/// One acknowledged command: when its successful attempt was sent, and when the response arrived.
 struct Acknowledgement: Hashable, Sendable {
     /// Seconds since the drill began.
     var sent: Double
     var answered: Double
 }
 
-/// What the load knows of an instance that it began.
+/// What the load knows of an instance that it started.
 struct BegunInstance: Hashable, Sendable {
     var model: LoadModel
     /// Nil until the cluster acknowledged it.
     var key: String?
     /// Key of the message published for it; nil until acknowledged.
     var messageKey: String?
-    /// When it was first asked for, in seconds since the drill began.
+    /// When it was first requested, in seconds since the drill began.
     var began = 0.0
     var creation: Acknowledgement?
     var publication: Acknowledgement?
 }
 
-/// What a worker was told about one job it worked on.
+/// The outcome of one job, as its worker saw it.
 struct JobReport: Hashable, Sendable {
     enum Outcome: String, Hashable, Sendable {
         case completed, failed, refused, unknown
@@ -33,18 +33,18 @@ struct JobReport: Hashable, Sendable {
     var acknowledgement: Acknowledgement
 }
 
-/// What clients asked for and what was acknowledged to them; nothing in here comes from searches.
+/// The clients' requests and acknowledgements. Nothing in here comes from searches.
 struct LedgerContents: Sendable {
     /// By the id that the load chose.
     var instances: [String: BegunInstance] = [:]
     var jobs: [JobReport] = []
     var acknowledgements: [Acknowledgement] = []
-    /// Requests that were sent again, by why.
+    /// The number of retried requests, by reason.
     var repeats: [String: Int] = [:]
-    /// Answers that should never be given.
+    /// Responses that should never occur.
     var violations: [String] = []
     var losses: [AnnouncedLoss] = []
-    /// Keys given out for something new.
+    /// The keys issued for new entities.
     fileprivate var keys: Set<String> = []
 }
 
@@ -58,7 +58,7 @@ final class Ledger: Sendable {
 
     var snapshot: LedgerContents { self.contents.withLock { $0 } }
 
-    /// Keys of all instances whose beginning was acknowledged.
+    /// Keys of all instances whose creation was acknowledged.
     var acknowledgedInstances: Set<String> {
         self.contents.withLock { contents in Set(contents.instances.values.compactMap { $0.key }) }
     }
@@ -74,7 +74,7 @@ final class Ledger: Sendable {
         self.contents.withLock { $0.acknowledgements.append(acknowledgement) }
     }
 
-    /// Writes down the key of a new instance; an old key is a violation.
+    /// Records the key of a new instance. A reused key is a violation.
     func created(_ id: String, key: String, _ acknowledgement: Acknowledgement) {
         self.contents.withLock { contents in
             if key.isEmpty || !contents.keys.insert(key).inserted {
@@ -110,10 +110,10 @@ final class Ledger: Sendable {
         }
     }
 
-    /// The first acknowledgement of a request sent at or behind `time`; nil when there is none.
+    /// The first acknowledgement of a request sent at or after `time`; nil when there is none.
     func firstAnswer(toRequestsSince time: Double) -> Double? {
         self.contents.withLock { contents in
-            // The newest are at the end, and the question is asked again and again.
+            // This is called often, so it scans only the newest acknowledgements.
             contents.acknowledgements.suffix(5_000).lazy.filter { $0.sent >= time }.map { $0.answered }.min()
         }
     }

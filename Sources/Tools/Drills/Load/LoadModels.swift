@@ -1,6 +1,6 @@
-/// The process definitions that the load runs, and how often what must happen in an instance of each.
+/// The process definitions of the load, and the steps that each instance must take.
 enum LoadModels {
-    /// What a finished instance must have behind it.
+    /// The steps that a finished instance must have completed.
     struct Shape: Hashable, Sendable {
         /// By element: how many completed jobs.
         var jobs: [String: Int]
@@ -79,7 +79,7 @@ enum LoadModels {
         }
     }
 
-    /// A message that was published twice, or is kept twice, would be there for the second subscription.
+    /// A message that was published twice, or buffered twice, would reach the second subscription.
     private static let mailboxXML = Self.document(
         Self.processID(.mailbox),
         """
@@ -106,7 +106,7 @@ enum LoadModels {
     /// Waits for a message that never comes.
     static let ballastXML = Self.waiting(Self.ballastProcess, element: "Event_Never", message: "drill-never")
 
-    /// An instance that comes to an element which ends every process that executes it.
+    /// An instance that reaches an element which crashes every process that executes it.
     static let trapXML = Self.document(
         Self.trapProcess,
         """
@@ -125,13 +125,13 @@ enum LoadModels {
         """
     )
 
-    /// Instances that never wait and never end, by process: one goes round, one doubles each time.
+    /// Instances that never wait and never end, by process: one loops, one doubles each time.
     static let runaways: [(name: String, xml: String)] = [
         ("drill-loop", Self.endless("drill-loop", "")),
         ("drill-doubling", Self.endless("drill-doubling", Self.flow(5, "Fork", "In"))),
     ]
 
-    /// What schedules start: it ends at once.
+    /// The process that schedules start. It ends immediately.
     static let scheduledProcess = "drill-scheduled"
     static let scheduled = Self.document(
         Self.scheduledProcess,

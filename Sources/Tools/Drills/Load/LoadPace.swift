@@ -1,6 +1,6 @@
 import Synchronization
 
-/// Hands out what is to be begun next, and when, so that many threads together keep a rate.
+/// Schedules the instances to start, so that many threads together keep a rate.
 final class LoadPace: Sendable {
     private struct Stream {
         var model: LoadModel
@@ -9,7 +9,7 @@ final class LoadPace: Sendable {
         var number = 0
     }
 
-    /// One instance to begin.
+    /// One instance to start.
     struct Ticket: Hashable, Sendable {
         var model: LoadModel
         var number: Int
@@ -21,7 +21,7 @@ final class LoadPace: Sendable {
 
     /// - Parameters:
     ///   - rates: instances per second by model; those of 0 are left out.
-    ///   - start: when the first may begin.
+    ///   - start: when the first may start.
     init(_ rates: [LoadModel: Double], start: Double) {
         let streams = LoadModel.allCases.enumerated().compactMap { (index, model) -> Stream? in
             guard let rate = rates[model], rate > 0 else { return nil }
@@ -31,7 +31,7 @@ final class LoadPace: Sendable {
         self.streams = Mutex(streams)
     }
 
-    /// The next one. Who comes late after an outage does not have to make up for more than a second.
+    /// The next ticket. After an outage, at most one second of backlog is made up.
     /// - Parameter now: seconds since the drill began.
     func next(now: Double) -> Ticket? {
         self.streams.withLock { streams in

@@ -6,16 +6,16 @@ import Synchronization
 package struct RegisterOperation: Hashable, Sendable {
     package enum Kind: Hashable, Sendable {
         case write(Int64)
-        /// The value that was read; nil when the read has no answer.
+        /// The value that was read; nil when the read got no response.
         case read(Int64?)
     }
 
     package enum Outcome: String, Hashable, Sendable {
         /// Done and acknowledged.
         case ok
-        /// Surely not done.
+        /// Certainly not applied.
         case failed
-        /// Perhaps done, at any time since it began.
+        /// Possibly applied, at any time since it began.
         case unknown
     }
 
@@ -102,7 +102,7 @@ package struct RegisterOperation: Hashable, Sendable {
     }
 }
 
-/// Everything that was done to all registers. What is kept can be checked again.
+/// All operations on all registers. A saved history can be checked again.
 package struct RegisterHistory: Hashable, Sendable {
     package private(set) var operations: [RegisterOperation]
     private static let bytesLimit = 256 << 20

@@ -3,7 +3,7 @@ import ProcessKit
 import Randomness
 import Synchronization
 
-/// Reads and writes variables of one instance through all nodes, and writes down what each client saw.
+/// Reads and writes variables of one instance through all nodes, and records what each client saw.
 struct RegisterLoad: Sendable {
     /// The instance whose variables are the registers.
     let instance: String
@@ -15,12 +15,12 @@ struct RegisterLoad: Sendable {
     let recorder: RegisterRecorder
     let isClosing: Latch
     let isOver: Latch
-    /// When set, one read gets an answer that is too old: shows that the checker would see it.
+    /// When set, one read is given a stale value, to show that the checker would detect it.
     let plant: StaleReadPlant?
 
     static func variable(_ register: Int) -> String { "register\(register)" }
 
-    /// One client; it asks one node, and another one for a while when that does not answer.
+    /// Runs one client. It uses one node, and another for a while if that does not respond.
     func run(client: Int) {
         var random = SplitMix64(seed: UInt64(client) &* 7_919 &+ 17)
         var node = client
@@ -30,7 +30,7 @@ struct RegisterLoad: Sendable {
             let register = Int(random.next() % UInt64(max(1, self.registers)))
             number += 1
             let isWrite = random.next() % 2 == 0
-            // Unlike every other value that is ever written.
+            // Every written value is unique.
             let kind: RegisterOperation.Kind =
                 isWrite ? .write(Int64(client) * 1_000_000_000 + number) : .read(nil)
             let place = node % max(1, self.addresses.count)
@@ -48,7 +48,8 @@ struct RegisterLoad: Sendable {
         }
     }
 
-    /// On a slow machine the load may end before a value was overwritten, so clients go on until the read is planted.
+    /// On a slow machine the load may end before a value was overwritten, so clients continue until the read is
+    /// planted.
     private var goesOn: Bool { !self.isClosing.value || self.plant?.isPending == true && !self.isOver.value }
 
     private func connection(_ node: Int) -> HTTPConnection {
@@ -136,7 +137,7 @@ struct RegisterLoad: Sendable {
     }
 }
 
-/// Answers one read from an old value: from one that had been overwritten before the read began.
+/// Replaces the result of one read with a value that had been overwritten before the read began.
 final class StaleReadPlant: Sendable {
     private struct State {
         /// By register: the writes that were acknowledged.

@@ -1,15 +1,14 @@
 import JSON
 import ProcessKit
 
-/// Sends requests as official clients do: 503 says surely not executed and is sent elsewhere; after 504 or a lost
-/// connection nobody knows, and only a request with an idempotency key may be sent again.
+/// Sends requests as official clients do. A 503 means not executed, and is retried on another node. After a 504 or a
+/// lost connection the outcome is unknown, and only a request with an idempotency key may be retried.
 struct RetryingClient {
-    /// What became of a request.
     enum Outcome {
         case answered(HTTPReply, Acknowledgement)
-        /// Surely not executed, and the drill is over.
+        /// Certainly not executed, and the drill is over.
         case notExecuted
-        /// Perhaps executed.
+        /// Possibly executed.
         case unknown
     }
 
@@ -23,8 +22,8 @@ struct RetryingClient {
     private let timeoutSeconds: Double
 
     /// - Parameters:
-    ///   - node: which of the addresses to begin with.
-    ///   - stays: whether to go back to that node after a failure elsewhere was answered.
+    ///   - node: the index of the first address to try.
+    ///   - stays: whether to return to that node after another one has served a retry.
     init(
         addresses: AddressBook,
         node: Int,
@@ -61,7 +60,7 @@ struct RetryingClient {
         self.connection = nil
     }
 
-    /// Sends a request until it is answered, or until `isOver` after something that nobody knows.
+    /// Retries a request until it gets a definite response, or until `isOver`.
     mutating func settle(_ request: HTTPRequest, isOver: () -> Bool) -> Outcome {
         var isUnknown = false
         var round = 0
@@ -89,7 +88,7 @@ struct RetryingClient {
             if isOver() { return isUnknown ? .unknown : .notExecuted }
             self.moveOn()
             round += 1
-            // Each node was asked once without a pause, then a little less eagerly.
+            // Tries each node once without a pause, and then backs off a little.
             if round >= self.addresses.count { MonotonicClock.sleep(seconds: 0.005) }
         }
     }

@@ -2,7 +2,7 @@ import JSON
 package import ProcessKit
 import Synchronization
 
-/// Works on jobs in a process of its own, and writes down what it was told. Ends when its standard input does.
+/// A job worker in its own process, which logs the outcome of each job. It exits when its standard input closes.
 package struct WorkerProcess: Sendable {
     /// Where the nodes listen; the worker's own node first.
     let addresses: [HTTPAddress]

@@ -1,7 +1,7 @@
 import Glibc
 import ProcessKit
 
-/// Finds out which process holds a TCP connection or port of this machine, from what the kernel shows.
+/// Finds the local process that owns a TCP connection or port, using /proc.
 enum ConnectionOwner {
     /// Which of these processes holds the local end with this port.
     static func process(among candidates: [Int32], localPort: UInt16) -> Int32? {

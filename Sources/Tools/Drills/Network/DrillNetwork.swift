@@ -16,7 +16,7 @@ struct LinkCondition: Hashable, Sendable {
 struct LinkMeasurement: Hashable, Sendable {
     var sent: Int
     var received: Int
-    /// Median time on the way, in seconds; 0 when nothing came through.
+    /// The median one-way delay in seconds; 0 if nothing arrived.
     var delayMedian: Double
 
     var lossShare: Double { self.sent == 0 ? 0 : 1 - Double(self.received) / Double(self.sent) }
@@ -29,19 +29,19 @@ struct LinkMeasurement: Hashable, Sendable {
 
 /// What the nodes of a drill use to reach each other. Nodes are counted from 0.
 protocol DrillNetwork: Sendable {
-    /// What it is, for the report.
+    /// A description for the report.
     var summary: String { get }
-    /// What a node's command line begins with.
+    /// The prefix of a node's command line.
     func commandPrefix(_ node: Int) -> [String]
     /// Where a node listens for clients.
     func clientAddress(_ node: Int) -> HTTPAddress
-    /// What other nodes are told to reach it: `host:port`.
+    /// A node's advertised peer address: `host:port`.
     func peerAddress(_ node: Int) -> String
     /// Where it listens for others, when that is not its peer address.
     func peerListenAddress(_ node: Int) -> String?
     /// Names and addresses for a node's certificate.
     func certificateHosts(_ node: Int) -> [String]
-    /// Tells which process a node is, for networks that have to know who connects.
+    /// Registers a node's process, for networks that must identify the source of a connection.
     func node(_ node: Int, runsAs process: Int32)
     /// Changes one direction of a link.
     func set(_ condition: LinkCondition, from: Int, to: Int) throws
@@ -51,7 +51,7 @@ protocol DrillNetwork: Sendable {
     func close()
 }
 
-/// Nodes on the loopback interface; links are as they are.
+/// Nodes on the loopback interface, with undisturbed links.
 final class PlainNetwork: DrillNetwork {
     private let clientPorts: [UInt16]
     private let peerPorts: [UInt16]

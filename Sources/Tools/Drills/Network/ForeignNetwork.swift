@@ -1,6 +1,6 @@
 import ProcessKit
 
-/// A cluster that runs already and is not the drill's: for rehearsals. Nothing of it is changed but by its own API.
+/// An existing cluster that the drill did not start. It is changed only through its API.
 final class ForeignNetwork: DrillNetwork {
     private let addresses: [HTTPAddress]
 

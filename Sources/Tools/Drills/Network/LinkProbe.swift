@@ -2,7 +2,7 @@ import Glibc
 import ProcessKit
 
 /// Measures one direction of a link: datagrams from one namespace to another, counted and timed where they arrive. All
-/// processes share the machine's monotonic clock, so the time of one way can be told.
+/// processes share the machine's monotonic clock, so the one-way delay can be measured.
 package enum LinkProbe {
     static let count = 100
     private static let interval = 0.003
@@ -10,14 +10,14 @@ package enum LinkProbe {
     /// How long a whole measurement may take.
     private static let limitSeconds = 60.0
 
-    /// How long the last datagrams may be on their way when the sender has ended. On a machine that is busy the
-    /// processes in between may have to wait; where none is to be lost, nobody waits longer than for the last one.
+    /// How long to wait for the last datagrams after the sender has exited. It is generous for a lossless link, because
+    /// the machine may be busy and the wait ends with the last datagram anyway.
     static func patience(_ condition: LinkCondition) -> Double {
         condition.isCut || condition.loss > 0 ? 0.5 + 2 * condition.delay : 10 + condition.delay
     }
 
-    /// Receives datagrams until all have come or standard input ends, and says on standard output: `ready`, then how
-    /// many came and the median of their ages in nanoseconds.
+    /// Receives datagrams until all have arrived or standard input ends, and prints `ready`, then how many arrived and
+    /// the median of their ages in nanoseconds.
     package static func receive(host: String, port: UInt16) throws {
         let descriptor = socket(AF_INET, Int32(SOCK_DGRAM.rawValue), 0)
         defer { close(descriptor) }
@@ -39,7 +39,7 @@ package enum LinkProbe {
                 pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0),
             ]
             guard poll(&requests, 2, Int32(remaining / 1_000_000) + 1) > 0 else { continue }
-            // What has come is counted before the end is looked at.
+            // Counts pending datagrams before checking for the end of input.
             guard requests[0].revents != 0 else { break }
             var sent: Int64 = 0
             let read = withUnsafeMutableBytes(of: &sent) { recv(descriptor, $0.baseAddress, $0.count, 0) }
@@ -65,7 +65,7 @@ package enum LinkProbe {
         }
     }
 
-    /// Reads what `receive` said last.
+    /// Parses the last line that `receive` printed.
     static func measurement(_ text: String) -> LinkMeasurement? {
         guard let line = text.split(separator: "\n").last else { return nil }
         let words = line.split(separator: " ")

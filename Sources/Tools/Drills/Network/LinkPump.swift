@@ -1,20 +1,20 @@
 import Glibc
 import ProcessKit
 
-/// Carries the bytes of one direction of a TCP connection under the condition of a link. What a real network would lose
-/// arrives late here, as after TCP's own repetition; a cut link holds everything until it is whole again.
+/// Relays one direction of a TCP connection under a link's condition. Data that a real network would lose arrives late,
+/// as after a TCP retransmission. A cut link holds all data until it is restored.
 struct LinkPump: Sendable {
     static let repetitionNanoseconds: Int64 = 200_000_000
     private static let heldBytesLimit = 4 << 20
 
     let source: Int32
     let target: Int32
-    /// Nil for strangers, who are carried as they come.
+    /// Nil for connections that are not from a node, which are relayed unchanged.
     let link: (from: Int, to: Int)?
     let links: LinkTable
     let isOver: Latch
 
-    /// Carries until either side ends.
+    /// Relays until either side closes.
     func run() {
         var held: [(due: Int64, bytes: [UInt8])] = []
         var heldBytes = 0
@@ -40,7 +40,7 @@ struct LinkPump: Sendable {
                 isEnded = true
                 continue
             }
-            // Order is kept: nothing overtakes what was lost and comes again.
+            // Preserves order: nothing overtakes retransmitted data.
             lastDue = max(lastDue, MonotonicClock.nanoseconds() + self.delay())
             held.append((lastDue, chunk))
             heldBytes += chunk.count
@@ -75,7 +75,7 @@ struct LinkPump: Sendable {
         return true
     }
 
-    /// Tells both sides that there is no more; who closes the descriptors is not the pump.
+    /// Shuts down both sides. The caller closes the descriptors.
     private func end() {
         shutdown(self.target, Int32(SHUT_WR))
         shutdown(self.source, Int32(SHUT_RD))

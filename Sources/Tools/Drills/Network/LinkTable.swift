@@ -12,7 +12,7 @@ final class LinkTable: Sendable {
     enum Fate: Hashable, Sendable {
         case passed
         case dropped
-        /// Goes on later, in nanoseconds.
+        /// Forwarded after a delay in nanoseconds.
         case delayed(Int64)
     }
 

@@ -1,8 +1,8 @@
 import Glibc
 import ProcessKit
 
-/// Each node in a network namespace of its own, with a switch of the drill's between them. Nothing of the machine's
-/// own network is touched but for one device by which clients reach the nodes.
+/// Runs each node in its own network namespace, connected by the drill's switch. The host's network gets only one extra
+/// device, through which clients reach the nodes.
 final class NamespaceNetwork: DrillNetwork {
     private static let clientPort: UInt16 = 8_080
     private static let peerPort: UInt16 = 7_000
@@ -57,7 +57,7 @@ final class NamespaceNetwork: DrillNetwork {
         )
     }
 
-    /// Makes a TUN device; it goes with the descriptor.
+    /// Creates a TUN device, which is removed when its descriptor is closed.
     private static func openTunnel(_ name: String) throws -> Int32 {
         let descriptor = open("/dev/net/tun", O_RDWR | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { throw DrillFailure.system("open /dev/net/tun", errno) }
@@ -90,7 +90,7 @@ final class NamespaceNetwork: DrillNetwork {
         for node in 0..<nodes { _ = try? CommandResult.of([tool, "netns", "del", "\(prefix)-\(node + 1)"]) }
     }
 
-    /// Removes namespaces of drills whose processes are gone: they were killed before they could.
+    /// Removes the namespaces of drills that were killed before they could clean up.
     private static func removeLeftovers(_ tool: String) {
         for name in Files.names(in: "/run/netns") where name.hasPrefix("twd") {
             let number = name.dropFirst(3).prefix { $0.isNumber }
@@ -134,7 +134,7 @@ final class NamespaceNetwork: DrillNetwork {
         try CommandResult.require(
             self.commandPrefix(from) + [self.probe, "drill-probe", "send", "--host", host, "--port", port]
         )
-        // It ends by itself when all have come.
+        // It exits by itself when all probes have arrived.
         _ = receiver.waitForEnd(seconds: LinkProbe.patience(self.links.condition(from: from, to: to)))
         receiver.closeInput()
         guard receiver.waitForEnd(seconds: 10) != nil,

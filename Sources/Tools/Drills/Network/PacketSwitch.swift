@@ -2,12 +2,12 @@ import Foundation
 import Glibc
 import ProcessKit
 
-/// Carries packets between the namespaces of a drill and loses or delays them as told. Works on the kernel's own
+/// Forwards packets between the namespaces of a drill and drops or delays them as configured. Works on the kernel's own
 /// packets through TUN devices, so nodes see what they would see on a bad network.
 ///
 /// Unchecked: everything but the link table is used by the switch's own thread alone, or before it starts.
 final class PacketSwitch: @unchecked Sendable {
-    /// A packet that is still under way.
+    /// A delayed packet.
     private struct Held {
         var due: Int64
         var port: Int
@@ -15,7 +15,7 @@ final class PacketSwitch: @unchecked Sendable {
     }
 
     private static let packetLimit = 65_536
-    /// Packets under way at once; more are lost, as on every real link.
+    /// The limit on delayed packets. Further ones are dropped, as on a real link.
     private static let heldLimit = 100_000
 
     private let descriptors: [Int32]
@@ -56,7 +56,7 @@ final class PacketSwitch: @unchecked Sendable {
         }
     }
 
-    /// Reads what is there on one device; not endlessly, so that all get their turn.
+    /// Reads a bounded number of packets from one device, so that the others are not starved.
     private func drain(_ port: Int) {
         for _ in 0..<64 {
             let count = self.buffer.withUnsafeMutableBytes { read(self.descriptors[port], $0.baseAddress, $0.count) }
@@ -81,7 +81,7 @@ final class PacketSwitch: @unchecked Sendable {
         _ = self.buffer.withUnsafeBytes { write(self.descriptors[port], $0.baseAddress, count) }
     }
 
-    /// Keeps the order of what is due: almost always at the end.
+    /// Inserts in order of due time, which is almost always at the end.
     private func hold(_ bytes: [UInt8], to port: Int, due: Int64) {
         guard self.held.count < Self.heldLimit else { return }
         var index = self.held.endIndex

@@ -6,7 +6,7 @@ import Synchronization
 /// allow no namespaces. A relay tells its callers apart by the process that holds the connection.
 final class RelayNetwork: DrillNetwork {
     private static let loopback: UInt32 = 0x7F00_0001
-    /// What a probe says first; no node does.
+    /// The first bytes of a probe's connection, which no node sends.
     private static let probePrefix = "THALWEG-DRILL-PROBE "
 
     private struct State {
@@ -15,9 +15,9 @@ final class RelayNetwork: DrillNetwork {
         var probes: [Int: ProbeCount] = [:]
     }
 
-    /// What arrived of one probe.
+    /// The datagrams received for one probe.
     private struct ProbeCount {
-        /// What was sent before is of an earlier probe that was held up.
+        /// Anything sent earlier belongs to a delayed earlier probe.
         var began: Int64
         var ages: [Int64] = []
     }
@@ -116,7 +116,7 @@ final class RelayNetwork: DrillNetwork {
 
     // MARK: Probes
 
-    /// The node that a probe speaks for, if the caller is a probe.
+    /// The source node of a probe, if the caller is one.
     private func probe(_ caller: Int32) -> Int? {
         let length = Self.probePrefix.utf8.count + 4
         var request = pollfd(fd: caller, events: Int16(POLLIN), revents: 0)
@@ -161,8 +161,8 @@ final class RelayNetwork: DrillNetwork {
         Glibc.close(outOf)
     }
 
-    /// A lost probe arrives late here: after a whole repetition, while those behind it wait less. So what took as long
-    /// as a repetition counts as lost.
+    /// A lost probe arrives late here, after a whole retransmission delay, while later ones wait less. So a probe that
+    /// took that long counts as lost.
     func measure(from: Int, to: Int) throws -> LinkMeasurement {
         self.state.withLock { $0.probes[from * 100 + to] = ProbeCount(began: MonotonicClock.nanoseconds()) }
         guard let descriptor = Self.connect(self.relayPorts[to]) else {

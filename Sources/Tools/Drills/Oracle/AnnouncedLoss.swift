@@ -1,5 +1,5 @@
-/// The time of which `restore` or `recover` has said that it may be lost. What was acknowledged in it is excused if it
-/// is missing; nothing else is. Times are seconds since the drill began.
+/// The period that `restore` or `recover` has reported as possibly lost. Only writes acknowledged in this period may be
+/// missing. Times are seconds since the drill began.
 struct AnnouncedLoss: Hashable, Sendable {
     /// How many acknowledged commands are really gone.
     struct Tally: Hashable, Sendable {
@@ -18,14 +18,14 @@ struct AnnouncedLoss: Hashable, Sendable {
     /// The margin that `docs/guides/recovery.md` asks for with `--until`.
     private static let margin = 1.0
 
-    /// By group: what was acknowledged before this is promised.
+    /// By group: writes acknowledged before this time must survive.
     var since: [Int64: Double] = [:]
     /// When no node of the old cluster ran any more.
     var until: Double
-    /// Whether the loss is the purpose: then what was begun in that time must be gone.
+    /// Whether the loss is intended. Instances started in the period must then be gone.
     var isWanted = false
 
-    /// - Parameter key: of what the command made or changed; it begins with its group.
+    /// - Parameter key: of the entity that the command created or changed. It identifies the group.
     func covers(_ acknowledgement: Acknowledgement?, of key: String?) -> Bool {
         guard let acknowledgement, let since = self.start(for: key) else { return false }
         return acknowledgement.answered >= since - Self.rounding && acknowledgement.sent < self.until
@@ -48,7 +48,7 @@ extension LedgerContents {
             || self.losses.contains { $0.covers(instance.publication, of: instance.messageKey) }
     }
 
-    /// Strikes out what is gone as it was announced, so that the audit judges all the rest.
+    /// Removes the announced losses from the ledger, so that the audit checks all the rest.
     mutating func excuseLosses(shownBy records: NodeRecords) -> AnnouncedLoss.Tally {
         var tally = AnnouncedLoss.Tally()
         for (id, instance) in self.instances.sorted(by: { $0.key < $1.key }) {

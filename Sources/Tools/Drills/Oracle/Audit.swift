@@ -1,7 +1,7 @@
-/// Compares what clients were told with what a node shows. Pure.
+/// Compares the clients' acknowledgements with a node's data. Pure.
 struct Audit {
     let ledger: LedgerContents
-    /// The largest number of findings of one kind that are told one by one.
+    /// The largest number of findings of one kind that are listed individually.
     private static let textLimit = 20
 
     /// Everything that is wrong on one node.
@@ -24,7 +24,7 @@ struct Audit {
             return [Finding(.doubled, "\(id) was started \(found.count) times: \(found.joined(separator: ", "))")]
         }
         guard let key = instance.key else {
-            // Perhaps executed; if it was, then once, and it must end like all others unless it waits for a message
+            // Possibly executed; if it was, then once, and it must end like all others unless it waits for a message
             // that was never sent.
             guard let only = found.first, !instance.model.hasMessage else { return [] }
             return self.outcomeFindings(id, only, instance.model, records)
@@ -39,7 +39,7 @@ struct Audit {
         return self.outcomeFindings(id, key, instance.model, records)
     }
 
-    /// Whether an instance came to its end, and by the steps that belong to it.
+    /// Checks that an instance has completed, and has taken the expected steps.
     private func outcomeFindings(
         _ id: String,
         _ key: String,
@@ -92,7 +92,7 @@ struct Audit {
         return findings
     }
 
-    /// Where nodes show different things.
+    /// The differences between nodes.
     static func differences(_ records: [(node: String, records: NodeRecords)]) -> [Finding] {
         guard let first = records.first else { return [] }
         return records.dropFirst().filter { $0.records != first.records }.map { other in

@@ -1,20 +1,19 @@
-/// Compares what the nodes' states come to. States go on changing after the load, when leases and messages expire, so
-/// only digests of the same entry say anything.
+/// Compares the nodes' state digests. States keep changing after the load, as leases and messages expire, so only
+/// digests of the same entry are comparable.
 struct DigestComparison {
-    /// By node, as of the last look: each group's digest and its entry. Nil for a node that tells none, or an old
-    /// one.
+    /// By node, from the last poll: each group's digest and its entry. Nil for a node that reports none, or an old one.
     private(set) var digests: [String?] = []
-    /// By group: how far the foremost node was at the first look. Older digests do not count.
+    /// By group: the highest applied index at the first poll. Older digests do not count.
     private var floors: [Int64: Int64] = [:]
 
-    /// - Returns: whether all nodes tell the same digests of the same entries, and these are recent enough.
+    /// - Returns: whether all nodes report the same digests of the same entries, and these are recent enough.
     mutating func look(at views: [NodeView]) -> Bool {
         let replicas = views.flatMap(\.groups).filter { $0.role != .none }
         if self.floors.isEmpty {
             self.floors = Dictionary(replicas.map { ($0.group, $0.appliedIndex) }, uniquingKeysWith: max)
         }
         let told = views.map { view in
-            // For a group that a node does not have, the first node that has it speaks.
+            // For a group that a node does not have, uses the first node that has it.
             view.groups.sorted { $0.group < $1.group }.map { own in
                 own.role == .none && own.digest == nil ? replicas.first { $0.group == own.group } ?? own : own
             }
@@ -27,6 +26,6 @@ struct DigestComparison {
 }
 
 extension NodeView.Group {
-    /// Older versions do not say.
+    /// Older versions do not report the index.
     fileprivate var entryOfDigest: Int64 { self.digestIndex ?? self.appliedIndex }
 }

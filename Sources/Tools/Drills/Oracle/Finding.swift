@@ -1,13 +1,13 @@
-/// Something that should not be.
+/// A violation that the audit found.
 package struct Finding: Hashable, Sendable {
     package enum Kind: String, CaseIterable, Hashable, Sendable {
         /// Acknowledged, but not there.
         case lost
-        /// There or done more often than it should.
+        /// Present or executed more often than it should be.
         case doubled
         /// Not finished in time.
         case stuck
-        /// Anything else that contradicts what clients were told.
+        /// Any other contradiction of a response.
         case wrong
     }
 

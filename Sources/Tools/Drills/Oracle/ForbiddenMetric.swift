@@ -6,7 +6,7 @@ enum ForbiddenMetric: String, CaseIterable {
     case damagedStates = "thalweg_state_damages_total"
     case damagedFiles = "thalweg_damage_findings_total"
 
-    /// Faults that leave the disks alone, and so excuse no damage.
+    /// Faults that do not touch the disks, and so cannot explain any damage.
     private static let harmlessToDisks: Set<FaultKind> = [
         .kill, .killAtFire, .pause, .stop, .restartAll, .rollingRestart, .transfer, .cut, .cutOneWay, .slowLinks,
         .lossyLinks, .clockJump, .expireCertificate, .garbage, .runaway, .upgrade,

@@ -1,7 +1,7 @@
 import JSON
 import ProcessKit
 
-/// Everything a node shows that a drill has to do with, by searches alone.
+/// A node's data about a drill, read only through searches.
 struct NodeRecords: Hashable, Sendable {
     /// State by key of process instance.
     var instances: [String: String] = [:]
@@ -15,7 +15,7 @@ struct NodeRecords: Hashable, Sendable {
     var incidents: [String: String] = [:]
 
     /// Reads all of it from one node.
-    /// - Parameter run: what ids of this drill begin with.
+    /// - Parameter run: the prefix of this drill's ids.
     static func read(from address: HTTPAddress, run: String) throws -> NodeRecords {
         let reader = SearchReader(address: address)
         var result = NodeRecords()
@@ -49,7 +49,7 @@ struct NodeRecords: Hashable, Sendable {
 /// Reads whole searches, page by page.
 struct SearchReader {
     let address: HTTPAddress
-    /// How long a page is asked for again and again, in seconds.
+    /// How long a page is retried, in seconds.
     var patience = 30.0
     private static let pageLimit = 2_000
     private static let itemLimit = 20_000_000

@@ -1,13 +1,12 @@
 import Linearizability
 
-/// Whether what clients saw of the registers is explained by one order of all operations.
+/// Checks the register history for linearizability.
 package enum RegisterCheck {
-    /// What the check says.
     package struct Verdict: Hashable, Sendable {
         package var holds: Bool
         /// One sentence: what was checked, or where it breaks.
         package var text: String
-        /// The operations around the break.
+        /// The operations around the violation.
         package var detail = ""
     }
 
@@ -36,10 +35,10 @@ package enum RegisterCheck {
         }
     }
 
-    /// The same history with as few open ends as possible: each write without an answer doubles what has to be
-    /// searched.
-    /// Every value is written once, so what a write did is seen by reads alone. One whose value nobody read can be left
-    /// out: no read stands between it and the next write. One whose value was read took effect before that read ended.
+    /// The same history with as few indeterminate writes as possible, since each doubles the search space. Every value
+    /// is written once, so only reads reveal a write's effect. A write whose value was never read can be omitted,
+    /// because no read lies between it and the next write. A write whose value was read took effect before that read
+    /// ended.
     static func settled(_ operations: [RegisterOperation]) -> [RegisterOperation] {
         struct Written: Hashable {
             var register: Int

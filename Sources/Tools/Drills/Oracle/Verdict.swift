@@ -4,7 +4,7 @@ struct Verdict: Hashable, Sendable {
     var found: String
     var holds: Bool
 
-    /// All expectations of a drill's scenario, in the order of their weight. Pure.
+    /// All expectations of a drill's scenario, most important first. Pure.
     static func all(of record: DrillRecord) -> [Verdict] {
         let expected = record.scenario.expectations
         var result = [Self.effect(record)]

@@ -1,6 +1,6 @@
 import Foundation
 
-/// Numbers for people.
+/// Formats numbers for reports.
 enum Figures {
     /// Seconds as `12 ms` or `1.25 s`.
     static func milliseconds(_ seconds: Double) -> String {

@@ -1,4 +1,3 @@
-/// Text within a page.
 enum HTMLText {
     static func escaped(_ text: String) -> String {
         var result = ""

@@ -52,7 +52,7 @@ enum JSONReport {
         return JSONValue.object(members).serializedPretty() + [10]
     }
 
-    /// Six digits behind the point are microseconds.
+    /// Rounds to microseconds.
     private static func number(_ value: Double) -> JSONValue {
         let rounded = (value * 1_000_000).rounded() / 1_000_000
         return JSONNumber(text: "\(rounded)").map { .number($0) } ?? .null

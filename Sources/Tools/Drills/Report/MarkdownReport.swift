@@ -1,4 +1,3 @@
-/// The report for people who read text.
 enum MarkdownReport {
     static func text(_ record: DrillRecord) -> String {
         let tables = ReportTables(record: record)

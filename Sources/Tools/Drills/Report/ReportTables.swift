@@ -29,8 +29,8 @@ struct ReportTables {
         return text
     }
 
-    /// What operators ask after an outage: when was it noticed, when was it over, what is lost? Empty for a drill that
-    /// waited for no alarm and restored nothing.
+    /// The table of outages: time to detection, time to recovery, and losses. Empty for a drill that waited for no
+    /// alarm and restored nothing.
     var outage: Table {
         let faults = zip(self.record.faults, self.record.recoveries).filter {
             $0.0.detection != nil || $0.0.loss != nil

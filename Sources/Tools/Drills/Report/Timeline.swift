@@ -42,13 +42,13 @@ struct Timeline: Hashable, Sendable {
         self.counts.isEmpty ? 0 : Double(self.counts.count { $0 > 0 }) / Double(self.counts.count)
     }
 
-    /// From a moment to the first acknowledgement of a command that was sent at or behind it; nil when there is none.
+    /// From a moment to the first acknowledgement of a command that was sent at or after it; nil when there is none.
     static func recovery(since moment: Double, _ acknowledgements: [Acknowledgement]) -> Double? {
         acknowledgements.lazy.filter { $0.sent >= moment }.map { $0.answered }.min().map { $0 - moment }
     }
 }
 
-/// A few numbers in order, summed up.
+/// Summary statistics of a few numbers.
 struct Distribution: Hashable, Sendable {
     let sorted: [Double]
 

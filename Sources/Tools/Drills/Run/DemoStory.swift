@@ -2,7 +2,7 @@ import Glibc
 import ProcessKit
 import Synchronization
 
-/// Tells a drill as a short story on standard output: for who sees Thalweg for the first time.
+/// Narrates a drill on standard output, for first-time users.
 final class DemoStory: DrillNarrator {
     private struct State {
         var processes: [Int: Int32] = [:]
@@ -11,7 +11,7 @@ final class DemoStory: DrillNarrator {
         var lastStanding: DrillEvent.Standing?
         var lastLine = ""
         var lastLineTime: Int64 = 0
-        /// When the fault struck, until somebody else leads and the next command was acknowledged.
+        /// When the fault was injected. Cleared once there is a new leader and a command was acknowledged.
         var struckAt: Double?
         var hasPassingLine = false
     }
@@ -20,7 +20,7 @@ final class DemoStory: DrillNarrator {
     private let isTerminal = isatty(1) == 1
     private let waitsForViewer: Bool
 
-    /// - Parameter waitsForViewer: whether somebody at a terminal gets the time to open the console.
+    /// - Parameter waitsForViewer: whether to give a user at a terminal time to open the console.
     init(waitsForViewer: Bool) { self.waitsForViewer = waitsForViewer }
 
     var countsInstances: Bool { true }
@@ -115,7 +115,7 @@ final class DemoStory: DrillNarrator {
         _ = bytes.withUnsafeBytes { Glibc.write(1, $0.baseAddress, $0.count) }
     }
 
-    /// The end of the story.
+    /// The closing summary.
     static func summary(_ record: DrillRecord) -> [String] {
         func row(_ name: String, _ value: String) -> String {
             "  \(name)\(String(repeating: " ", count: max(1, 36 - name.utf8.count)))\(value)"

@@ -1,10 +1,10 @@
 import ProcessKit
 
-/// What happens during a drill, told while it happens.
+/// A live progress event of a drill.
 enum DrillEvent: Hashable, Sendable {
-    /// How the load stands.
+    /// The status of the load.
     struct Standing: Hashable, Sendable {
-        /// The node that says it leads, from 0.
+        /// The node that claims to be the leader, from 0.
         var leader: Int?
         var acknowledgedCommands: Int
         var instancesBegun: Int
@@ -24,7 +24,7 @@ enum DrillEvent: Hashable, Sendable {
     case ready([NodeIntroduction])
     case role(RoleChange)
     case struck(FaultKind, target: String, at: Double)
-    /// A command sent behind the fault was acknowledged, so many seconds after it.
+    /// A command sent after the fault was acknowledged, this many seconds after it.
     case recovered(FaultKind, seconds: Double)
     case returned([Int], processes: [Int32?])
     case crashed(Int, String)
@@ -32,7 +32,7 @@ enum DrillEvent: Hashable, Sendable {
     case loadIsOver(Standing)
 }
 
-/// Tells people what happens. Called from many threads.
+/// Reports a drill's progress to the user. Called from many threads.
 protocol DrillNarrator: Sendable {
     /// Whether standings should count instances, which costs a search.
     var countsInstances: Bool { get }

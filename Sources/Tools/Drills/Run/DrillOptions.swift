@@ -17,9 +17,9 @@ package struct DrillOptions: Sendable {
     package var plantsStaleRead = false
     /// Leaves the nodes' folders where they are.
     package var keepsFolder = false
-    /// Where the first node listens for clients, when that matters to somebody.
+    /// The first node's client port; nil for any free one.
     package var firstPort: UInt16?
-    /// Whether the cluster stays up behind the drill until a signal comes.
+    /// Whether the cluster stays up after the drill until a signal arrives.
     package var stays = false
 
     package init(executable: String, ownExecutable: String, reportFolder: String) {
@@ -29,12 +29,12 @@ package struct DrillOptions: Sendable {
     }
 }
 
-/// Set by SIGINT, SIGTERM and SIGHUP: the drill undoes its faults and ends.
+/// Set by SIGINT, SIGTERM and SIGHUP: the drill undoes its faults and exits.
 package enum Interruption {
     static let signal = Latch()
 
     package static func install() {
-        // The first access makes the flag; a signal handler must not do that.
+        // The first access initializes the flag, which a signal handler must not do.
         _ = Self.signal.value
         SignalHandling.install { _ in Interruption.signal.set() }
     }

@@ -1,9 +1,9 @@
-/// Everything that a drill left behind, from which reports are made.
+/// The results of a drill, from which reports are made.
 struct DrillRecord: Sendable {
     var scenario: Scenario
     var isShort = false
     var network = ""
-    /// Names of the nodes, by place.
+    /// Names of the nodes, by index.
     var nodeNames: [String] = []
     /// Seconds since the drill began.
     var loadBegan = 0.0
@@ -12,27 +12,27 @@ struct DrillRecord: Sendable {
     var faults: [FaultRecord] = []
     var roles: [RoleChange] = []
     var acknowledgements: [Acknowledgement] = []
-    /// Instances begun and acknowledged, by model.
+    /// Instances started and acknowledged, by model.
     var instances: [LoadModel: Int] = [:]
     var jobsCompleted = 0
     var messagesPublished = 0
     var repeats: [String: Int] = [:]
     var findings: [Finding] = []
-    /// What is gone as it was announced.
+    /// The announced losses that really occurred.
     var excused = AnnouncedLoss.Tally()
     /// Alarms that the scenario forbids, and that were raised.
     var falseAlarms: [String] = []
     var registers = RegisterCheck.Verdict(holds: true, text: "no registers")
     var registerOperations = 0
-    /// By node: what its state comes to; nil where it does not say.
+    /// Each node's state digest; nil if it reports none.
     var digests: [String?] = []
-    /// How many nodes have left the cluster for good, and are not asked.
+    /// The number of nodes that have left the cluster permanently, and are not queried.
     var absentNodes = 0
     var alarms: [FaultRecord.Proof] = []
     var quorum: [FaultRecord.Proof] = []
-    /// Processes that ended although nobody asked them to.
+    /// Processes that exited unexpectedly.
     var crashes: [String] = []
-    /// Why it was broken off; nil when it ran to its end.
+    /// Why it was aborted; nil if it ran to completion.
     var aborted: String?
 
     var timeline: Timeline {

@@ -9,24 +9,24 @@ final class DrillRun: Sendable {
     let stopwatch = Stopwatch()
     let ledger = Ledger()
     let recorder = RegisterRecorder()
-    /// No new work is begun.
+    /// Set to stop starting new work.
     let isClosing = Latch()
-    /// What is unanswered is given up.
+    /// Set to abandon pending requests.
     let isOver = Latch()
     let quorumChecks = QuorumChecks()
 
     private var scenario: Scenario { self.stage.scenario }
     private var cluster: DrillCluster { self.stage.cluster }
-    /// Longest time that faults may go on behind the planned end of the load, in seconds.
+    /// Longest time that faults may continue after the planned end of the load, in seconds.
     private static let overtime = 3_600.0
-    /// A drill with fewer acknowledged commands proves little, so its load goes on for up to `catchUpTime` seconds.
+    /// A drill with fewer acknowledged commands proves little, so its load continues for up to `catchUpTime` seconds.
     private static let fewestCommands = 60
     private static let catchUpTime = 30.0
 
     private init(_ stage: DrillStage, narrator: any DrillNarrator) {
         self.stage = stage
         self.narrator = narrator
-        // Unlike the ids of every other drill, also on a cluster that has seen some.
+        // Unique, also on a cluster that has run other drills.
         self.run = "drill\(UInt64(MonotonicClock.nanoseconds()) % 1_000_000_007)"
     }
 
@@ -207,7 +207,7 @@ final class DrillRun: Sendable {
     }
 
     /// How many of the drill's instances are active; nil when no node can say.
-    /// - Parameter keys: asked behind the search, so that nothing found is too new to be known.
+    /// - Parameter keys: called after the search, so that nothing found is too new to be known.
     private func activeInstances(of keys: () -> Set<String>) -> Int? {
         let filter = ["state": JSONValue.string("ACTIVE")]
         for address in self.cluster.addresses.all {
@@ -302,7 +302,7 @@ final class DrillRun: Sendable {
         }
     }
 
-    /// What each node's state comes to, once all tell of the same entry, and that is behind all that the load did.
+    /// Each node's state digest, once all report the same entry and that entry is later than the whole load.
     private func digests() -> [String?] {
         var comparison = DigestComparison()
         _ = waitFor(seconds: 10, every: 0.1) {
@@ -325,7 +325,7 @@ final class DrillRun: Sendable {
         }
     }
 
-    /// Ends that nobody asked for. A trapping element is meant to end processes; a full disk may, gracefully.
+    /// Unexpected exits. A trapping element is meant to crash processes, and a full disk may shut them down gracefully.
     private func crashes() -> [String] {
         let kinds = Set(self.scenario.faults.map { $0.kind })
         if kinds.contains(.trap) { return [] }

@@ -133,7 +133,7 @@ final class DrillStage: Sendable {
         }
     }
 
-    /// Who runs where.
+    /// Each node's process, address and data folder.
     var introductions: [DrillEvent.NodeIntroduction] {
         (0..<self.cluster.count).map { node in
             DrillEvent.NodeIntroduction(
@@ -145,7 +145,7 @@ final class DrillStage: Sendable {
         }
     }
 
-    /// Deploys the models, and begins the instance whose variables are the registers.
+    /// Deploys the models, and starts the instance whose variables are the registers.
     /// - Returns: its key; nil when the scenario has no registers.
     func prepare(run: String, stopwatch: Stopwatch) throws -> String? {
         var client = RetryingClient(
@@ -184,7 +184,7 @@ final class DrillStage: Sendable {
     private func addBallast(run: String, _ client: inout RetryingClient) throws {
         guard self.ballastCount > 0 else { return }
         _ = try Self.require(&client, .deployment("ballast.bpmn", LoadModels.ballastXML), "the deployment of ballast")
-        // Text that does not shrink much.
+        // Text that compresses poorly.
         var random = SplitMix64(seed: 1)
         let text = String(decoding: (0..<250_000).map { _ in UInt8(48 + random.next(below: 43)) }, as: UTF8.self)
         let body = JSONValue(members: [
@@ -234,7 +234,7 @@ final class DrillStage: Sendable {
         return workers
     }
 
-    /// Ends everything and leaves the machine as it was.
+    /// Stops everything and leaves the machine as it was.
     func takeDown() {
         if !self.isForeign { self.cluster.stopAll() }
         self.network.close()

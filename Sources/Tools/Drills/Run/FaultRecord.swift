@@ -1,6 +1,6 @@
-/// One strike of a fault: what was done when, and how it is known that it took effect.
+/// One injection of a fault: what was done when, and the evidence that it took effect.
 package struct FaultRecord: Hashable, Sendable {
-    /// Something seen from outside.
+    /// An observation from outside.
     package struct Proof: Hashable, Sendable {
         package var text: String
         package var holds: Bool
@@ -12,9 +12,9 @@ package struct FaultRecord: Hashable, Sendable {
     }
 
     package var kind: FaultKind
-    /// To whom, in words.
+    /// A description of the target.
     package var target: String
-    /// Places of the nodes, from 0.
+    /// Indexes of the nodes, from 0.
     package var nodes: [Int]
     /// Seconds since the drill began.
     package var began: Double

@@ -1,7 +1,7 @@
 import ProcessKit
 import Synchronization
 
-/// Lets faults strike when their time has come. Each plan has a thread of its own, so that faults may overlap.
+/// Injects faults when they are due. Each plan has its own thread, so that faults may overlap.
 final class FaultSchedule: Sendable {
     private let injector: FaultInjector
     private let records = Mutex<[FaultRecord]>([])
@@ -33,7 +33,7 @@ final class FaultSchedule: Sendable {
             let record = self.injector.strike(plan)
             self.records.withLock { $0.append(record) }
             if plan.times > 1 { self.injector.say("\(plan.kind.rawValue) \(number) of \(plan.times) is over") }
-            // What could not be undone makes everything behind it meaningless.
+            // After a fault that could not be undone, further ones would be meaningless.
             if record.failure != nil { return }
             if number < plan.times { self.injector.last(plan.every) }
         }
@@ -46,7 +46,7 @@ final class FaultSchedule: Sendable {
         }
     }
 
-    /// Whether all have struck; blocks at most this long.
+    /// Whether all faults have finished; blocks at most this long.
     func isOver(seconds: Double) -> Bool { self.threads.join(seconds: seconds) }
 
     var all: [FaultRecord] { self.records.withLock { $0 }.sorted { $0.began < $1.began } }

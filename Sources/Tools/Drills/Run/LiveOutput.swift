@@ -1,8 +1,7 @@
 import Glibc
 import Synchronization
 
-/// Lines for who watches a drill, on standard error, with the time; on a terminal also a line that is always the
-/// newest.
+/// Prints timestamped progress to standard error, and on a terminal also a status line.
 final class LiveOutput: DrillNarrator {
     private let stopwatch: Mutex<Stopwatch>
     private let isTerminal: Bool

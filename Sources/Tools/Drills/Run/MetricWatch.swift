@@ -32,7 +32,7 @@ final class MetricWatch: Sendable {
         }
     }
 
-    /// Looks at every node that answers.
+    /// Samples every node that responds.
     func sample() {
         for (node, address) in self.addresses.all.enumerated() {
             guard let reply = try? HTTPConnection.send(.get("/metrics"), to: address, timeoutSeconds: 1) else {

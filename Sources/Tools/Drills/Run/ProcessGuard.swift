@@ -2,7 +2,7 @@ import Glibc
 import ProcessKit
 import Synchronization
 
-/// A small process that outlives a drill which was killed, and ends what the drill started.
+/// A small process that outlives a killed drill, and kills the processes that the drill started.
 package final class ProcessGuard: Sendable {
     private let process: ChildProcess
 
@@ -18,15 +18,14 @@ package final class ProcessGuard: Sendable {
 
     func watch(_ identifier: Int32) { self.process.tell(String(identifier)) }
 
-    /// The drill has ended everything itself.
+    /// The drill has cleaned up by itself.
     func dismiss() {
         self.process.tell("done")
         self.process.closeInput()
         _ = self.process.waitForEnd(seconds: 5)
     }
 
-    /// The guard's own work: reads process ids, one a line, and ends them when there is no more to read and nobody said
-    /// `done`.
+    /// The guard's main loop. Reads process ids, one a line, and kills them if the input ends without `done`.
     package static func run() {
         var identifiers: [Int32] = []
         while let line = readLine() {
@@ -34,7 +33,7 @@ package final class ProcessGuard: Sendable {
             if let identifier = Int32(line) { identifiers.append(identifier) }
         }
         for identifier in identifiers {
-            // Another program may have the number by now.
+            // The process id may have been reused.
             let command = Files.text("/proc/\(identifier)/cmdline") ?? ""
             if command.contains("serve"), command.contains("--data") { kill(identifier, SIGKILL) }
         }

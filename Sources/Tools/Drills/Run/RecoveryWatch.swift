@@ -1,8 +1,8 @@
 import ProcessKit
 import Synchronization
 
-/// Passes on what is told, and tells in addition when the first command behind a fault was acknowledged. The numbers of
-/// the report do not come from here; they are computed from everything at the end.
+/// Forwards events to another narrator, and adds one when the first command after a fault is acknowledged. The report's
+/// figures do not come from here; they are computed at the end.
 final class RecoveryWatch: DrillNarrator {
     private let narrator: any DrillNarrator
     private let ledger: Ledger

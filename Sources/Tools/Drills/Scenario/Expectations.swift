@@ -1,4 +1,4 @@
-/// What must be true for a drill to pass. Whatever a scenario does not name is not judged, but measured all the same.
+/// What must be true for a drill to pass. Anything that a scenario does not name is measured but not checked.
 package struct Expectations: Hashable, Sendable {
     /// Longest allowed time from a fault to the next acknowledged command, in seconds: the median, and the worst.
     package var recoveryMedian: Double?
@@ -9,7 +9,7 @@ package struct Expectations: Hashable, Sendable {
     package var nothingLost: Bool
     /// Nothing was done more often than it should.
     package var nothingDoubled: Bool
-    /// What was read from registers is explained by one order of all operations.
+    /// The register history is linearizable.
     package var linearizable: Bool
     /// All replicas have the same state.
     package var digestsEqual: Bool
@@ -17,7 +17,7 @@ package struct Expectations: Hashable, Sendable {
     package var finishAll: Double
     /// Signs that operators must be able to see, each at least once on some node.
     package var alarms: [AlarmSign]
-    /// While a majority is away, commands are refused with words about the quorum, and stale reads are answered.
+    /// While a majority is down, commands are refused with a message about the quorum, and stale reads succeed.
     package var refusesWithoutQuorum: Bool
     /// Longest allowed time from a fault to its alarm, in seconds.
     package var detectionMaximum: Double?

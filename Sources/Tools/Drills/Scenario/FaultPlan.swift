@@ -1,13 +1,13 @@
-/// A fault and when it strikes.
+/// A fault and when it is injected.
 package struct FaultPlan: Hashable, Sendable {
     package var kind: FaultKind
     package var target: FaultTarget
     package var trigger: FaultTrigger
     /// How long it lasts until it is undone, in seconds.
     package var lasting: Double
-    /// How often it strikes.
+    /// How often it is injected.
     package var times: Int
-    /// Seconds from one strike being over (undone, and all nodes back) to the next.
+    /// Seconds from the end of one injection (undone, and all nodes back) to the next.
     package var every: Double
     /// One-way delay of a slow link, or delay of one write to a slow disk, in seconds.
     package var delay: Double
@@ -15,7 +15,8 @@ package struct FaultPlan: Hashable, Sendable {
     package var loss: Double
     /// How far a clock jumps, in seconds.
     package var shift: Double
-    /// What the slowest hundredth of other commands may take beside a run-away, or of runs to start, in seconds.
+    /// The limit in seconds on the p99 latency of other commands during a runaway, or on the p99 start delay of
+    /// scheduled runs.
     package var limit: Double
     /// How many bits flip at once.
     package var bits: Int = 0
@@ -23,7 +24,6 @@ package struct FaultPlan: Hashable, Sendable {
     package var total: Int = 0
 }
 
-/// What can be done to a cluster.
 package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     /// `kill -9`, then start again.
     case kill
@@ -39,7 +39,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case rollingRestart = "rolling-restart"
     /// The data folder is lost: the node leaves, and a new one joins in its place.
     case wipe
-    /// The leadership is handed to another node.
+    /// Leadership is transferred to another node.
     case transfer
     /// Nothing passes between the node and the others.
     case cut
@@ -53,11 +53,11 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case slowDisk = "slow-disk"
     /// The node's wall clock jumps.
     case clockJump = "clock-jump"
-    /// The node's certificates are over; later they are renewed and reloaded.
+    /// The node's certificates expire; later they are renewed and reloaded.
     case expireCertificate = "expire-certificate"
-    /// Strangers talk to the cluster port.
+    /// Invalid data is sent to the cluster port.
     case garbage
-    /// An element that ends every process that executes it.
+    /// An element that crashes every process that executes it.
     case trap
     /// Instances that never wait and never end.
     case runaway
@@ -71,8 +71,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case damageAtRest = "damage-at-rest"
     /// A node starts without its log, state and history, but under its identity.
     case amnesia
-    /// A node is killed within a sync and started again; then its power and the leader's goes, and what was not synced
-    /// is lost.
+    /// A node is killed during a sync and restarted. Then it and the leader lose power, and unsynced writes are lost.
     case powerCutAfterKill = "power-cut-after-kill"
     /// A node that is no founder joins, and replicas move to it.
     case join
@@ -80,7 +79,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case drain
     /// The node is removed while it runs.
     case retire
-    /// `kill -9` for good; after `lasting` the cluster makes the node's replicas anew.
+    /// `kill -9` without a restart; after `lasting` the cluster recreates the node's replicas.
     case lose
     /// Groups are added; a node is killed for `lasting` while slots move to them; then the last group is drained.
     case addGroups = "add-groups"
@@ -151,7 +150,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     }
 }
 
-/// To whom a fault is done; looked up when it strikes.
+/// The nodes that a fault affects, resolved when it is injected.
 package enum FaultTarget: Hashable, Sendable, CustomStringConvertible {
     case leader
     case follower

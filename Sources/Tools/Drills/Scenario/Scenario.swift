@@ -1,17 +1,17 @@
-/// What is rehearsed: a load, faults in it, and what is expected. Read from a file in `chaos/`.
+/// A drill's load, faults and expectations. Read from a file in `chaos/`.
 package struct Scenario: Hashable, Sendable {
     /// As many as a cluster may have: `GroupCounts.limit`, which drills do not import.
     package static let groupLimit = 1_024
 
     package var name: String
-    /// What is believed to be true, and is shown to be wrong when the drill fails.
+    /// The claim that the drill tests.
     package var hypothesis: String
-    /// What happens to whom, and how to end it early.
+    /// Describes the drill's impact, and how to stop it early.
     package var stop: String
     /// How many nodes the cluster has; one is a single server without a cluster.
     package var nodes: Int
     package var network: NetworkChoice
-    /// How long new work is begun, in seconds.
+    /// How long new work is started, in seconds.
     package var duration: Double
     package var load: LoadPlan
     package var faults: [FaultPlan]
@@ -20,7 +20,7 @@ package struct Scenario: Hashable, Sendable {
     package var serveOptions: [String]
     /// How many groups of instances the cluster is founded with.
     package var groups = 1
-    /// Empty, or where all nodes stand: the first ones at the first site, and so on.
+    /// The nodes' sites in order: the first nodes are at the first site, and so on. Empty without sites.
     package var sites: [SitePlan] = []
 
     /// By node, counted from 0; empty without sites.
@@ -53,7 +53,7 @@ package struct Scenario: Hashable, Sendable {
     }
 }
 
-/// Nodes that stand, and may fail, together.
+/// Nodes at one site, which may fail together.
 package struct SitePlan: Hashable, Sendable {
     package var name: String
     package var nodes: Int
@@ -74,7 +74,7 @@ package enum NetworkChoice: String, CaseIterable, Hashable, Sendable {
     case relays
 }
 
-/// A scenario as it stands in its file, with its variant for a quick run.
+/// A scenario as written in its file, with its variant for a quick run.
 package struct ScenarioFile: Hashable, Sendable {
     package var scenario: Scenario
     package var short: ShortVariant?
@@ -103,7 +103,8 @@ package enum LoadModel: String, CaseIterable, Hashable, Sendable {
     case retries
     /// Like `timer`, but whoever creates it waits for its result.
     case awaited
-    /// Like `message`, but for seconds either the message is kept or the instance waits; then it listens for a double.
+    /// Like `message`, but the message is buffered or the instance waits for some seconds. It then listens for a
+    /// duplicate.
     case mailbox
 
     /// Whether the load publishes a message for each instance.
@@ -114,7 +115,7 @@ package enum LoadModel: String, CaseIterable, Hashable, Sendable {
 package struct LoadPlan: Hashable, Sendable {
     /// New instances per second, by model.
     package var instancesPerSecond: [LoadModel: Double]
-    /// Threads that begin instances; spread over the nodes.
+    /// Threads that start instances; spread over the nodes.
     package var clients: Int
     /// Worker processes per node.
     package var workersPerNode: Int
@@ -122,7 +123,7 @@ package struct LoadPlan: Hashable, Sendable {
     package var registers: Int
     /// Threads per node that read and write registers.
     package var registerClientsPerNode: Int
-    /// Pause of a register client behind each operation, in seconds.
+    /// Pause of a register client after each operation, in seconds.
     package var registerPause: Double
     /// Variables of instances that are there before the load begins, and wait all the time.
     package var ballastMegabytes = 0

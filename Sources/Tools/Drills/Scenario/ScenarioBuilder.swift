@@ -181,7 +181,7 @@ enum ScenarioBuilder {
         )
     }
 
-    /// What is right by itself, but not together.
+    /// Checks combinations of settings that are each valid alone.
     private static func check(_ scenario: Scenario, faultNodes: DocumentNode) throws(ScenarioError) {
         for (fault, node) in zip(scenario.faults, try faultNodes.items(limit: 16)) {
             if fault.kind.needsLinks, scenario.network == .plain {

@@ -43,7 +43,7 @@ package enum ScenarioReader {
         return try ScenarioBuilder.file(DocumentNode(node: root, file: file))
     }
 
-    /// What no scenario needs and what a parser could run into trouble with: deep nesting and references.
+    /// Finds deep nesting and references, which no scenario needs and which could overload the parser.
     private static func excess(in text: String) -> (Int, String)? {
         var brackets = 0
         for (index, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {

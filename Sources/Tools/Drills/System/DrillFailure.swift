@@ -6,7 +6,7 @@ package struct DrillFailure: Error, Hashable, Sendable, CustomStringConvertible 
 
     package init(_ description: String) { self.description = description }
 
-    /// What the last system call did not do.
+    /// The failure of a system call.
     static func system(_ what: String, _ number: Int32) -> DrillFailure {
         DrillFailure("Expected to \(what), but got: \(SystemText.message(number))")
     }

@@ -1,6 +1,5 @@
 import Glibc
 
-/// What the process does with signals.
 enum SignalHandling {
     /// Calls `handler` for SIGINT, SIGTERM and SIGHUP; a broken pipe becomes an ordinary error.
     static func install(_ handler: @escaping @convention(c) (Int32) -> Void) {

@@ -10,7 +10,7 @@ enum StandardError {
     }
 }
 
-/// The result, as far as it is not flushed by itself.
+/// Flushes buffered output.
 enum StandardOutput {
     static func flush() { fflush(nil) }
 }

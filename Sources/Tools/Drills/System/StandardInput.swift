@@ -1,6 +1,6 @@
 import Glibc
 
-/// The pipe by which a drill tells its processes that it is over, even when it was killed.
+/// The pipe whose closing tells a drill's child processes that it has exited, even if it was killed.
 enum StandardInput {
     /// Blocks until standard input ends.
     static func waitForEnd() {
