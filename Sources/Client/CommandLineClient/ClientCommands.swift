@@ -2,9 +2,9 @@ package import ArgumentParser
 
 /// Runs a command line, and turns its errors into messages and exit codes.
 ///
-/// Exit codes: 0 done; 1 the server refused, or `status` found the cluster unhealthy or away; 2 wrong arguments, files
-/// or JSON; 3 the server cannot be reached or serve, surely nothing was done; 4 the outcome is unknown; 130 ended by a
-/// second interrupt; 141 the reader of the output is gone.
+/// Exit codes: 0 done; 1 the server refused, or `status` found the cluster unhealthy or unreachable; 2 wrong arguments,
+/// files or JSON; 3 the server cannot be reached or serve, certainly nothing was done; 4 the outcome is unknown; 130
+/// ended by a second interrupt; 141 the reader of the output is gone.
 package enum ClientCommands {
 
     /// Runs a command that reads files of this machine: a failure becomes a message on standard error, as of all
@@ -30,7 +30,7 @@ package enum ClientCommands {
         return code == .validationFailure ? ExitCode(ClientFailure.Code.usage.rawValue) : code
     }
 
-    /// Parses the process's arguments with `root`, runs the command and ends the process with a documented exit code.
+    /// Parses the process's arguments with `root`, runs the command and exits with a documented exit code.
     package static func main(_ root: any ParsableCommand.Type) async -> Never {
         do {
             var command = try root.parseAsRoot()

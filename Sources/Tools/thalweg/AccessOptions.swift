@@ -67,7 +67,7 @@ struct AccessOptions: ParsableArguments {
         }
     }
 
-    /// Refuses an address on which strangers would be served.
+    /// Rejects an address on which unauthenticated remote clients would be served.
     func check(host: String, login: LoginOptions) throws {
         guard !insecure, tlsClientCa == nil, !login.auth || tlsCert == nil, !Self.isLoopback(host) else { return }
         let danger =
@@ -101,7 +101,7 @@ struct AccessOptions: ParsableArguments {
     }
 
     private func limits() throws -> HTTPAPIConfiguration.Limits {
-        // Without file handles for its log and its state the node would stop.
+        // Reserves file descriptors for the log and the state, without which the node would stop.
         let room = sysconf(Int32(_SC_OPEN_MAX)) / 4 * 3
         if let maxConnections, maxConnections > room {
             throw ValidationError(

@@ -4,7 +4,7 @@ import Node
 import ServiceLifecycle
 import Synchronization
 
-/// Ends a single server gracefully when `cluster open` asks for it, so that it can start anew as a cluster's node.
+/// Shuts a single server down gracefully when `cluster open` asks for it, so that it can restart as a cluster node.
 final class OpeningWatch: Service {
     private let node: ThalwegNode
     private let data: String
@@ -19,7 +19,7 @@ final class OpeningWatch: Service {
         self.logger = logger
     }
 
-    /// Nil unless the server has ended for that, and nobody has told it to stop meanwhile.
+    /// Nil unless the server has shut down for that reason, and no stop was requested meanwhile.
     var restart: RestartInPlace? { stop.isRequested ? nil : state.withLock { $0 } }
 
     func run() async throws {

@@ -1,22 +1,22 @@
 import Foundation
 import Glibc
 
-/// Lets the server start anew in the same process, without closing its port: clients wait instead of being refused, and
-/// a service manager notices nothing.
+/// Restarts the server in the same process, without closing its port: clients wait instead of being refused, and a
+/// service manager notices nothing.
 struct RestartInPlace: Sendable {
     private static let variable = "THALWEG_INHERITED_SOCKET"
 
     /// A second handle of the listening socket, which keeps it open when the server closes its own.
     private let socket: Int32
 
-    /// Holds on to the socket that listens on this port; nil if there is none.
+    /// Duplicates the socket that listens on this port; nil if there is none.
     init?(port: Int) {
         let listener = Self.descriptors.first { Self.listeningPort(of: $0) == port }
         guard let copy = listener.map({ dup($0) }), copy >= 0 else { return nil }
         socket = copy
     }
 
-    /// The socket that this process held on to before it started anew; nil at an ordinary start.
+    /// The socket inherited from before the restart; nil at an ordinary start.
     static func takeSocket() -> Int32? {
         guard let text = getenv(variable), let socket = Int32(String(cString: text)) else { return nil }
         unsetenv(variable)
@@ -30,7 +30,7 @@ struct RestartInPlace: Sendable {
             _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
         }
         setenv(Self.variable, String(socket), 1)
-        // The new program would keep the signals blocked that this thread does not take.
+        // The new program would inherit this thread's blocked signals.
         var none = sigset_t()
         sigemptyset(&none)
         pthread_sigmask(SIG_SETMASK, &none, nil)

@@ -5,7 +5,7 @@ import Node
 import ServiceLifecycle
 import UnixSignals
 
-/// Hands leadership to other nodes when the server is told to stop.
+/// Transfers leadership to other nodes when the server shuts down.
 struct LeadershipHandover: Service {
     var node: ThalwegNode
 
@@ -15,7 +15,7 @@ struct LeadershipHandover: Service {
     }
 }
 
-/// Writes what is left for the audit log when the last request has been answered.
+/// Flushes the audit log after the last request has completed.
 struct LastAuditEntries: Service {
     var gate: Gatekeeper?
 

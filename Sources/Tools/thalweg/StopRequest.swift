@@ -3,13 +3,13 @@ import Glibc
 import Logging
 import Synchronization
 
-/// Takes SIGTERM and SIGINT from the first moment of `serve`, so that a server that is told to stop while it starts
-/// ends as any other does: with a goodbye to its cluster, and with exit code 0.
+/// Handles SIGTERM and SIGINT from the first moment of `serve`, so that a server that is stopped while it starts still
+/// shuts down gracefully: it notifies its cluster and exits with code 0.
 final class StopRequest: Sendable {
-    /// How long a start may go on after the signal. Then it is abandoned, which is as safe as any crash.
+    /// How long startup may continue after the signal. Then it is abandoned, which is as safe as any crash.
     private static let startPatience = DispatchTimeInterval.seconds(5)
 
-    /// Ends once the server both listens and was told to stop.
+    /// Finishes once the server is listening and a stop was requested.
     let due: AsyncStream<Never>
     private let continuation: AsyncStream<Never>.Continuation
     private let state = Mutex((isRequested: false, isListening: false))
@@ -20,7 +20,7 @@ final class StopRequest: Sendable {
         // Until the server listens there is nothing to reload.
         signal(SIGHUP) { _ in }
         for number in [SIGTERM, SIGINT] {
-            // For the moment that the source takes to register.
+            // Covers the moment until the source is registered.
             signal(number) { _ in _exit(0) }
             sources.withLock { sources in
                 let source = DispatchSource.makeSignalSource(signal: number, queue: .global())

@@ -1,6 +1,6 @@
 import JSON
 
-/// Where a server is and who asks it, as far as one source says: the options, the environment or a saved context.
+/// A server address and credentials from one source: the options, the environment or a saved context.
 struct ClientContext: Equatable, Sendable {
     var url: String?
     var authorityFile: String?
@@ -20,7 +20,7 @@ struct ClientContext: Equatable, Sendable {
         ]
     }
 
-    /// This one, with its gaps filled from `other`. A secret is only taken for the user whose it is.
+    /// This one, with its gaps filled from `other`. A secret is only taken for the user that it belongs to.
     func over(_ other: ClientContext) -> ClientContext {
         var other = other
         if self.user != nil || self.token != nil { other.token = nil }

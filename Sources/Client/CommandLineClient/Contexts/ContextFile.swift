@@ -17,8 +17,9 @@ struct ContextFile: Equatable, Sendable {
         return SystemInfo.environment("THALWEG_CONFIG") ?? folder.map { "\($0)/thalweg/contexts.json" }
     }
 
-    /// What a command goes by: its options, then a context that was named, the environment, and the current context.
-    /// That one only counts for its own nodes, so that its secrets never go to another server.
+    /// A command's effective context. In order of precedence: its options, a named context, the environment, and the
+    /// current context. The current context applies only to its own nodes, so that its secrets never go to another
+    /// server.
     func choose(
         named name: String?,
         options: ClientContext,
@@ -61,7 +62,7 @@ struct ContextFile: Equatable, Sendable {
         return file
     }
 
-    /// Replaces the file in one step, by one that nobody else could ever read.
+    /// Replaces the file atomically, with one that was never readable by others.
     func save(_ path: String? = standardPath) throws {
         guard let path else {
             throw ClientFailure.usage("there is no place to save contexts; set HOME or THALWEG_CONFIG")

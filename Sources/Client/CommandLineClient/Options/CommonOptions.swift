@@ -75,7 +75,7 @@ package struct CommonOptions: ParsableArguments {
         return try chosen.settings()
     }
 
-    /// Tells a failure: one sentence, or one JSON object under `--json`.
+    /// Reports a failure: one sentence, or one JSON object under `--json`.
     package static func report(_ failure: ClientFailure, isJSON: Bool) {
         guard !failure.message.isEmpty else { return }
         Console.note(Self.text(of: failure, isJSON: isJSON))

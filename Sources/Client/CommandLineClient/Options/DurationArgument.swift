@@ -21,7 +21,7 @@ package struct DurationArgument: Equatable, Sendable {
     /// The length as a standard library duration.
     package var duration: Duration { .milliseconds(self.milliseconds) }
 
-    /// Reads `text`, or answers nil when it is no duration or longer than ``millisecondsLimit``.
+    /// Reads `text`, or returns nil if it is not a duration or longer than ``millisecondsLimit``.
     package init?(parsing text: String) {
         guard let parsed = DurationText.milliseconds(text) else { return nil }
         self.milliseconds = parsed

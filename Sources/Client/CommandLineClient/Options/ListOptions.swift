@@ -3,7 +3,7 @@ package import JSON
 
 /// `--limit`, `--all`, `--stale` and `--watch`, for the commands that list.
 package struct ListOptions: ParsableArguments {
-    /// What one request asks for while everything is streamed.
+    /// The page size when all items are streamed.
     static let streamedPageLimit = 500
 
     @Option(help: "Show at most this many, newest first.")
@@ -39,7 +39,7 @@ package struct ListOptions: ParsableArguments {
 
 /// How one kind of item looks in a list.
 package struct ListFormat: Sendable {
-    /// What is said when there is none: "no incidents".
+    /// The text for an empty list, such as "no incidents".
     let emptyText: String
     package let columns: [Table.Column]
     package let cells: @Sendable (JSONValue) -> [String]

@@ -20,7 +20,7 @@ final class CapturedOutput: Sendable {
     let page = Mutex(WatchedPage())
 }
 
-/// One look at what is watched.
+/// One refresh of a watched command's output.
 struct WatchedPage: Equatable, Sendable {
     var lines: [String] = []
     var notes: [String] = []
@@ -38,7 +38,8 @@ struct WatchedPage: Equatable, Sendable {
 }
 
 extension Session {
-    /// Runs `show` once, or with `--watch` every second. Only a failure at first ends it: a node may come back.
+    /// Runs `show` once, or every second with `--watch`. Only a failure of the first run is fatal, since a node may
+    /// come back.
     func watching(_ watch: WatchOption, _ show: () async throws -> Void) async throws {
         guard watch.isOn else { return try await show() }
         var earlier: WatchedPage?

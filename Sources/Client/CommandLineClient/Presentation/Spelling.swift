@@ -8,7 +8,7 @@ package enum Spelling {
         NearestWord.hint(for: word, among: words)
     }
 
-    /// What to say about the first of these arguments that should name a command and does not; nil if there is none.
+    /// A message about the first argument that should name a command and does not; nil if there is none.
     static func unknownCommand(in arguments: [String], of root: any ParsableCommand.Type) -> String? {
         var (command, path) = (root, [root._commandName])
         for word in arguments.prefix(while: { !$0.hasPrefix("-") && $0 != "help" }) {
@@ -28,7 +28,7 @@ package enum Spelling {
             let hint =
                 nested.count == 1
                 ? "Did you mean '\(nested[0])'?" : self.hint(for: word, among: shown.map { $0._commandName })
-            // The word may be an argument of the command that is taken when none is named.
+            // The word may be an argument of the default subcommand.
             guard !children.isEmpty, hint != nil || command.configuration.defaultSubcommand == nil else { return nil }
             let name = path.joined(separator: " ")
             return "'\(name)' has no command '\(TerminalText.sanitized(word))'. \(hint ?? "See '\(name) --help'.")"

@@ -1,23 +1,23 @@
 import ClusterCertificates
 
-/// A table for people: columns as wide as their content.
+/// A text table whose columns are as wide as their content.
 ///
-/// On a terminal, times are ages. Where that is too narrow, first the message gets lines of its own, then the columns
-/// go that can be spared, and only then are texts cut. Keys are what an operator copies into the next command, so they
-/// are never cut, even when the line then runs over the edge.
+/// On a terminal, times are shown as ages. If the terminal is too narrow, the message first moves to its own lines,
+/// then optional columns are dropped, and only then is text truncated. Keys are never truncated, even if the line
+/// overflows, because operators copy them into the next command.
 package struct Table: Equatable, Sendable {
     /// One column: heading and how its cells behave.
     package struct Column: Equatable, Sendable {
         let title: String
         let kind: Kind
-        /// When it is left out for lack of room: the lowest first; nil never.
+        /// The order in which columns are dropped for lack of space, lowest first; nil for never.
         var dropRank: Int?
 
         /// How cells of a column are laid out.
         enum Kind: Equatable, Sendable {
             /// An identifier; left-aligned and never shortened.
             case key
-            /// Ordinary text; left-aligned, shortened with `…` when room is scarce.
+            /// Ordinary text; left-aligned, shortened with `…` when space is scarce.
             case text
             /// A number; right-aligned and never shortened.
             case number
@@ -36,7 +36,7 @@ package struct Table: Equatable, Sendable {
         package func dropped(_ rank: Int) -> Column { Column(title: self.title, kind: self.kind, dropRank: rank) }
     }
 
-    /// What is shown where. Further pages of a list keep that of the first.
+    /// The columns' widths. Further pages of a list keep the layout of the first.
     struct Layout: Equatable, Sendable {
         /// Nil shows everything as it is.
         let terminalWidth: Int?

@@ -1,9 +1,9 @@
 import ClusterCertificates
 
-/// What a text needs before it may be shown on a terminal: control characters out, width known, length bounded.
+/// Prepares text for a terminal: removes control characters, measures its width and limits its length.
 ///
-/// Everything a server answers is somebody's input; an escape sequence in a variable must not repaint the operator's
-/// screen.
+/// A server's response may contain untrusted input, and an escape sequence in a variable must not repaint the
+/// operator's screen.
 package enum TerminalText {
     /// `text` with every control character (and the invisible direction marks) replaced by a space.
     package static func sanitized(_ text: String) -> String {

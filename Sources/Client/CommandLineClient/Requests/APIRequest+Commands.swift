@@ -12,7 +12,7 @@ extension APIRequest {
         )
     }
 
-    /// `awaitTimeout` nil: answer as soon as the instance exists.
+    /// With a nil `awaitTimeout`, the server responds as soon as the instance exists.
     package static func start(
         processID: String,
         version: Int?,
@@ -33,7 +33,7 @@ extension APIRequest {
             path: "/process-instances",
             body: .json(body.value),
             idempotencyKey: idempotencyKey,
-            // The server's own deadline should strike first, because its answer says more.
+            // The server's deadline should expire first, because its response says more.
             timeout: awaitTimeout.map { $0 + .seconds(10) } ?? .seconds(30),
             subject: "process \(processID)"
         )
@@ -136,7 +136,7 @@ extension APIRequest {
 
 /// The requests of a job worker.
 extension APIRequest {
-    /// Asks for up to `count` jobs. `longPoll` nil: answer at once, also when there is none.
+    /// Requests up to `count` jobs. With a nil `longPoll`, the server responds immediately.
     static func activateJobs(_ query: JobQuery, count: Int, longPoll: Duration?) -> APIRequest {
         var body = JSONFields()
         body["type"] = .string(query.type)
@@ -158,14 +158,14 @@ extension APIRequest {
         )
     }
 
-    /// Lets the activation end so long from now, if it is still the job's last.
+    /// Sets the activation to expire this long from now, if it is still the job's latest.
     package static func setTimeout(_ timeout: Duration, of job: ActivatedJob) -> APIRequest {
         var body = JSONFields(texts: ["jobLeaseToken": job.leaseToken])
         body["changeset"] = JSONValue(members: ["timeout": .integer(timeout.wholeMilliseconds)])
         return APIRequest(.patch, "jobs", job.key, body: body, about: "job \(job.key)")
     }
 
-    /// Tells the server how a job ended. Under its idempotency key it can be repeated after a lost answer.
+    /// Reports a job's outcome. Its idempotency key allows a retry after a lost response.
     static func report(_ outcome: JobOutcome, for job: ActivatedJob) -> APIRequest {
         var body = JSONFields()
         let action: String

@@ -13,8 +13,8 @@ extension APIRequest {
         "/variables/", "/signal-subscriptions/", "/audit-logs/", "/decision-definitions/",
     ]
 
-    /// The same request within one tenant: what it makes, activates, finds or changes by a filter. A key names its
-    /// tenant by itself.
+    /// The same request restricted to one tenant, for what it creates, activates, finds or changes by a filter. A key
+    /// already implies its tenant.
     package func within(tenant: String) -> APIRequest {
         guard case .json(.object(var body)) = self.body else { return self }
         if Self.tenantCommands.contains(self.path) {

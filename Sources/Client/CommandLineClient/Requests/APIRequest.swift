@@ -1,7 +1,7 @@
 package import JSON
 import ProcessKit
 
-/// One request to the public REST API, complete but for the server's address: what is tested without a network.
+/// One request to the public REST API, without the server's address, so that it can be tested without a network.
 package struct APIRequest: Equatable, Sendable {
     /// The HTTP methods the client uses.
     package enum Method: String, Equatable, Sendable {
@@ -15,7 +15,6 @@ package struct APIRequest: Equatable, Sendable {
     package static let standardRoot = "/v2"
     package static let ownRoot = "/thalweg/v1"
 
-    /// What is sent after the head.
     package enum Body: Equatable, Sendable {
         case none
         case json(JSONValue)
@@ -23,23 +22,23 @@ package struct APIRequest: Equatable, Sendable {
     }
 
     let method: Method
-    /// What stands before the path: Camunda 8's API, or what Thalweg adds to it.
+    /// The path's prefix: Camunda 8's API, or Thalweg's own.
     package var root = APIRequest.standardRoot
     /// Path below the root, percent-encoded, beginning with a slash.
     package let path: String
     package var body: Body = .none
-    /// A repetition of the request under the same key is answered, not executed again.
+    /// A retry with the same key gets the original result, and is not executed again.
     package var idempotencyKey: String? = nil
     /// The ETag that the latest version of an object must have.
     package var ifMatch: String? = nil
-    /// How long the answer may take before its fate is called unknown; for a transfer, how long nothing may move.
+    /// The response timeout, after which the outcome is unknown. For a transfer, the idle timeout.
     package var timeout: Duration = .seconds(30)
 
     /// In place of the connection's.
     package var credentials: Credentials? = nil
     /// Whether `--tenant` does not apply.
     package var isForAllTenants = false
-    /// Whether the node may answer from what it has, without asking the leader.
+    /// Whether the node may respond from its local state, without asking the leader.
     var isStale = false
     /// Whether `--tenant` adds `tenantId` to the filter in the body.
     package var filtersByTenant = false
@@ -69,7 +68,7 @@ package struct APIRequest: Equatable, Sendable {
         self.subject = subject
     }
 
-    /// Whether it changes nothing, and so may be sent again whatever became of it.
+    /// Whether it changes nothing, and so is always safe to retry.
     var isRead: Bool {
         self.method == .get || self.method == .post && self.path.prefix { $0 != "?" }.hasSuffix("/search")
     }

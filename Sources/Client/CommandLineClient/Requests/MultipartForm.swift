@@ -19,7 +19,7 @@ package struct MultipartForm: Equatable, Sendable {
         self.tenantID = tenantID
     }
 
-    /// A boundary that occurs in none of the files: a fixed word with the first free number behind it.
+    /// A boundary that occurs in none of the files: a fixed word followed by the first free number.
     var boundary: String {
         var number = 0
         while true {

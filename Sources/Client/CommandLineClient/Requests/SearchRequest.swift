@@ -3,7 +3,7 @@ import ProcessKit
 
 /// A search on one of the API's collections: filter, order and page.
 package struct SearchRequest: Equatable, Sendable {
-    /// What a page may hold at most, by the API.
+    /// The API's maximum page size.
     package static let pageLimit = 10_000
 
     /// The collection's path, such as `/process-instances`.
@@ -38,7 +38,7 @@ package struct SearchRequest: Equatable, Sendable {
         self.filtersByTenant = filtersByTenant
     }
 
-    /// The request for one page of at most `limit` items behind `cursor` (nil: the first page).
+    /// The request for one page of at most `limit` items after `cursor` (nil: the first page).
     package func page(limit: Int, after cursor: String? = nil) -> APIRequest {
         var page = JSONFields()
         page["limit"] = .integer(min(max(limit, 1), Self.pageLimit))
@@ -64,17 +64,17 @@ package struct SearchRequest: Equatable, Sendable {
     }
 }
 
-/// One page of a search's answer.
+/// One page of a search's response.
 package struct SearchPage: Equatable, Sendable {
     package var items: [JSONValue]
     /// How many items match in all, as far as the server counted.
     package let totalItems: Int
     /// True when the server stopped counting.
     let hasMoreTotalItems: Bool
-    /// The cursor behind the last item; nil when there is none.
+    /// The cursor after the last item; nil when there is none.
     package let endCursor: String?
 
-    /// Reads an answer; throws when it has no list of items.
+    /// Reads a response; throws when it has no list of items.
     package init(_ answer: JSONValue) throws(ClientFailure) {
         guard let items = answer.member("items")?.arrayValue else {
             throw ClientFailure.refused(
@@ -88,7 +88,7 @@ package struct SearchPage: Equatable, Sendable {
         self.endCursor = page?.member("endCursor")?.stringValue
     }
 
-    /// The cursor to go on with after this page of at most `limit` items, or nil when it was the last one.
+    /// The cursor to continue with after this page of at most `limit` items, or nil when it was the last one.
     func cursor(afterPageOf limit: Int) -> String? {
         self.items.count < limit ? nil : self.endCursor
     }

@@ -2,13 +2,13 @@
 package struct ClientFailure: Error, Equatable, Sendable {
     /// The kind of failure; its raw value is the process's exit code.
     package enum Code: Int32, Equatable, Sendable {
-        /// The server answered and refused, or what was asked for is not there.
+        /// The server rejected the request, or the resource does not exist.
         case refused = 1
         /// The arguments, a given file or the given JSON are wrong; nothing was sent.
         case usage = 2
-        /// The server could not be reached or had no leader; the request was surely not executed.
+        /// The server could not be reached or had no leader; the request was certainly not executed.
         case unavailable = 3
-        /// The request was sent, but its answer was lost: it may or may not have been executed.
+        /// The request was sent, but its response was lost: it may or may not have been executed.
         case unknown = 4
         /// Standard output was closed by its reader.
         case outputClosed = 141
@@ -19,9 +19,9 @@ package struct ClientFailure: Error, Equatable, Sendable {
     package let code: Code
     /// One clear sentence and what to do next.
     package let message: String
-    /// The HTTP status behind the failure, where the server answered.
+    /// The HTTP status, if the server responded.
     package var status: Int? = nil
-    /// The instance that was started all the same.
+    /// The instance that was started despite the failure.
     package var processInstanceKey: String? = nil
 
     package init(code: Code, message: String, status: Int? = nil, processInstanceKey: String? = nil) {
@@ -35,5 +35,5 @@ package struct ClientFailure: Error, Equatable, Sendable {
     package static func refused(_ message: String) -> ClientFailure { ClientFailure(code: .refused, message: message) }
 }
 
-/// An error of the code that reads or writes a transfer's content. It is passed on, not taken for a lost connection.
+/// An error of the code that reads or writes a transfer's content. It is rethrown, not treated as a lost connection.
 package protocol LocalFailure: Error {}

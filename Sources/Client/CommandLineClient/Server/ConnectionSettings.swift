@@ -31,7 +31,7 @@ package struct ConnectionSettings: Equatable, Sendable {
     }
 }
 
-/// How the client says who it is. Never taken from arguments, which are visible to every local user.
+/// The client's credentials. Never taken from arguments, which are visible to every local user.
 package enum Credentials: Equatable, Sendable {
     case none
     case bearer(String)

@@ -1,8 +1,8 @@
 import Synchronization
 
-/// Notices that the server of a transfer has fallen silent.
+/// The idle timeout of a transfer.
 final class IdleWatch: Sendable {
-    /// Looks are counted instead of time, so that a client that was stopped itself does not blame the server.
+    /// Counts checks instead of time, so that a client that was itself suspended does not blame the server.
     private static let looks = 10
 
     private let state = Mutex<(idleLooks: Int, excuses: Int)>((0, 0))

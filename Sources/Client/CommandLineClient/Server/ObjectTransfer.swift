@@ -43,9 +43,9 @@ package struct ObjectAddress: Sendable {
     }
 }
 
-/// One object on its way to or from a server, never whole in memory.
+/// Streams one object to or from a server, without holding all of it in memory.
 package final class ObjectTransfer: Sendable {
-    /// What a put says beside the content.
+    /// The options of an upload.
     package struct Terms {
         var contentType: String
         var metadata: JSONValue?
@@ -63,13 +63,13 @@ package final class ObjectTransfer: Sendable {
 
     /// A regular file as it was when a put began.
     struct Source: Equatable, Sendable {
-        /// Where its descriptor stood.
+        /// The descriptor's initial offset.
         let start: Int
-        /// From there on.
+        /// The size from that offset.
         let size: Int
         private let modified: [Int]
 
-        /// Nil for what is no regular file.
+        /// Nil unless it is a regular file.
         init?(_ descriptor: Int32) {
             var facts = stat()
             guard fstat(descriptor, &facts) == 0, facts.st_mode & S_IFMT == S_IFREG else { return nil }
@@ -113,7 +113,7 @@ package final class ObjectTransfer: Sendable {
     ///
     /// - Parameter source: nil for a pipe.
     func pieces(of descriptor: Int32, _ source: Source?) -> AsyncThrowingStream<ByteBuffer, any Error> {
-        // Its own count: the reader of an attempt that was given up may still be at work.
+        // Each attempt has its own position, because the reader of an abandoned attempt may still be running.
         let position = Mutex(0)
         return AsyncThrowingStream<ByteBuffer, any Error>(unfolding: {
             let before = position.withLock { $0 }
@@ -151,7 +151,7 @@ package final class ObjectTransfer: Sendable {
         }
         var request = request
         request.ifMatch = terms.ifMatch
-        // A sound node may wait a minute for the disks of the others.
+        // A healthy node may wait a minute for the disks of the others.
         request.timeout *= 3
         var fields = [("content-type", terms.contentType)]
         if let metadata = terms.metadata { fields.append(("thalweg-metadata", Self.ascii(metadata))) }

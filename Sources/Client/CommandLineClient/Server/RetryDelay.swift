@@ -4,11 +4,11 @@ package struct RetryDelay: Equatable, Sendable {
     package let first: Duration
     package let limit: Duration
 
-    /// For a request that was answered 503: about six seconds over all attempts.
+    /// For a request that got a 503: about six seconds over all attempts.
     package static let request = RetryDelay(first: .milliseconds(100), limit: .seconds(2))
-    /// How often a request answered 503 is sent at most.
+    /// The maximum number of attempts after a 503.
     package static let requestAttemptLimit = 7
-    /// And for how long: a server without a quorum takes its time to answer 503.
+    /// The time limit for those attempts, since a server without a quorum is slow to respond with 503.
     static let requestTimeLimit: Duration = .seconds(15)
     /// For a worker that has lost its server.
     package static let worker = RetryDelay(first: .milliseconds(200), limit: .seconds(10))
@@ -26,7 +26,7 @@ package struct RetryDelay: Equatable, Sendable {
     }
 }
 
-/// The attempts of one request that is answered 503.
+/// The attempts of one request that gets a 503.
 struct RequestRetries {
     private var attempt = 1
     private let deadline = ContinuousClock.now + RetryDelay.requestTimeLimit

@@ -1,6 +1,6 @@
 package import JSON
 
-/// An answer of the server: status and body bytes.
+/// A response's status and body.
 package struct ServerResponse: Equatable, Sendable {
     package let status: Int
     package let body: [UInt8]
@@ -18,10 +18,10 @@ package struct ServerResponse: Equatable, Sendable {
     }
 }
 
-/// What an answer means for the request.
+/// What a response means for the request.
 package enum ResponseJudgement: Equatable, Sendable {
     case success
-    /// 503: surely not executed, so it may be sent again.
+    /// 503: certainly not executed, so it may be retried.
     case retry(ClientFailure)
     case failure(ClientFailure)
 
@@ -35,7 +35,7 @@ package enum ResponseJudgement: Equatable, Sendable {
     }
 }
 
-/// The error body of the API (RFC 9457 problem details) and how it is told to the user.
+/// The error body of the API (RFC 9457 problem details) and its message for the user.
 package struct Problem: Equatable, Sendable {
     package let status: Int
     package let title: String

@@ -15,7 +15,7 @@ final class ServerRotation: Sendable {
         return Array(self.addresses[position...] + self.addresses[..<position])
     }
 
-    /// Moves on to the next node. Many requests that fail at the same one move on only once.
+    /// Advances to the next node. Many requests that fail on the same node advance only once.
     func leave(_ address: ServerAddress) {
         self.position.withLock { if self.addresses[$0] == address { $0 = ($0 + 1) % self.addresses.count } }
     }

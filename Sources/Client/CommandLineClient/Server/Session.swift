@@ -1,7 +1,7 @@
 package import JSON
 import ProcessKit
 
-/// What a running command works with.
+/// The connection and output settings of a running command.
 package struct Session: Sendable {
     package let connection: ServerConnection
     package let terminal: Terminal
@@ -16,7 +16,7 @@ package struct Session: Sendable {
         }
     }
 
-    /// Runs `work`; when it takes longer than a second and a terminal watches, says so on standard error, unless
+    /// Runs `work`. If it takes longer than a second, shows progress on standard error when that is a terminal, unless
     /// `isQuiet`.
     package func withProgress<Result: Sendable>(
         _ label: @escaping @Sendable () -> String,
@@ -56,7 +56,7 @@ extension Session {
         return request
     }
 
-    /// Sends a change, and says that it was made.
+    /// Sends a change and prints a confirmation.
     package func change(_ request: APIRequest, saying text: String) async throws {
         let answer = try await self.connection.send(request)
         try self.show(answer.isNull ? JSONFields(texts: ["result": text]).value : answer) {
@@ -64,7 +64,7 @@ extension Session {
         }
     }
 
-    /// Says that a command without an answer of its own was carried out.
+    /// Prints a confirmation for a command whose response has no body.
     package func confirm(_ keyName: String, _ key: KeyArgument, _ result: String, _ text: String) throws(ClientFailure)
     {
         var fields = JSONFields()
@@ -73,8 +73,8 @@ extension Session {
         try self.show(fields.value) { [TerminalText.sanitized(text)] }
     }
 
-    /// Carries out `action` for each key in order. A refused one does not keep the others from their turn; the first
-    /// failure decides the exit code. What makes all others pointless (no server, unknown outcome) ends at once.
+    /// Runs `action` for each key in order. A rejected key does not stop the others, and the first failure decides the
+    /// exit code. An unreachable server or an unknown outcome stops immediately.
     package func forEach(_ keys: [KeyArgument], _ action: (KeyArgument) async throws -> Void) async throws {
         var firstFailure: ClientFailure?
         for key in keys {
@@ -86,7 +86,7 @@ extension Session {
             }
         }
         guard let firstFailure else { return }
-        // Already told above when there were several.
+        // With several keys, the failures were already reported above.
         let message = keys.count > 1 ? "" : firstFailure.message
         throw ClientFailure(code: firstFailure.code, message: message, status: firstFailure.status)
     }

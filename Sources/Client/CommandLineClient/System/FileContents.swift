@@ -8,9 +8,9 @@
 
 /// Reads whole files that a user names.
 package enum FileContents {
-    /// What a deployed file may have; the server's own limit is lower.
+    /// The size limit for a deployed file. The server's own limit is lower.
     package static let deploymentBytesLimit = 16 << 20
-    /// What a file of variables may have.
+    /// The size limit for a file of variables.
     static let variablesBytesLimit = 16 << 20
 
     /// The bytes of the file at `path`; a usage failure when it cannot be read or is larger than `limit`.

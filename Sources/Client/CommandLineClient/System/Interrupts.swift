@@ -19,7 +19,7 @@ private struct SignalSources: @unchecked Sendable {
     }
 }
 
-/// SIGINT and SIGTERM as a stream, so that a command can end in its own time.
+/// SIGINT and SIGTERM as a stream, so that a command can shut down gracefully.
 package enum Interrupts {
     /// Lets writing to a closed pipe fail with an error instead of ending the process.
     package static func ignoreBrokenPipes() {

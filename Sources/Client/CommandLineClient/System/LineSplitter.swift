@@ -21,7 +21,7 @@ package struct LineSplitter {
         return lines
     }
 
-    /// What has come without a line feed; nil if nothing has.
+    /// The remaining bytes without a line feed; nil if there are none.
     package mutating func end() -> String? { rest.isEmpty ? nil : take() }
 
     private mutating func take() -> String {

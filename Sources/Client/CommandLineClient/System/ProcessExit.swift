@@ -9,7 +9,6 @@ package import ArgumentParser
 #endif
 
 extension ClientCommands {
-    /// Ends the process.
     package static func exit(_ code: ExitCode) -> Never {
         #if canImport(Glibc)
             Glibc.exit(code.rawValue)

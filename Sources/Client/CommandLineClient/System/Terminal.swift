@@ -8,7 +8,7 @@ import Synchronization
     import Darwin
 #endif
 
-/// What is known about where output goes.
+/// The capabilities of the output terminal.
 package struct Terminal: Equatable, Sendable {
     /// Columns to fit tables into; nil: do not shorten anything (a file, a pipe).
     package var width: Int?
@@ -71,13 +71,13 @@ package enum Console {
         try Self.output("\u{1B}[H" + (shown + footer).map { "\u{1B}[K\($0)\n" }.joined() + "\u{1B}[J")
     }
 
-    /// Writes a note for the user to standard error; a closed standard error is nobody's problem.
+    /// Writes a note for the user to standard error; write errors are ignored.
     package static func note(_ text: String) {
         if let captured = CapturedOutput.current { return captured.page.withLock { $0.notes.append(text) } }
         _ = Self.write(text + "\n", to: STDERR_FILENO)
     }
 
-    /// Asks on standard error; nil if nobody is there to answer.
+    /// Prompts on standard error; nil if standard input is not a terminal.
     package static func answer(to question: String) -> String? {
         guard isatty(STDIN_FILENO) == 1 else { return nil }
         Self.progress(question)

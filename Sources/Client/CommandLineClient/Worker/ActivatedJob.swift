@@ -2,8 +2,8 @@ package import JSON
 
 /// What a worker asks for, the same in every poll.
 package struct JobQuery: Equatable, Sendable {
-    /// Time between the end of a command's allowance and the end of its activation, so that the command can be
-    /// killed and its failure reported before the server offers the job to somebody else.
+    /// Time between a command's timeout and the end of its activation, so that the command can be killed and its
+    /// failure reported before the server offers the job to another worker.
     static let reportingMargin: Duration = .seconds(10)
 
     let type: String
@@ -37,11 +37,11 @@ package struct JobQuery: Equatable, Sendable {
         self.isForOwnTenants = isForOwnTenants
     }
 
-    /// The activation timeout told to the server.
+    /// The activation timeout sent to the server.
     var activationTimeout: Duration { self.lease ?? self.commandTimeout + Self.reportingMargin }
 }
 
-/// A job as the server handed it out, as far as the worker needs it.
+/// The fields of an activated job that the worker needs.
 package struct ActivatedJob: Equatable, Sendable {
     package let key: String
     package let type: String
@@ -59,7 +59,7 @@ package struct ActivatedJob: Equatable, Sendable {
     /// By `Attempt.now`: the activation began no earlier.
     package let askedAt: Int64
 
-    /// Reads one entry of an activation's answer; nil when it has no key.
+    /// Reads one entry of an activation's response; nil when it has no key.
     package init?(_ value: JSONValue, askedAt: Int64 = 0) {
         guard let key = value.member("jobKey")?.stringValue, !key.isEmpty else { return nil }
         self.key = key
@@ -77,7 +77,7 @@ package struct ActivatedJob: Equatable, Sendable {
         self.leaseToken = value.member("jobLeaseToken")?.stringValue
     }
 
-    /// The jobs of an activation's answer; entries without a key are left out.
+    /// The jobs of an activation's response; entries without a key are left out.
     package static func list(_ answer: JSONValue, askedAt: Int64 = 0) -> [ActivatedJob] {
         (answer.member("jobs")?.arrayValue ?? []).compactMap { ActivatedJob($0, askedAt: askedAt) }
     }

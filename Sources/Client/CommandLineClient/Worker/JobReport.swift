@@ -4,7 +4,7 @@ package import JSON
 package struct JobReport: Equatable, Sendable {
     package let jobKey: String
     package let outcome: JobOutcome
-    /// Why the server does not know of it; nil when it does.
+    /// Why the outcome could not be reported; nil if it was.
     package let reportFailure: String?
     /// How long the command ran.
     package let elapsed: Duration

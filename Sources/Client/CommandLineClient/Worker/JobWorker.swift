@@ -3,15 +3,15 @@ import JSON
 /// What a worker does with each job.
 package protocol JobWork: Sendable {
     func outcome(of job: ActivatedJob) async -> JobOutcome
-    /// What is reported in place of an outcome that the server does not take.
+    /// The outcome to report instead of one that the server rejects.
     func failure(of job: ActivatedJob, refusedBecause reason: String) -> JobOutcome
 }
 
-/// Carries out what a ``WorkerState`` decides: polls the server, has the work done, reports its outcomes.
+/// The driver of a ``WorkerState``: polls the server, runs the work, and reports its outcomes.
 package struct JobWorker: Sendable {
     /// How long the server may hold a poll open when there is no job.
     static let longPoll: Duration = .seconds(10)
-    /// How much longer than the activation an outcome is offered to a server that does not answer.
+    /// How long after the activation's end a report is retried while the server does not respond.
     static let reportingLimit: Duration = .seconds(30)
 
     let connection: ServerConnection
@@ -109,7 +109,7 @@ package struct JobWorker: Sendable {
         while self.isPaused() {
             guard (try? await Task.sleep(for: .milliseconds(200))) != nil else { return nil }
         }
-        // For all that a worker knows, a lease begins with its poll: most of it has to be left afterwards.
+        // The worker must assume that a lease starts with its poll, so the poll must leave most of it.
         let wait = min(Self.longPoll, self.query.lease.map { $0 / 3 } ?? Self.longPoll)
         let request = APIRequest.activateJobs(self.query, count: count, longPoll: isLong ? wait : nil)
         let askedAt = self.now()
@@ -132,7 +132,7 @@ package struct JobWorker: Sendable {
         }
     }
 
-    /// Has the work done and reports its outcome.
+    /// Runs the work and reports its outcome.
     private func finish(_ job: ActivatedJob) async -> JobReport {
         let start = ContinuousClock.now
         var outcome = await self.work.outcome(of: job)
@@ -144,7 +144,8 @@ package struct JobWorker: Sendable {
         return JobReport(jobKey: job.key, outcome: outcome, reportFailure: failure, elapsed: elapsed)
     }
 
-    /// Reports until the server knows, refuses or the deadline is over; returns why it does not know.
+    /// Retries the report until the server accepts or rejects it, or the deadline passes. Returns the reason for a
+    /// failure.
     private func report(
         _ outcome: inout JobOutcome,
         of job: ActivatedJob,
@@ -181,7 +182,7 @@ package struct JobWorker: Sendable {
         }
     }
 
-    /// Gives a job back with all its retries. If that fails, its activation simply runs out.
+    /// Returns a job with all its retries. If that fails, its activation expires.
     private func handBack(_ job: ActivatedJob) async {
         let outcome = JobOutcome.failed(
             retries: job.retries,

@@ -1,15 +1,15 @@
 /// What to do after an attempt to report a job's outcome.
 package enum ReportPolicy: Equatable, Sendable {
-    /// The server knows.
+    /// The server has accepted the report.
     case done
     /// Try again; `isUncertain` when the attempt may have succeeded without our knowing.
     case again(isUncertain: Bool)
     /// The server refuses the content itself, so report a failure in its place.
     case reportRefusal(String)
-    /// The server will never take it: the job is gone or somebody else's.
+    /// The server will never accept it, because the job is gone or belongs to another worker.
     case giveUp(String)
 
-    /// Judges the answer to a report. After an uncertain attempt, "no such job" means that it had succeeded.
+    /// Judges the response to a report. After an uncertain attempt, "no such job" means that it had succeeded.
     package static func next(after response: ServerResponse, to request: APIRequest, isUncertain: Bool) -> ReportPolicy
     {
         switch ResponseJudgement(response, to: request) {
@@ -26,7 +26,7 @@ package enum ReportPolicy: Equatable, Sendable {
         }
     }
 
-    /// Judges an attempt without an answer.
+    /// Judges an attempt without a response.
     package static func next(after failure: ClientFailure, isUncertain: Bool) -> ReportPolicy {
         switch failure.code {
         case .unavailable: .again(isUncertain: isUncertain)

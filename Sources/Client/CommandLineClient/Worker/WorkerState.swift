@@ -1,18 +1,18 @@
-/// The decisions of a job worker: when to ask for jobs, when to wait, when to end. Knows neither network nor clock.
+/// The pure core of a job worker, which decides when to poll, wait and exit. It has no network or clock.
 ///
-/// At most one poll is under way, and it asks for as many jobs as there are free places, so that a job never waits
+/// At most one poll is in progress, and it requests as many jobs as there are free slots, so that a job never waits
 /// here while its activation runs out.
 package struct WorkerState: Equatable, Sendable {
     /// What the user asked for.
     package struct Settings: Equatable, Sendable {
-        /// Commands at the same time.
+        /// The number of concurrent commands.
         let parallel: Int
-        /// End after that many jobs; nil: never.
+        /// Exit after this many jobs; nil for never.
         let jobLimit: Int?
-        /// End when nothing is left to do.
+        /// Exit when nothing is left to do.
         let endsWhenIdle: Bool
-        /// While jobs are waiting and most places are taken, wait a moment for more to become free: a poll costs the
-        /// cluster as much as a short job does.
+        /// While there is a backlog and most slots are busy, wait a moment for more to become free, because a poll
+        /// costs the cluster as much as a short job does.
         var gathersPlaces = false
 
         package init(parallel: Int, jobLimit: Int?, endsWhenIdle: Bool, gathersPlaces: Bool = false) {
@@ -23,42 +23,40 @@ package struct WorkerState: Equatable, Sendable {
         }
     }
 
-    /// What happened.
     enum Input: Equatable, Sendable {
         case started
         /// A poll brought jobs, or none.
         case polled([ActivatedJob])
-        /// A poll failed in a way that may pass.
+        /// A poll failed transiently.
         case pollFailed(String, jitter: Double)
-        /// A poll was refused for good.
+        /// A poll was rejected permanently.
         case pollRefused(ClientFailure)
         /// The wait asked for by ``Action/wait(_:)`` is over.
         case waited
         /// A job's command ended and its outcome was reported, or could not be.
         case ended(JobReport)
-        /// The user wants an end: the first time in order, the second time at once.
+        /// An interrupt. The first one shuts down gracefully, the second immediately.
         case interrupted
     }
 
-    /// What is to be done.
     enum Action: Equatable, Sendable {
-        /// Ask for up to so many jobs; with a long poll, or answered at once.
+        /// Request up to `count` jobs, with or without long polling.
         case poll(count: Int, isLong: Bool)
-        /// Give up a poll that is under way.
+        /// Cancel the poll in progress.
         case cancelPoll
         case run(ActivatedJob)
-        /// Give a job back unworked, for others to take at once.
+        /// Return a job unprocessed, so that other workers can take it immediately.
         case handBack(ActivatedJob)
         case wait(Duration)
-        /// Tell the user.
+        /// Print a note.
         case say(Note)
         /// Kill the running commands.
         case killAll
-        /// The end; a failure is why, if it is not because the work is done.
+        /// Exit, with a failure unless the work is done.
         case finish(ClientFailure?)
     }
 
-    /// What the user is told.
+    /// A message for the user.
     package enum Note: Equatable, Sendable {
         case lostServer(String)
         case foundServer
@@ -79,7 +77,7 @@ package struct WorkerState: Equatable, Sendable {
         var completed = 0
         var failed = 0
         var threw = 0
-        /// Ended, but the server does not know.
+        /// Finished, but the outcome could not be reported.
         var unreported = 0
 
         /// One line for the user.
@@ -92,7 +90,7 @@ package struct WorkerState: Equatable, Sendable {
         }
     }
 
-    /// What occupies the one place for asking.
+    /// The state of polling.
     private enum Asking: Equatable, Sendable {
         /// Legal next: polling, waiting.
         case idle
@@ -104,7 +102,7 @@ package struct WorkerState: Equatable, Sendable {
 
     /// How many polls in a row may fail for a worker that is to end by itself: enough for an election.
     static let onceAttemptLimit = 6
-    /// How long a free place waits for others.
+    /// How long a free slot waits for others.
     static let gatheringTime = Duration.milliseconds(20)
 
     let settings: Settings
@@ -118,7 +116,7 @@ package struct WorkerState: Equatable, Sendable {
     private var failure: ClientFailure?
     /// True while the last poll came back empty and nothing has ended since: then there is nothing left to do.
     private var isDrained = false
-    /// A job ended while a poll was under way; what that poll saw may be older than what the job brought about.
+    /// A job ended during a poll, so the poll may have missed the jobs that followed from it.
     private var hasEndedWhilePolling = false
     /// How many jobs the last poll asked for.
     private var asked = 0
@@ -130,7 +128,7 @@ package struct WorkerState: Equatable, Sendable {
         self.settings = settings
     }
 
-    /// Takes in what happened and says what to do about it.
+    /// Handles an input and returns the actions to take.
     mutating func step(_ input: Input) -> [Action] {
         guard !self.isFinished else { return [] }
         var actions: [Action] = []
@@ -166,7 +164,7 @@ package struct WorkerState: Equatable, Sendable {
         self.isDrained = jobs.isEmpty && !self.hasEndedWhilePolling
         self.hasEndedWhilePolling = false
         for job in jobs {
-            // More than asked for, or after the end was asked for: somebody else shall have it.
+            // Returns surplus jobs, and those that arrive after a stop was requested.
             guard !self.isStopping, self.places > 0 else {
                 actions.append(.handBack(job))
                 continue
@@ -218,7 +216,7 @@ package struct WorkerState: Equatable, Sendable {
         }
     }
 
-    /// Free places, bounded by how many jobs may still be begun.
+    /// Free slots, limited by how many jobs may still be started.
     private var places: Int {
         let free = self.settings.parallel - self.running
         guard let limit = self.settings.jobLimit else { return free }
@@ -230,7 +228,7 @@ package struct WorkerState: Equatable, Sendable {
         let hasAllJobs = self.settings.jobLimit.map { self.begun >= $0 } ?? false
         let isIdle = self.settings.endsWhenIdle && self.isDrained && self.running == 0
         if self.running == 0, self.isStopping || hasAllJobs || isIdle {
-            // A poll that is still under way is cancelled with everything else.
+            // A poll that is still in progress is cancelled with everything else.
             self.isFinished = true
             return [.finish(self.failure)]
         }
