@@ -7,7 +7,7 @@ import JSON
 import NIOHTTP1
 import StateMachine
 
-/// Alarms, their history and silences. They are read from the node that is asked, which needs no quorum.
+/// Alarms, their history and silences. They are read from the local node, which needs no quorum.
 enum AlarmRoutes {
     private static let silenceShape: Shape = ["match comment": .text, "startsAt endsAt": .date]
     private static let alarmShape: Shape = [
@@ -81,10 +81,9 @@ enum AlarmRoutes {
 
     private static let longestSilenceSeconds: Int64 = 365 * 86_400
     private static let streamInterval = Duration.milliseconds(250)
-    /// After so many looks without news a comment keeps proxies from closing the stream.
+    /// After this many polls without a change, a comment keeps proxies from closing the stream.
     private static let quietLooks = 60
 
-    /// What a list shows.
     private struct Listing: Equatable {
         let alarms: [AlarmView]
         let silences: [SilenceRecord]

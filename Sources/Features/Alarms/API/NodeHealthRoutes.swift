@@ -26,7 +26,7 @@ enum NodeHealthRoutes {
         )
     ]
 
-    /// With what each has said in its last heartbeat.
+    /// Includes the data of each member's last heartbeat.
     @Sendable
     private static func list(_ call: Call) async throws -> Response {
         let picture = try call.health().picture

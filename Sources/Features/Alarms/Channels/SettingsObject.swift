@@ -33,7 +33,7 @@ struct SettingsObject {
         }
     }
 
-    /// A misspelt setting must not go unnoticed until the night in which it matters.
+    /// Rejects unknown settings, so that a misspelt one is noticed before an outage.
     func finish() throws {
         guard let name = rest.keys.first else { return }
         throw ChannelFailure("Expected only known settings in \(place), but got '\(name.prefix(64))'")

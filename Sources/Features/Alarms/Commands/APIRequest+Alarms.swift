@@ -19,7 +19,7 @@ extension APIRequest {
         )
     }
 
-    /// These are answered from memory, so a node that takes long is in trouble.
+    /// These are served from memory, so a slow response means that the node is in trouble.
     private static func look(_ path: String, subject: String) -> APIRequest {
         APIRequest(method: .get, root: ownRoot, path: path, timeout: .seconds(10), subject: subject)
     }

@@ -29,7 +29,7 @@ struct AlarmList: Sendable {
         return lines
     }
 
-    /// The alarms that stand differently than in an earlier list; without one, those that are open.
+    /// The alarms whose state differs from an earlier list; without one, the open alarms.
     func changes(since earlier: AlarmList?) -> [JSONValue] {
         guard let earlier else { return items.filter { $0.text("state") != "cleared" } }
         func mark(_ alarm: JSONValue) -> String { Self.headline(alarm, style: .plain) + alarm.text("firstSeen") }

@@ -31,7 +31,7 @@ struct TopCommand: AsyncParsableCommand {
             guard once || session.isJSON || !session.terminal.isOutputTerminal else {
                 return try await Self.follow(session, from: first)
             }
-            // Throughput takes two looks.
+            // Throughput needs two samples.
             try await Task.sleep(for: .seconds(1))
             let page = try await Self.read(session)
             let rates = page.rates(since: first)

@@ -1,9 +1,9 @@
 import Alarms
 import Identifiers
 
-/// Turns findings, which come and go, into changes of alarms: raise and clear delays, and a bound on their number.
+/// Turns transient findings into alarm changes, with raise and clear delays and a limit on their number.
 ///
-/// Every node runs it all the time, so a new leader does not begin the delays again.
+/// Every node runs it all the time, so a new leader does not restart the delays.
 struct AlarmDebouncer: Sendable {
     /// Open alarms of one kind. A bound for each kind keeps a storm of one from crowding out the others.
     private static let kindLimit = 20
@@ -14,9 +14,9 @@ struct AlarmDebouncer: Sendable {
     private var presentSince: [String: WallTime] = [:]
     private var absentSince: [String: WallTime] = [:]
 
-    /// What has to change for the book to say what the findings do.
+    /// The changes that bring the `AlarmBook` in line with the findings.
     ///
-    /// - Parameter isUndecided: whether the lack of a finding means nothing.
+    /// - Parameter isUndecided: whether the absence of a finding is inconclusive.
     mutating func changes(
         for findings: [Finding],
         in book: AlarmBook,
@@ -57,7 +57,7 @@ struct AlarmDebouncer: Sendable {
             || GroupTime(by: now) >= alarm.lastSeenAt.later(by: refresh)
     }
 
-    /// - Returns: each finding for which there is room, once, and how many of each kind are left over.
+    /// - Returns: each finding within the limit, once, and how many of each kind are left over.
     private static func admit(
         _ findings: [Finding],
         beside open: [String: AlarmRecord]

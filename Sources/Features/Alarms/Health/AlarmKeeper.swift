@@ -1,23 +1,23 @@
 import Alarms
 import Identifiers
 
-/// Decides where changes of alarms are kept and whether this node notifies: the leader of group 0 does both for the
-/// cluster, and when nobody can, each node does them for itself (`docs/internals/cluster.md`).
+/// Decides where alarm changes are stored and whether this node sends notifications. The leader of group 0 does both
+/// for the cluster; without one, each node does them for itself (`docs/internals/cluster.md`).
 struct AlarmKeeper: Sendable {
-    /// How long a node waits for the cluster before it goes on alone, in milliseconds: several elections.
+    /// How long a node waits for the cluster before it continues alone, in milliseconds: several elections.
     private static let patience: Int64 = 5_000
     /// Each node waits so much longer than the one before it.
     private static let stagger: Int64 = 2_000
     private static let retryInterval: Int64 = 250
 
-    /// What this node goes on with while the cluster records nothing.
+    /// This node's local alarms, used while the cluster cannot record any.
     private(set) var ownBook: AlarmBook?
     private(set) var dispatchers: [ChannelDispatcher] = []
-    /// The own book as it is being handed in.
+    /// The local alarms that are being submitted to the cluster.
     private var handedIn: AlarmBook?
     private var isRecording = false
     private var nextAttempt = WallTime.min
-    /// In time awake.
+    /// In milliseconds of this node's running time, without pauses.
     private var stuckSince: Int64?
 
     mutating func setRoutes(_ routes: [AlarmRoute]) {
@@ -76,8 +76,8 @@ struct AlarmKeeper: Sendable {
         return actions
     }
 
-    /// Whether hearing of no leader means that there is none: not while nodes are starting, nor when a majority is
-    /// within reach and a running node whose heartbeats do not arrive may lead it.
+    /// Whether knowing of no leader means that there is none. It does not while nodes are starting, or when a majority
+    /// is reachable and the leader may be a running node whose heartbeats do not arrive.
     private static func isLeaderless(_ picture: ClusterPicture) -> Bool {
         guard let hasQuorum = picture.hasQuorum else { return false }
         return !hasQuorum || picture.isComplete

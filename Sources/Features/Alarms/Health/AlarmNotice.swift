@@ -3,7 +3,7 @@ package import Identifiers
 package import JSON
 import StateMachine
 
-/// An alarm as people and other systems are shown it.
+/// An alarm as shown to users and other systems.
 package struct AlarmView: Hashable, Sendable {
     package let record: AlarmRecord
     package let state: AlarmState
@@ -40,7 +40,7 @@ package struct AlarmNotice: Hashable, Sendable {
     package let channel: String
     /// The most urgent first. Several make a summary; a dead man's ping has none.
     package let alarms: [AlarmView]
-    /// Whether the sender speaks for itself alone.
+    /// Whether the sender has no quorum, and reports only its own view.
     package let isWithoutQuorum: Bool
 
     /// Follows from replicated state alone: the same for every attempt, by whichever node.
@@ -65,8 +65,7 @@ package struct AlarmNotice: Hashable, Sendable {
 }
 
 extension AlarmBook {
-    /// All alarms: open ones first, then by severity, then causes before what they inhibit and what is over, then by
-    /// name.
+    /// All alarms: open ones first, then by severity, then causes before inhibited and resolved alarms, then by name.
     package func views(at now: GroupTime, where isWanted: (AlarmRecord) -> Bool) -> [AlarmView] {
         func rank(_ alarm: AlarmRecord) -> Int {
             let urgency = !alarm.isPresent ? 0 : alarm.finding.inhibitedBy == nil ? 2 : 1

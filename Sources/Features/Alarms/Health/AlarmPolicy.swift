@@ -1,6 +1,6 @@
 package import Alarms
 
-/// What operators can set about when alarms are raised and who is told.
+/// Settings for when alarms are raised and who is notified.
 package struct AlarmPolicy: Hashable, Sendable {
     /// How long a problem must stay away before its alarm clears. Multiplied by how often it appeared, up to ten.
     package var clearDelaySeconds: Int64 = 30
@@ -17,11 +17,11 @@ package struct AlarmPolicy: Hashable, Sendable {
 /// Which alarms go to a channel, and how often.
 package struct AlarmRoute: Hashable, Sendable {
     package enum Audience: Hashable, Sendable {
-        /// Told of each change, reminded until somebody acknowledges, and spared from floods.
+        /// Notified of each change, reminded until the alarm is acknowledged, and protected from floods.
         case people
         /// A system that forgets alarms unless they are repeated, and does its own grouping.
         case aggregator
-        /// Told nothing but that the cluster works; it raises its own alarm when that stops.
+        /// Receives only pings, and raises its own alarm when they stop.
         case deadMan
     }
 

@@ -1,17 +1,17 @@
 import Alarms
 import Identifiers
 
-/// Decides what one channel is sent next (`docs/internals/cluster.md`).
+/// Decides what to send to one channel next (`docs/internals/cluster.md`).
 ///
-/// There is no queue: what is owed follows from the book. One notice is under way at a time, and the next waits until
-/// the book says that it was delivered, so a new leader repeats one at most.
+/// There is no queue: pending notifications are derived from the `AlarmBook`. One notice is in flight at a time, and
+/// the next waits until its delivery is recorded, so a new leader repeats at most one.
 struct ChannelDispatcher: Sendable {
     /// In milliseconds.
     private static let longestBackOff: Int64 = 60_000
     /// More notices than this within a minute are folded into summaries.
     private static let burstLimit = 6
     private static let summaryInterval: Int64 = 30_000
-    /// For how long after its end an alarm is still worth telling.
+    /// How long after its end an alarm is still reported.
     private static let newsLifetime: Int64 = 86_400_000
 
     var route: AlarmRoute
@@ -32,7 +32,7 @@ struct ChannelDispatcher: Sendable {
         }
     }
 
-    /// The deliveries that the book does not have yet.
+    /// The deliveries that are not recorded yet.
     mutating func changes(to book: AlarmBook) -> [AlarmChange] {
         unrecorded.removeAll { book[$0.alarm]?.lacks($0.delivery) != true }
         return unrecorded.map { .delivered(alarm: $0.alarm, $0.delivery) }
@@ -60,7 +60,7 @@ struct ChannelDispatcher: Sendable {
         guard now - since >= AlarmBook.gatherTime else { return nil }
         if route.audience == .aggregator { return owed }
         recentSends.removeAll { now - $0 > 60_000 }
-        // In turns after failures: one that the receiver rejects must not hold up the others.
+        // Rotates after failures, so that a notice that the receiver rejects does not block the others.
         if recentSends.count + owed.count <= Self.burstLimit { return [owed[failures % owed.count]] }
         return now >= nextSummary ? owed : nil
     }
@@ -69,7 +69,7 @@ struct ChannelDispatcher: Sendable {
         let last = alarm.delivery(to: route.channel)
         if let end = alarm.clearedAt {
             guard now < end.later(by: Self.newsLifetime) else { return false }
-            // What came and went while the channel was down is told once, as cleared.
+            // An alarm that was raised and cleared while the channel was down is reported once, as cleared.
             return last.map { $0.revision < alarm.revision } ?? (!alarm.wasMuted && route.takes(alarm.finding))
         }
         let isKeptAlive = route.audience == .aggregator && last != nil

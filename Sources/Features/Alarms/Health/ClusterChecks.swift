@@ -1,11 +1,11 @@
 import Alarms
 import Identifiers
 
-/// What is wrong with the cluster, as far as one node can tell.
+/// Finds cluster-wide problems from one node's view.
 struct ClusterChecks {
     let picture: ClusterPicture
     let policy: AlarmPolicy
-    /// What was committed some seconds ago. Lag is measured in time, which means the same under any load.
+    /// The commit indexes of some seconds ago. Lag is measured in time, which is independent of the load.
     let earlierCommits: [GroupID: LogIndex]
     let book: AlarmBook
 
@@ -30,7 +30,7 @@ struct ClusterChecks {
         )
     }
 
-    /// Whether there is no telling if the problem is over, because the node that it is about is not heard.
+    /// Whether it is unknown if the problem is over, because the affected node is not responding.
     func isUndecided(_ finding: Finding) -> Bool {
         guard let entry = picture.nodes.first(where: { $0.node.source == finding.source }) else { return false }
         let isAbsence = [AlarmKind.nodeDown.rawValue, AlarmKind.nodeAway.rawValue].contains(finding.kind)
@@ -134,7 +134,7 @@ struct ClusterChecks {
         }
     }
 
-    // MARK: Upkeep
+    // MARK: Maintenance
 
     private var differences: [Finding] {
         let heartbeats = picture.nodes.compactMap { $0.heartbeat }

@@ -25,7 +25,7 @@ package struct ClusterPicture: Hashable, Sendable {
         return nodes.isEmpty || isMajority({ $0.liveness == .up || $0.liveness == .unknown }) ? nil : false
     }
 
-    /// Whether every node that may be running has said lately what it leads.
+    /// Whether every node that may be running has recently reported which groups it leads.
     var isComplete: Bool { nodes.allSatisfy { $0.heartbeat != nil || $0.liveness.isDown || $0.liveness == .stopped } }
 
     /// Whether every group in which the observer votes can do without it.
@@ -38,7 +38,7 @@ package struct ClusterPicture: Hashable, Sendable {
         }
     }
 
-    /// Those of which no replica is left included.
+    /// Includes groups that have no replica left.
     var leaderlessGroups: [GroupID] { Set(groups.keys).subtracting(leaders.keys).sorted() }
 
     private func isMajority(_ counts: (Entry) -> Bool) -> Bool {
@@ -46,8 +46,8 @@ package struct ClusterPicture: Hashable, Sendable {
         return voters.count(where: counts) * 2 > voters.count
     }
 
-    /// For each group that has one, the node that says it leads in the latest term. A node whose disk hangs goes on
-    /// claiming an earlier one.
+    /// For each group that has one, the node that claims leadership in the latest term. A node whose disk hangs keeps
+    /// claiming an earlier term.
     package var leaders: [GroupID: NodeID] {
         var terms: [GroupID: Term] = [:]
         var leaders: [GroupID: NodeID] = [:]
@@ -61,7 +61,7 @@ package struct ClusterPicture: Hashable, Sendable {
         return leaders
     }
 
-    /// For each group, the highest index that anybody knows to be committed.
+    /// For each group, the highest index that any node knows to be committed.
     package var commitIndexes: [GroupID: LogIndex] {
         let replicas = nodes.flatMap { $0.heartbeat?.replicas ?? [] }
         return Dictionary(replicas.map { ($0.group, $0.commitIndex) }) { max($0, $1) }

@@ -1,12 +1,12 @@
 import Identifiers
 
-/// The recent gaps between a peer's heartbeats, and how long a silence they excuse (`docs/internals/cluster.md`).
+/// The recent gaps between a peer's heartbeats, and how long a silence they justify (`docs/internals/cluster.md`).
 struct ArrivalWindow: Sendable {
     static let longestPatience: Int64 = 5_000
     /// Phi accrual: a normally distributed gap exceeds its mean by so many deviations once in 10^8, which is phi = 8.
     private static let deviations = 5.61
     private static let leastDeviation = 20.0
-    /// What healthy machines do without warning, in milliseconds: two TCP retransmissions, a busy core.
+    /// Pauses that occur on healthy machines, in milliseconds: two TCP retransmissions, a busy core.
     private static let acceptablePause = 1_000.0
     private static let size = 100
 
@@ -28,9 +28,9 @@ struct ArrivalWindow: Sendable {
     }
 }
 
-/// Decides which other nodes run, from what this node hears and from what they hear of each other.
+/// Decides which other nodes are up, from their heartbeats and their reports about each other.
 ///
-/// Times are milliseconds in which this node was awake: one that was paused itself blames nobody for the silence.
+/// Times are milliseconds in which this node was running, so a node that was paused itself does not suspect the others.
 struct FailureDetector: Sendable {
     /// How long a node that was never heard may take to start.
     private static let startPatience: Int64 = 60_000
@@ -41,14 +41,14 @@ struct FailureDetector: Sendable {
         var last: (heartbeat: Heartbeat, time: Int64)?
         var window = ArrivalWindow()
         var link = NodeFacts.Link()
-        /// Others say that it announced its stop, before this node started.
+        /// Other nodes report that it announced its stop before this node started.
         var isSaidToBeStopped = false
         var liveness = Liveness.unknown
     }
 
     private var peers: [NodeID: Peer] = [:]
 
-    /// What nodes send that are no members is ignored.
+    /// Heartbeats from non-members are ignored.
     mutating func receive(_ heartbeat: Heartbeat, from node: NodeID, now: Int64) {
         guard var peer = peers[node] else { return }
         // An outage says nothing about the usual gaps.
@@ -96,13 +96,13 @@ struct FailureDetector: Sendable {
         }
     }
 
-    /// The node's last heartbeat, as long as it can be believed.
+    /// The node's last heartbeat, if it is recent enough.
     func heartbeat(of node: NodeID, now: Int64) -> Heartbeat? {
         guard let peer = peers[node], peer.liveness == .up, let last = peer.last else { return nil }
         return now - last.time <= ArrivalWindow.longestPatience ? last.heartbeat : nil
     }
 
-    /// A node is down only if nobody within reach hears it.
+    /// A node is down only if no reachable node hears it.
     func verdict(on node: NodeID, now: Int64) -> Liveness {
         let own = peers[node]?.liveness ?? .unknown
         guard own.isDown else { return own }

@@ -1,16 +1,16 @@
 package import Alarms
 package import Identifiers
 
-/// What a `HealthMonitor` wants done.
+/// An action for the driver of a `HealthMonitor`.
 package enum HealthAction: Hashable, Sendable {
     case send(Heartbeat, to: [NodeID])
-    /// Have group 0 make these changes, then call `recorded`.
+    /// Submit these changes to group 0, then call `recorded`.
     case record([AlarmChange])
     /// Send this, then call `notified`.
     case notify(AlarmNotice)
     /// Whether the disk lets this node lead.
     case mayLead(Bool)
-    /// End the process.
+    /// Exit the process.
     case leave(reason: String)
 }
 
@@ -26,15 +26,15 @@ package struct SharedAlarms: Sendable {
     }
 }
 
-/// Everything that one node decides about health, for all its groups: who is down, which alarms that raises, and who is
-/// told. Facts and the time go in, actions come out.
+/// The pure core of a node's health monitoring, for all its groups: which nodes are down, which alarms that raises, and
+/// who is notified. It takes facts and the time, and returns actions.
 package struct HealthMonitor: Sendable {
     /// Milliseconds between two calls of `tick`.
     package static let tickInterval: Int64 = 100
-    /// The same with many groups, each of which every tick looks at: just often enough for the heartbeats.
+    /// The interval with many groups, since every tick scans them all. It is just often enough for the heartbeats.
     package static let slowTickInterval = heartbeatInterval
     private static let heartbeatInterval: Int64 = 200
-    /// What a tick comes later than this is a pause of this node.
+    /// Any delay of a tick beyond this counts as a pause of this node.
     private static let longestTick: Int64 = 300
     private static let lagLimit: Int64 = 5_000
     /// Findings about the engine in one heartbeat: enough for the receiver to see a storm.
@@ -103,7 +103,7 @@ package struct HealthMonitor: Sendable {
 
     private func awake(at now: WallTime) -> Int64 { awake + max(0, min(now - lastTick, Self.longestTick)) }
 
-    /// Brings the picture up to date, and tells the others.
+    /// Updates the picture and sends heartbeats.
     private mutating func observe(_ facts: NodeFacts) -> [HealthAction] {
         let node = picture.observer
         let others = facts.members.map { $0.node }.filter { $0 != node }
@@ -138,7 +138,7 @@ package struct HealthMonitor: Sendable {
         return [.send(own, to: others)]
     }
 
-    /// A node steps aside only for others that are better off: when shared storage stalls, all must stay.
+    /// A node gives up leadership only if others are healthier. When shared storage stalls, all must stay.
     private mutating func guardDisk() -> [HealthAction] {
         let stepsAside = watchdog.isStalled && picture.isObserverDispensable
         if stepsAside, watchdog.isHopeless {

@@ -2,7 +2,7 @@ package import Alarms
 package import Identifiers
 package import Records
 
-/// What is known about whether a node runs.
+/// Whether a node is running, as far as is known.
 package enum Liveness: UInt8, Hashable, Sendable {
     /// Not heard of yet, and it may still be starting.
     case unknown = 0
@@ -39,7 +39,7 @@ package struct ReplicaProgress: Hashable, Sendable {
     package init(group: GroupID) { self.group = group }
 }
 
-/// What each node tells all others five times a second.
+/// The status that each node sends to all others five times a second.
 package struct Heartbeat: Hashable, Sendable {
     private static let listLimit = 4_096
 

@@ -6,7 +6,7 @@ extension NodeID {
     var source: String { "node-\(self)" }
 }
 
-/// What a node finds wrong with itself.
+/// Finds a node's own problems.
 struct NodeChecks {
     private static let clockLimitMilliseconds: UInt64 = 500
     private static let lowDiskBytes: UInt64 = 1 << 30

@@ -28,7 +28,7 @@ package struct NodeFacts: Sendable {
         package init() {}
     }
 
-    /// What waits in the engine.
+    /// The engine's backlog.
     package struct Backlog: Hashable, Sendable {
         package var openIncidents: Int64 = 0
         package var dueTimers: Int64 = 0
@@ -37,7 +37,7 @@ package struct NodeFacts: Sendable {
         /// By how much the earliest schedule is late.
         package var scheduleDelaySeconds: Int64 = 0
         package var brokenSchedules: Int64 = 0
-        /// Runs of the last hour that were missed, or could not be started.
+        /// Runs in the last hour that were missed, or could not be started.
         package var lostRuns: Int64 = 0
         package var failedRuns: [FailedRuns] = []
         /// By job type.

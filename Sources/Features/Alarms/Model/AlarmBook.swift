@@ -2,10 +2,10 @@ package import Identifiers
 package import Records
 import StateMachine
 
-/// Where an alarm stands.
+/// The state of an alarm.
 package enum AlarmState: String, Hashable, Sendable {
     case raised
-    /// Somebody is on it: no reminders, unless it gets worse.
+    /// Somebody is handling it. There are no reminders unless it escalates.
     case acknowledged
     /// By a silence, or by a larger alarm that inhibits it.
     case silenced
@@ -13,17 +13,17 @@ package enum AlarmState: String, Hashable, Sendable {
 }
 
 /// All alarms, silences and their history as one small value, with the rules by which they change. The cluster keeps
-/// one in group 0; a node without a quorum goes on with a copy.
+/// one in group 0; a node without a quorum continues with a copy.
 package struct AlarmBook: Hashable, Sendable {
     package static let alarmLimit = 600
     package static let silenceLimit = 100
     package static let historyLimit = 1_000
     package static let channelLimit = 16
-    /// Milliseconds before an alarm is told. Lets a site's alarm catch up with those of its nodes, and a burst become
-    /// one summary.
+    /// Milliseconds before an alarm is sent. This lets a site's alarm catch up with those of its nodes, and turns a
+    /// burst into one summary.
     package static let gatherTime: Int64 = 1_000
     private static let commentBytes = 500
-    /// An alarm that is raised again within so many milliseconds goes on counting.
+    /// An alarm that is raised again within this many milliseconds keeps its count.
     private static let relapse: Int64 = 600_000
 
     /// By name.
@@ -50,7 +50,7 @@ package struct AlarmBook: Hashable, Sendable {
 
     /// Nil if no silence covers the alarm.
     private func silenceStart(of alarm: AlarmRecord, at now: GroupTime) -> GroupTime? {
-        // What ended during a silence does not wake anybody just because it has yet to clear.
+        // A problem that ended during a silence does not notify anybody just because its alarm has yet to clear.
         let earliest = alarm.isPresent ? now : alarm.lastSeenAt
         let covering = silences.filter {
             $0.startsAt <= now && earliest < $0.endsAt && alarm.finding.matches($0.pattern)
@@ -58,7 +58,7 @@ package struct AlarmBook: Hashable, Sendable {
         return covering.map(\.startsAt).min()
     }
 
-    /// Later, people may know of the alarm although no delivery is on record: its leader may have ended in between.
+    /// After that time a notification may have been sent without being recorded, if the leader stopped in between.
     private static func isUntold(_ alarm: AlarmRecord, at time: GroupTime) -> Bool {
         time < alarm.firstSeenAt.later(by: gatherTime)
     }
@@ -133,7 +133,7 @@ package struct AlarmBook: Hashable, Sendable {
         guard alarm.finding.isWellFormed, alarm.name == alarm.finding.id, alarm.deliveries.count <= Self.channelLimit
         else { throw Self.malformed }
         if let known = self[alarm.name], known.isOpen {
-            // The cluster has noticed it, too: those who were told need not be told again.
+            // The cluster has the alarm too, so channels that were notified need not be notified again.
             guard alarm.isOpen, alarm.finding.severity >= known.finding.severity else { return }
             for told in alarm.deliveries where known.delivery(to: told.channel) == nil {
                 deliver(AlarmDelivery(of: known, to: told.channel, at: told.sentAt), known.name)

@@ -1,6 +1,6 @@
 package import Records
 
-/// What nodes and operators do to alarms. Making a change twice has the same effect as making it once.
+/// A change to the alarms by a node or an operator. All changes are idempotent.
 package enum AlarmChange: Hashable, Sendable {
     /// The problem is there: raises its alarm, or brings it up to date.
     case seen(Finding)
@@ -9,7 +9,7 @@ package enum AlarmChange: Hashable, Sendable {
     /// It has stayed away for long enough.
     case clear(alarm: String)
     case delivered(alarm: String, AlarmDelivery)
-    /// A node hands in an alarm that it kept on its own while there was no quorum.
+    /// A node submits an alarm that it kept on its own while there was no quorum.
     case adopt(AlarmRecord)
     case acknowledge(alarm: String, comment: String)
     case silence(SilenceRecord)

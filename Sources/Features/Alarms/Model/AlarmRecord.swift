@@ -1,11 +1,12 @@
 package import Identifiers
 package import Records
 
-/// An alarm, from when it was last raised. It is kept after it has cleared, until its place is needed.
+/// An alarm, from when it was last raised. It is kept after it has cleared, until its slot is needed.
 package struct AlarmRecord: Hashable, Sendable {
     /// The finding's id.
     package var name = ""
-    /// As last reported, but with the highest severity so far: whoever heard of it also hears that it is over.
+    /// As last reported, but with the highest severity so far, so that every channel that got it also gets its
+    /// clearing.
     package var finding = Finding.blank
     /// False while the problem is gone and the alarm waits to see whether it comes back.
     package var isPresent = true
@@ -13,14 +14,14 @@ package struct AlarmRecord: Hashable, Sendable {
     package var isWithoutQuorum = false
     /// How often the problem has appeared.
     package var count: Int64 = 1
-    /// Goes up with each change that people are told of: raised, escalated, cleared.
+    /// Increases with each change that is notified: raised, escalated, cleared.
     package var revision: Int64 = 1
     package var firstSeenAt: GroupTime = 0
     package var lastSeenAt: GroupTime = 0
     package var acknowledgedAt: GroupTime?
     package var clearedAt: GroupTime?
-    /// Whether it was muted before anybody could be told of it, and stayed so. While it is open, only a larger alarm
-    /// counts; silences and acknowledgements do when it clears.
+    /// Whether it was muted before any notification, and stayed so. While it is open, only a larger alarm counts;
+    /// silences and acknowledgements do when it clears.
     package var wasMuted = false
     /// The last notification that each channel has accepted.
     package var deliveries: [AlarmDelivery] = []

@@ -13,7 +13,7 @@ extension Module {
     )
 }
 
-/// Makes all of some changes to the cluster's `AlarmBook`, or none.
+/// Applies changes to the cluster's `AlarmBook` atomically.
 package struct ChangeAlarms: CommandKind, FieldCoded {
     package static let number: UInt16 = 160
     package static let name = "CHANGE_ALARMS"

@@ -54,7 +54,7 @@ package struct Finding: Hashable, Sendable {
             && !summary.utf8.contains(where: Self.isControl) && (inhibitedBy.map(Self.isPattern) ?? true)
     }
 
-    /// Whether the pattern is its id, kind or source. A final `*` stands for any rest.
+    /// Whether the pattern is its id, kind or source. A final `*` matches any suffix.
     package func matches(_ pattern: String) -> Bool {
         [id, kind, source].contains { pattern.last == "*" ? $0.starts(with: pattern.dropLast()) : $0 == pattern }
     }

@@ -61,7 +61,7 @@ extension NodeHealth: NodeService {
     func observer(of group: GroupID) -> (any StateObserver)? { group == .cluster ? AlarmObserver(runner) : nil }
 }
 
-/// How the sender is and what it sees; answered with nothing.
+/// Carries the sender's heartbeat. The response is empty.
 struct HeartbeatRequest: Hashable {
     let heartbeat: Heartbeat
 }

@@ -6,7 +6,7 @@ import Synchronization
 final class DiskProbe: Sendable {
     private static let intervalSeconds = 5.0
 
-    /// Odd while a write is under way.
+    /// Odd while a write is in progress.
     private let mark = Atomic<UInt64>(0)
 
     /// A number that differs from write to write; nil between them.
@@ -27,7 +27,7 @@ final class DiskProbe: Sendable {
             mark.wrappingAdd(1, ordering: .relaxed)
             defer { mark.wrappingAdd(1, ordering: .relaxed) }
             if descriptor < 0 {
-                // Without a name it is in nobody's way, and gone with the process.
+                // The file is unlinked, so it conflicts with nothing and disappears with the process.
                 descriptor = open("\(folder)/probe", O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
                 unlink("\(folder)/probe")
             }

@@ -23,12 +23,12 @@ package struct AlarmBoard: Sendable {
     }
 }
 
-/// Tells which nodes run and what is wrong. Reading needs neither a quorum nor a disk.
+/// Reports which nodes are up and which alarms are open. Reading needs neither a quorum nor a disk.
 package protocol HealthGateway: Sendable {
     var picture: ClusterPicture { get }
     var board: AlarmBoard { get }
 
-    /// Sets what another feature finds wrong, until the same reporter says nil. If it lasts, it becomes an alarm.
+    /// Sets another feature's finding, until the same reporter passes nil. If it lasts, it becomes an alarm.
     func report(_ finding: Finding?, by reporter: String)
     func change(_ change: AlarmChange, by subject: String?, timeout: Duration) async -> RequestOutcome
     /// Sends a test notification from this node, and waits for the receiver.

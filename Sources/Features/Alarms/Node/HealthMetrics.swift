@@ -9,7 +9,7 @@ import Synchronization
 struct HealthMetrics {
     /// Job types come from users: only the longest queues get series of their own.
     private static let jobTypeLimit = 100
-    /// Stands for the names that tenants have chosen, where tenants are kept apart.
+    /// Replaces names that tenants have chosen, when tenants are isolated.
     private static let anyName = "*"
 
     private let hasTenants: Bool
@@ -115,7 +115,7 @@ struct HealthMetrics {
         text += "# HELP \(name) \(help)\n# TYPE \(name) \(name.hasSuffix("_total") ? "counter" : "gauge")\n"
     }
 
-    /// What is not known is left out.
+    /// Nil values are omitted.
     private mutating func sample<Value: Numeric>(_ value: Value?, _ labels: KeyValuePairs<String, String> = [:]) {
         guard let value else { return }
         let pairs = labels.map { "\($0.key)=\"\(Self.escaped($0.value))\"" }.joined(separator: ",")

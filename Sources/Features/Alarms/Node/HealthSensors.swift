@@ -14,7 +14,8 @@ import Waiting
 /// Measures the `NodeFacts`. Whatever needs the disk is measured on a thread of its own, so that a node whose disk
 /// hangs can still say so.
 final class HealthSensors: Sendable {
-    /// Counting the backlog rests for at least so many milliseconds, and for so many times as long as it took.
+    /// The pause between backlog counts: at least this many milliseconds, and this multiple of the last count's
+    /// duration.
     private static let countInterval: Int64 = 10_000
     private static let countRestFactor: Int64 = 200
 
@@ -88,7 +89,7 @@ final class HealthSensors: Sendable {
         facts.stateTrouble = facts.stateTrouble ?? NodeStatus.standing(view, group: runner.group).reason
     }
 
-    /// Waits for the transport's thread: for as long as that is held up, this node counts as paused.
+    /// Waits for the transport's thread: for as long as that is blocked, this node counts as paused.
     func links() -> [NodeID: NodeFacts.Link] {
         guard let transport = base.link?.files else { return [:] }
         let peers = Mutex<[TransportPeerStatus]>([])
@@ -111,7 +112,7 @@ final class HealthSensors: Sendable {
         return links
     }
 
-    // MARK: What takes time
+    // MARK: Slow measurements
 
     private func run() {
         let clock = NodeClock()
@@ -130,7 +131,7 @@ final class HealthSensors: Sendable {
                 let backlog = try countBacklog(of: led)
                 measured.withLock { $0.backlog = backlog }
             } catch {
-                // Damage is the scan's to report; a state that was just replaced is counted next time.
+                // Damage is reported by the scan. A state that was just replaced is counted next time.
                 base.logger.info("the backlog cannot be counted now", metadata: ["error": "\(error)"])
                 measured.withLock { $0.backlog = nil }
             }

@@ -6,12 +6,12 @@ import Outcomes
 import StateMachine
 import Synchronization
 
-/// Shows nodes and alarms, and takes what operators do about them.
+/// Serves nodes and alarms, and applies operators' changes.
 struct NodeHealth: HealthGateway {
     let runner: HealthRunner
     let sensors: HealthSensors
     let groups: NodeGroups
-    /// Whether tenants are kept apart, so that no label may have a name that one has chosen.
+    /// Whether tenants are isolated, so that no label may have a name that one has chosen.
     let hasTenants: Bool
 
     var picture: ClusterPicture { runner.monitor.withLock { $0.picture } }
@@ -24,7 +24,8 @@ struct NodeHealth: HealthGateway {
     func change(_ change: AlarmChange, by subject: String?, timeout: Duration) async -> RequestOutcome {
         let outcome = await runner.record([change], by: subject, timeout: timeout)
         guard outcome == .done else { return outcome }
-        // So that the next look at this node shows it: a change that has arrived changes nothing a second time.
+        // Waits until this node shows the change. Changes are idempotent, so one that has arrived has no further
+        // effect.
         for _ in 0..<200 {
             let board = board
             var book = board.book
