@@ -27,7 +27,6 @@ struct ReportOptions: ParsableArguments {
     var output: RecoveryOutput { RecoveryOutput(isJSON: isJSON) }
 }
 
-/// `backup list`.
 struct BackupListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
@@ -48,7 +47,6 @@ struct BackupListCommand: AsyncParsableCommand {
     func run() async throws { try await report.output.perform { try $0.list(Restore.list(folder)) } }
 }
 
-/// `backup verify`.
 struct BackupVerifyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify",

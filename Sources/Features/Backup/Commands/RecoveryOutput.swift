@@ -24,7 +24,7 @@ final class RecoveryOutput: Sendable {
         }
     }
 
-    /// Tells a terminal about each new step. What follows a comma is detail, shown at most every two seconds.
+    /// Shows each new step on a terminal. Text after a comma is detail, shown at most every two seconds.
     func progress(_ text: String) {
         guard terminal.showsProgress else { return }
         let purpose = String(text.prefix { $0 != "," })
