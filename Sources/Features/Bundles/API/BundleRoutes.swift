@@ -10,7 +10,7 @@ package import PluginManifest
 import PluginStore
 package import ProcessEngine
 
-/// What bundles have beyond what every process has.
+/// Routes that are specific to bundles.
 package enum BundleRoutes {
     static let routes: [Route] = [
         // Editors fetch it without credentials.
@@ -36,9 +36,9 @@ package enum BundleRoutes {
     ]
 
     private static let schema = BundleSchema.text(jobs: BuiltInJobs.declarations)
-    /// Bundles whose findings one answer tells.
+    /// The maximum number of bundles whose findings are in one response.
     private static let refusalLimit = 10
-    /// A large bundle takes long, and must not hold up the connections that share a thread with its own.
+    /// A large bundle compiles slowly, and must not block an event loop.
     private static let compiler = SlowLane("bundles", limit: 64)
 
     /// The enabled plug-ins, if one of the files may use any.
@@ -59,7 +59,7 @@ package enum BundleRoutes {
         return try await inTurn { Result { try compile(resources, plugins) } }.get()
     }
 
-    /// Reads or compiles bundles away from the threads of connections.
+    /// Runs the work on the compiler's thread, off the event loops.
     static func inTurn<Value: Sendable>(_ work: @escaping @Sendable () -> Value) async throws -> Value {
         guard let result = await compiler.run(work) else {
             let detail = "Too many bundles wait to be compiled; try again in a moment"

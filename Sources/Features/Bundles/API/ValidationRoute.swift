@@ -56,7 +56,7 @@ enum ValidationRoute {
                 (warnings, model) = (bundle.warnings, .string(String(decoding: bundle.model, as: UTF8.self)))
             } else {
                 warnings = try BPMNParser.parse(content, resourceName: name).warnings
-                // These come as text, without the place that a finding has.
+                // These come as text, without the position that a finding has.
                 if let tasks = BundleRoutes.tasks(in: resource, plugins) { warnings += tasks.errors + tasks.warnings }
             }
         } catch {

@@ -66,14 +66,13 @@ struct BundleCommand: AsyncParsableCommand {
         return try await session.connection.response(to: request).body
     }
 
-    /// Prints a file. Only a terminal is spared its control characters.
+    /// Prints a file. Control characters are removed only for a terminal.
     static func print(_ file: [UInt8]) throws(ClientFailure) {
         let text = String(decoding: file.last == UInt8(ascii: "\n") ? file.dropLast() : file[...], as: UTF8.self)
         try Console.line(Terminal.current().isOutputTerminal ? TerminalText.sanitizedLines(text) : text)
     }
 }
 
-/// `bundle lint`.
 struct BundleLintCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lint",
@@ -95,7 +94,6 @@ struct BundleLintCommand: ParsableCommand {
     func run() throws { try LintCommand.check(self.files, isJSON: self.isJSON) }
 }
 
-/// `bundle show`.
 struct BundleShowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
@@ -135,7 +133,6 @@ struct BundleShowCommand: AsyncParsableCommand {
     }
 }
 
-/// `bundle schema`.
 struct BundleSchemaCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "schema",

@@ -85,7 +85,7 @@ struct BundleRunCommand: AsyncParsableCommand {
         )
     }
 
-    /// Each `name=value` as its input's type wants it. Whether it is right is the server's to say.
+    /// Converts each `name=value` to its input's type. The server validates the values.
     static func variables(
         _ assignments: [String],
         over given: JSONValue?,
@@ -114,7 +114,7 @@ struct BundleRun {
     let key: String
     let stepIDs: [String]
     let session: Session
-    /// What was last told of each step.
+    /// The last status printed for each step.
     var told: [String: String] = [:]
 
     mutating func follow() async throws {
@@ -135,7 +135,7 @@ struct BundleRun {
         }
     }
 
-    /// Those of what it has called, too.
+    /// Includes those of called instances.
     private func incidents() async throws -> [JSONValue] {
         var search = SearchRequest(collection: "/process-instances/\(self.key)/incidents", subject: "incidents")
         search.filter["state"] = .string("ACTIVE")

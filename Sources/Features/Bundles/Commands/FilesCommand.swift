@@ -18,7 +18,6 @@ struct FilesCommand: ParsableCommand {
     )
 }
 
-/// `files inspect`.
 struct FilesInspectCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "inspect",

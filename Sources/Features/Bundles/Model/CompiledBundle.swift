@@ -4,7 +4,7 @@ package import JobSchema
 package import PluginManifest
 
 /// A bundle as the BPMN model that is deployed for it. The same file always gives the same bytes. They contain the
-/// file, and they are all that is stored: no later compiler has a say in what was deployed
+/// file, and they are all that is stored: a later compiler cannot change what was deployed
 /// (`docs/internals/runners.md`).
 package struct CompiledBundle: Hashable, Sendable {
     /// A variable that a run is started with.
@@ -30,7 +30,7 @@ package struct CompiledBundle: Hashable, Sendable {
     ///   - fileName: for findings only.
     ///   - jobs: the built-in jobs that steps may use.
     ///   - plugins: the enabled ones. With nil, their steps are not checked.
-    /// - Throws: everything that is wrong with the file; broken YAML ends at its first wrong place.
+    /// - Throws: everything that is wrong with the file; malformed YAML stops at its first error.
     package static func compile(
         _ file: [UInt8],
         fileName: String,

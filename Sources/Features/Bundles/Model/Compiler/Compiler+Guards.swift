@@ -1,7 +1,7 @@
 import BPMNParsing
 import JobSchema
 
-/// What is put around a step, from the inside out: its time-out, what undoes it, its error branch, and `finally`.
+/// The wrappers of a step, from the inside out: its time-out, its `undo`, its error branch, and `finally`.
 extension Compiler {
     /// The content of the process.
     mutating func process(_ root: YAMLNode) -> Block {
@@ -44,7 +44,7 @@ extension Compiler {
         if step.action == "approval", step["undo"] == nil {
             block.append(self.verdict(of: step))
         } else if step.action == "approval" {
-            // Only what was approved is taken back.
+            // Only an approved step is undone.
             block = self.subProcess(step.part("frame"), name: step.title, block.followed(by: self.verdict(of: step)))
         }
         if step["undo"] != nil { self.attachUndo(of: step, to: &block) }
@@ -206,7 +206,7 @@ extension Compiler {
             let message = "Expected 'undo' on a group or on steps inside of it, but got both."
             self.findings.add(.bundleFlow, at: undo, message, advice: "Keep one of them.")
         }
-        // What it computes is not there for the steps that follow.
+        // Its results are not visible to later steps.
         let visible = self.names.visible
         var handler = self.handling(undo, in: "undo")
         self.names.visible = visible

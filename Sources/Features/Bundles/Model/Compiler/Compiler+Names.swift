@@ -12,10 +12,10 @@ struct Names {
 
     static let reserved: Set<String> = ["camunda", "error", "loopCounter", "outputs", "result", "with"]
 
-    /// What has a value where the walk is.
+    /// The names that have a value at the current step.
     var visible: Set<String> = ["camunda"]
     var declared: [String: (kind: Kind, line: Int)] = [:]
-    /// For each loop around the walk: the variables of which each of its items has its own.
+    /// For each enclosing loop: the variables that are local to each item.
     var locals: [[String]] = []
     /// Names that were read where they have no value. Why not is known only at the end of the walk.
     var unknown: [(name: String, node: YAMLNode, stepID: String?)] = []

@@ -1,7 +1,7 @@
 import BPMNParsing
 import JSON
 
-/// A step of a bundle, or the bundle as a whole, as what elements are made for.
+/// A step of a bundle, or the whole bundle, for which elements are generated.
 struct Step {
     var node: YAMLNode
     /// Of the element that does its work; empty for the bundle.
@@ -15,11 +15,11 @@ struct Step {
     var title: String? { self["title"]?.scalar ?? self.variable }
     var isBundle: Bool { self.id.isEmpty }
 
-    /// The id of an element that is there for its sake.
+    /// The id of one of its auxiliary elements.
     func part(_ name: String) -> String { self.isBundle ? "_" + name : "\(self.id).\(name)" }
 }
 
-/// Steps, and what orders them.
+/// Steps and control flow.
 extension Compiler {
     mutating func sequence(_ node: YAMLNode?) -> Block {
         var block = Block()
@@ -40,7 +40,7 @@ extension Compiler {
         self.findings.stepID = node["id"]?.scalar
         let actions = self.vocabulary.actions(in: node)
         guard actions.count == 1, self.admitsStep(at: node) else {
-            // That it is faulty was said; that later steps read its result is no further fault.
+            // Its error has been reported, so later steps that read its result are not reported too.
             if let name = node["id"]?.scalar { self.names.visible.insert(name) }
             return Block()
         }
@@ -95,7 +95,7 @@ extension Compiler {
         return Block(split: split, arms: arms, merge: Figure("exclusiveGateway", .gateway, id: step.part("endIf")))
     }
 
-    /// What a step does, without what guards it. Its id has a value from here on.
+    /// A step's own work, without its wrappers. Its id has a value from here on.
     mutating func core(_ step: Step) -> Block {
         var hasResult = false
         defer { if let id = step["id"] { self.declare(id, as: hasResult ? .result : .step) } }

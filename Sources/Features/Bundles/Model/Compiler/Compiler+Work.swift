@@ -31,7 +31,7 @@ extension Compiler {
         return Block(task)
     }
 
-    /// Hands over the variables of `with`, and keeps all that comes back as one object under the step's id.
+    /// Passes in the variables of `with`, and stores all results as one object under the step's id.
     private mutating func exchange(_ step: Step, result: String = "=result") -> [XMLElement] {
         Self.mappings(inputs: self.inputs(step["with"]), output: step.variable.map { ($0, result) })
             + [Self.result("result")]

@@ -3,11 +3,11 @@ import FEEL
 import JSON
 import PluginManifest
 
-/// Turns a bundle into a model, in one walk. It goes on over whatever is wrong, so that one run names every fault; its
-/// result counts only without findings.
+/// Turns a bundle into a model in one pass. It continues after an error, so that one run reports every fault. Its
+/// result is valid only if there are no findings.
 ///
-/// Ids of elements follow from those of steps, so that instances can be migrated to the next version of a bundle. What
-/// the compiler adds has a dot in its id or begins with `_`; steps without an id get one with a hyphen.
+/// Element ids are derived from step ids, so that instances can be migrated to the next version of a bundle. Generated
+/// elements have a dot in their id or start with `_`; steps without an id get one with a hyphen.
 struct Compiler {
     static let sourceTag = "thalweg:bundle"
 
@@ -70,12 +70,12 @@ struct Compiler {
         return bundle
     }
 
-    /// Models have limits of their own. What goes beyond them is told at the step that it comes from.
+    /// Models have their own limits. A violation is reported at the step that causes it.
     private mutating func check(model: [UInt8], of root: YAMLNode) {
         do {
             _ = try BPMNParser.parse(model, resourceName: self.findings.fileName)
         } catch {
-            // What else is said of a model that was cut short follows from that.
+            // Other findings about a truncated model are only consequences.
             let excess = error.findings.first { $0.rule == .modelTooLarge }
             for finding in excess.map({ [$0] }) ?? error.findings {
                 let id = String((finding.elementID ?? "").prefix { $0 != "." })

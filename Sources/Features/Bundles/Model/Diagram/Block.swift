@@ -36,7 +36,7 @@ struct Block {
     /// The id of the flow by which a figure is left on the axis.
     static func next(after id: String) -> String { id + ".next" }
 
-    /// Puts another block behind it, unless nothing would get there.
+    /// Appends another block, unless this one is a dead end.
     mutating func append(_ next: Block) {
         guard let target = next.entry, !self.isDeadEnd else { return }
         guard let exit = self.exit else {
@@ -62,7 +62,7 @@ struct Block {
         return block
     }
 
-    /// Takes in what another block has, without connecting it.
+    /// Adds another block's figures and lines, without connecting them.
     private mutating func place(_ other: Block, at offset: Point) {
         for var figure in other.figures {
             figure.origin = figure.origin + offset
@@ -82,7 +82,7 @@ struct Block {
 
     // MARK: Branches
 
-    /// One way from a gateway to the next.
+    /// One branch between two gateways.
     struct Arm {
         var block: Block
         var condition: String?
@@ -155,7 +155,7 @@ struct Block {
         self.lines[self.lines.count - 1].isAssociation = isAssociation
     }
 
-    /// Adds a boundary event whose flow joins the usual way at a gateway behind the activity.
+    /// Adds a boundary event whose flow joins the main path at a gateway after the activity.
     mutating func attach(_ event: Figure, joiningAt merge: Figure) {
         let start = self.attach(event)
         self.below += 20

@@ -1,4 +1,4 @@
-/// A place in a diagram; y grows downwards.
+/// A position in a diagram; y grows downwards.
 struct Point {
     var x: Int
     var y: Int
@@ -63,7 +63,7 @@ struct Figure {
     }
 }
 
-/// A sequence flow, or the association that leads to what undoes an activity.
+/// A sequence flow, or the association that leads to a compensation handler.
 struct Line {
     var id: String
     var source: String

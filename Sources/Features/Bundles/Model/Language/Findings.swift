@@ -2,12 +2,12 @@ import BPMNParsing
 import JSON
 import Suggestions
 
-/// What is wrong with one file.
+/// The errors in one file.
 struct Findings {
     let fileName: String
     let vocabulary: Vocabulary
     private var collector = FindingCollector(limit: BundleLimits.findings)
-    /// To look for similar words takes long: only the first findings get such a hint.
+    /// Finding similar words is slow, so only the first findings get such a hint.
     private var hintsLeft = 20
     /// The id of the step that is being read.
     var stepID: String?

@@ -2,7 +2,7 @@ import BPMNModel
 import BPMNParsing
 import JSONSchema
 
-/// What may stand at a place in a bundle. The checks and the JSON Schema are both made from it.
+/// The allowed form of a value in a bundle. Both the checks and the JSON Schema are derived from it.
 indirect enum Shape: Sendable {
     case anything
     /// Any scalar but null.
@@ -25,7 +25,7 @@ indirect enum Shape: Sendable {
     static let steps = Shape.list(.step)
     static let duration = Shape.pattern(.duration)
 
-    /// How findings call it.
+    /// Its name in findings.
     var phrase: String {
         switch self {
         case .anything: "a value"
@@ -49,7 +49,7 @@ indirect enum Shape: Sendable {
 struct Field: Sendable {
     var name: String
     var shape: Shape
-    /// What editors show.
+    /// The description that editors show.
     var about: String?
     /// Of the fields with this mark, one has to be there. A field that is required has its own name here.
     var group: String?

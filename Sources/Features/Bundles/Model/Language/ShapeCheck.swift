@@ -1,7 +1,7 @@
 import BPMNParsing
 import JSON
 
-/// Checks keys and the forms of values. What they mean is the compiler's to check.
+/// Checks keys and the forms of values. The compiler checks their meaning.
 extension Findings {
     /// What other tools call our keys.
     private static let foreignKeys = [
@@ -13,7 +13,7 @@ extension Findings {
         "file": "rowsOf", "rows": "rowsOf", "folder": "filesIn",
     ]
 
-    /// - Parameter place: where it stands, for findings: "in 'retry'".
+    /// - Parameter place: its location, for findings: "in 'retry'".
     mutating func check(_ node: YAMLNode, as shape: Shape, _ place: String) {
         switch (shape, node.content) {
         case (.either(let shapes), _):

@@ -1,6 +1,6 @@
 import JSON
 
-/// A value of a YAML file, and where it stands.
+/// A value of a YAML file, with its position.
 struct YAMLNode {
     enum Content {
         /// Only a plain one, without quotes, can be anything but text.

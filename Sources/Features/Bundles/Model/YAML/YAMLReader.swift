@@ -15,7 +15,7 @@ struct YAMLFailure: Error {
 /// Reads one YAML document from the events of libyaml, without recursion. Limits count an alias as what it stands for,
 /// so nothing that walks the tree can be made to do more work than they allow.
 struct YAMLReader {
-    /// What a file may have; by default, that of a bundle.
+    /// The limits of a file; by default, those of a bundle.
     struct Limits {
         var bytes = BundleLimits.fileBytes
         var nodes = BundleLimits.nodes
