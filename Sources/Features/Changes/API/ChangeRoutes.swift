@@ -70,7 +70,7 @@ enum ChangeRoutes {
         return response
     }
 
-    /// Answers a repeated request from the record of the change.
+    /// Responds to a retried request from the record of the change.
     private static func repetition(of key: Key, _ call: Call) async throws -> Response {
         let view = View.instanceChange
         let row = try await call.seeingAll.existingRow(view, key)

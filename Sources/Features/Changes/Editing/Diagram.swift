@@ -1,4 +1,4 @@
-/// Keeps a model's diagram readable through edits. What its author has drawn stays, and moves only to make room.
+/// Keeps a model's diagram readable through edits. Existing shapes stay, and move only to make space.
 struct Diagram {
     /// A coordinate on each axis: 0 is x, 1 is y.
     private typealias Point = SIMD2<Double>

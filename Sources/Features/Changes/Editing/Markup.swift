@@ -68,7 +68,7 @@ final class Markup {
         nodes.insert(node, at: place)
     }
 
-    /// Adds a sibling behind this node, indented like it.
+    /// Adds a sibling after this node, indented like it.
     func add(sibling: Markup) {
         guard let parent, let place = parent.nodes.firstIndex(where: { $0 === self }) else { return }
         parent.insert(sibling, at: place + 1)

@@ -4,7 +4,7 @@ import JSON
 package import ProcessEngine
 package import Records
 
-/// What a change has come to, or would come to.
+/// The result of a change or of its dry run.
 package struct ChangeReport: AnswerKind, FieldCoded {
     package static let number: UInt16 = 2_500
     package static let blank = ChangeReport()

@@ -85,7 +85,7 @@ package struct ModelPair {
         return added.count == 1 ? added[0] : nil
     }
 
-    /// Whether a token is to stay on this flow whatever has happened behind it.
+    /// Whether a token is to stay on this flow whatever has happened after it.
     func isUnchanged(_ flow: Int) -> Bool {
         guard let found = flows[flow] else { return false }
         return givenFlows[flow] != nil || target.flows[found].target == elements[source.flows[flow].target]
@@ -123,7 +123,7 @@ package struct ModelDifference: Hashable, Sendable {
 }
 
 extension Element {
-    /// Without its place in the graph.
+    /// The element without its position and connections in the graph.
     fileprivate var content: Element {
         var element = self
         element.parent = nil
