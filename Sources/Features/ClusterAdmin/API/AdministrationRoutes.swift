@@ -6,7 +6,7 @@ import NIOHTTP1
 import Outcomes
 import ProcessEngine
 
-/// The cluster's members, and changes of them. Any node may be asked; the leader carries them out.
+/// The cluster's members and membership changes. Any node accepts a change, and the leader executes it.
 enum AdministrationRoutes {
     /// Clients of Camunda 8 read node ids as 32-bit integers.
     static let nodeIDs: ClosedRange<UInt64> = 1...UInt64(Int32.max)
@@ -90,7 +90,7 @@ enum AdministrationRoutes {
 
     // MARK: Queries
 
-    /// What this node knows; another one may know better.
+    /// This node's view, which may be stale.
     @Sendable
     private static func status(_ call: Call) async throws -> Response {
         let status = await call.backend.status.clusterStatus()

@@ -5,7 +5,7 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// What clients ask about the cluster and the licence.
+/// Cluster topology and licence.
 enum ClusterRoutes {
     static let routes: [Route] = [
         Route(
@@ -74,7 +74,7 @@ enum ClusterRoutes {
             takes: ["timestamp": .integer(from: 0)],
             handler: moveClock
         ),
-        // It ticks all the time, also after it was moved, and never goes back.
+        // The clock keeps running after it was moved, and never goes back.
         Route(
             .POST,
             "/v2/clock/reset",
@@ -83,7 +83,7 @@ enum ClusterRoutes {
         ) { _ in .done() },
     ]
 
-    /// All members, with what this node knows of them; a node that has no members yet tells of itself.
+    /// All members, with what this node knows of them; a node that has no members yet reports only itself.
     @Sendable
     private static func topology(_ call: Call) async throws -> Response {
         let status = await call.backend.status.clusterStatus()
@@ -130,7 +130,7 @@ enum ClusterRoutes {
         return .json(writer)
     }
 
-    /// One replica in the words clients know: a node without a vote is `inactive`, one that is away `dead`.
+    /// One replica in Camunda's terms: a learner is `inactive`, and an unreachable node is `dead`.
     private static func write(
         _ partition: GroupStatus,
         of member: MemberStatus,
@@ -178,7 +178,7 @@ enum ClusterRoutes {
         return response
     }
 
-    /// For tests: the time goes on from there.
+    /// For tests. The clock continues from the new time.
     @Sendable
     private static func moveClock(_ call: Call) async throws -> Response {
         let time = try call.object(allowed: ["timestamp"]).requiredInteger("timestamp", in: Int64(0)...Self.lastTime)

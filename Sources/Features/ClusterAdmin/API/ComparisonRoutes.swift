@@ -5,7 +5,7 @@ import Identifiers
 import JSON
 import NIOHTTP1
 
-/// Comparing the members' states row by row. It goes on in the background; who asked looks at it again and again.
+/// Compares the members' states row by row. The comparison runs in the background, and the client polls it.
 enum ComparisonRoutes {
     static let path = "/thalweg/v1/cluster/comparison"
     static let rows = 1...1_000

@@ -21,7 +21,7 @@ enum NodeRoutes {
             note: "502 if it is unreachable",
             handler: figures
         ),
-        // Lines name things of all tenants.
+        // Log lines may contain data of any tenant.
         Route(
             .GET,
             "/thalweg/v1/nodes/{nodeId}/log",

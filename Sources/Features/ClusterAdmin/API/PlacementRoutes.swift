@@ -5,7 +5,7 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// Which nodes have which groups, and changes of that. A change is answered when it is decided, not when it is over.
+/// The placement of groups on nodes. A change responds when it is decided, not when it is complete.
 enum PlacementRoutes {
     private static let placementShape: Shape = [
         "version replicationFactor slotsToMove leadersToMove": .integer, "isSettled isPaused": .boolean,

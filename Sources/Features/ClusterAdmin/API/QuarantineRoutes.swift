@@ -5,7 +5,7 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// What is not executed any more because it ended the server, failed by a fault, or would never end.
+/// Work that is no longer executed because it crashed the server, hit an internal error, or would never finish.
 enum QuarantineRoutes {
     static let routes: [Route] = [
         Route(
@@ -33,7 +33,7 @@ enum QuarantineRoutes {
         ),
     ]
 
-    /// As this node has it.
+    /// From this node's local state.
     @Sendable
     private static func list(_ call: Call) async throws -> Response {
         var writer = JSONWriter()

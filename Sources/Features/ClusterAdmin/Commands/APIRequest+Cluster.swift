@@ -1,9 +1,9 @@
 import CommandLineClient
 import JSON
 
-/// What an operator asks of a cluster.
+/// Requests for cluster administration.
 extension APIRequest {
-    /// Longer than the server waits for a change to be carried out, because its answer says more.
+    /// Longer than the server waits for a change to be carried out, because its response says more.
     private static let changeTimeout: Duration = .seconds(45)
 
     static let clusterStatus = APIRequest(
@@ -36,7 +36,7 @@ extension APIRequest {
         change(.delete, "/cluster/members/\(node)", nil, subject: "node \(node)")
     }
 
-    /// `node` nil: whoever is furthest.
+    /// A nil `node` selects the most up-to-date one.
     static func transferLeadership(to node: NodeArgument?) -> APIRequest {
         var body = JSONFields()
         body["nodeId"] = node.map { .integer($0.number) } ?? .null

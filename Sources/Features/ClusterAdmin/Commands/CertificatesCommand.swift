@@ -61,7 +61,6 @@ struct ValidityOptions: ParsableArguments {
     }
 }
 
-/// `certs create-ca`.
 struct CreateAuthorityCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "create-ca",
@@ -103,7 +102,6 @@ struct CreateAuthorityCommand: AsyncParsableCommand {
     }
 }
 
-/// `certs create-node`.
 struct CreateNodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "create-node",
@@ -156,7 +154,6 @@ struct CreateNodeCommand: AsyncParsableCommand {
     }
 }
 
-/// `certs renew`.
 struct RenewCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "renew",
@@ -201,7 +198,6 @@ struct RenewCommand: AsyncParsableCommand {
     }
 }
 
-/// `certs show`.
 struct ShowCertificatesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",

@@ -1,7 +1,6 @@
 import ArgumentParser
 import CommandLineClient
 
-/// `cluster choose-state`.
 struct ClusterChooseStateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "choose-state",

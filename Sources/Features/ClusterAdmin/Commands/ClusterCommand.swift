@@ -5,7 +5,7 @@ import Foundation
 import Gateway
 import Node
 
-/// `cluster`: makes a cluster, changes its members, looks at it.
+/// `cluster`: creates and inspects a cluster, and changes its members.
 struct ClusterCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
@@ -30,8 +30,8 @@ struct ClusterCommand: ParsableCommand {
     )
 }
 
-/// Runs `body`, whose errors say what is wrong with the arguments and the files they name: exit code 2, and no usage
-/// text behind them, for the command was written as it should be.
+/// Runs `body`, whose errors are about the arguments and the files that they name. They give exit code 2 without a
+/// usage text, since the command's syntax was right.
 package func usage<Result>(_ body: () throws -> Result) throws -> Result {
     do {
         return try body()
@@ -60,7 +60,7 @@ struct FormatOptions: ParsableArguments {
     )
     var listen: String?
 
-    /// Who the node is, by its certificate.
+    /// The node's identity, from its certificate.
     func identity() throws -> NodeCertificateIdentity {
         try usage { try CertificateFolder.read(certs) }
     }

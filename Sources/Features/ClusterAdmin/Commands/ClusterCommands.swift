@@ -2,7 +2,7 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `cluster status`: is the cluster well, who leads, how far is this node?
+/// `cluster status`: the cluster's health, its leaders, and this node's progress.
 struct ClusterStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
@@ -39,7 +39,7 @@ struct ClusterStatusCommand: AsyncParsableCommand {
             do {
                 view = try await session.clusterView()
             } catch let failure as ClientFailure {
-                // As with `status`: one code for "not well", whatever the reason.
+                // As with `status`: one code for an unhealthy cluster, whatever the reason.
                 throw ClientFailure(code: .refused, message: failure.message, status: failure.status)
             }
             // The verdict does not depend on it.
@@ -54,7 +54,6 @@ struct ClusterStatusCommand: AsyncParsableCommand {
     }
 }
 
-/// `cluster members`.
 struct ClusterMembersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "members",
@@ -81,7 +80,6 @@ struct ClusterMembersCommand: AsyncParsableCommand {
     }
 }
 
-/// `cluster id`.
 struct ClusterIDCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "id",
@@ -104,7 +102,6 @@ struct ClusterIDCommand: AsyncParsableCommand {
     }
 }
 
-/// `cluster add`.
 struct ClusterAddCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "add",
@@ -144,7 +141,6 @@ struct ClusterAddCommand: AsyncParsableCommand {
     }
 }
 
-/// `cluster promote`.
 struct ClusterPromoteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "promote",
@@ -182,7 +178,6 @@ struct ClusterPromoteCommand: AsyncParsableCommand {
     }
 }
 
-/// `cluster remove`.
 struct ClusterRemoveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
@@ -229,7 +224,6 @@ struct ClusterRemoveCommand: AsyncParsableCommand {
     }
 }
 
-/// `cluster transfer-leader`.
 struct ClusterTransferLeaderCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "transfer-leader",

@@ -81,7 +81,7 @@ struct ClusterCompareCommand: AsyncParsableCommand {
         )
         let id = begun.text("comparisonId")
         let progress = Mutex("comparing")
-        // The server ends it by itself; this only catches one that says nothing.
+        // The server has its own timeout. This deadline only catches a server that does not respond.
         let deadline = ContinuousClock.now + timeout.duration + .seconds(30)
         return try await session.withProgress({ progress.withLock { $0 } }) {
             var silence: ClientFailure?
@@ -91,7 +91,7 @@ struct ClusterCompareCommand: AsyncParsableCommand {
                     document = try await session.connection.send(.comparison)
                     silence = nil
                 } catch let failure as ClientFailure where failure.code == .unavailable || failure.code == .unknown {
-                    // A node that is busy answers late; the comparison goes on meanwhile.
+                    // A busy node responds late, and the comparison continues meanwhile.
                     silence = failure
                     try await Task.sleep(for: Self.pollInterval)
                     continue
@@ -111,7 +111,7 @@ struct ClusterCompareCommand: AsyncParsableCommand {
     }
 }
 
-/// A comparison as people read it.
+/// Formats the result of a comparison.
 struct ComparisonReport {
     enum Verdict {
         case same, different, incomparable

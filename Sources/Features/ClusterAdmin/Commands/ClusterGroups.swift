@@ -165,7 +165,6 @@ struct ClusterGroupsCommand: ParsableCommand {
     }
 }
 
-/// `cluster plan`.
 struct ClusterPlanCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "plan",
@@ -189,7 +188,6 @@ struct ClusterPlanCommand: AsyncParsableCommand {
     }
 }
 
-/// `cluster pause-moves`.
 struct ClusterPauseMovesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pause-moves",
@@ -202,7 +200,6 @@ struct ClusterPauseMovesCommand: AsyncParsableCommand {
     func run() async throws { try await common.perform { try await $0.pauseMoves(true) } }
 }
 
-/// `cluster resume-moves`.
 struct ClusterResumeMovesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "resume-moves",
@@ -219,7 +216,7 @@ private func example(_ arguments: String) -> String {
     "Example:\n  thalweg cluster \(arguments)\n\nWith --json the placement is printed as one JSON document."
 }
 
-/// Whether a command that changes the placement stays until the change is carried out.
+/// Whether a command that changes the placement waits until the change is complete.
 struct PlacementWaiting: ParsableArguments {
     @Option(
         help: ArgumentHelp("How long to wait for the change to complete.", valueName: "duration"),

@@ -1,7 +1,7 @@
 import CommandLineClient
 import JSON
 
-/// A node's way into a running cluster.
+/// The settings for joining a running cluster.
 struct ClusterJoin: Sendable {
     var node: UInt64
     /// As its certificate says.
@@ -12,7 +12,7 @@ struct ClusterJoin: Sendable {
     var promotionTimeout: Duration?
     /// Whether the node asks for its vote by itself.
     var promotesItself = false
-    /// Whether it is to have everything and never vote.
+    /// Whether it is a permanent learner.
     var isStandby = false
     /// Lost members to remove first.
     var replaces: [Int] = []
@@ -42,7 +42,7 @@ extension CommonOptions {
                 throw ClientFailure.usage("Expected a node id from 1 to \(Int32.max), but got \(wish.node)")
             }
             var view = try await session.clusterView()
-            // A server that has just been opened takes a moment to have an address.
+            // A server that has just been opened as a cluster takes a moment to have an address.
             for _ in 0..<15 where view.members.allSatisfy(\.address.isEmpty) {
                 try await Task.sleep(for: .milliseconds(200))
                 view = try await session.clusterView()
@@ -74,7 +74,7 @@ extension CommonOptions {
         }
     }
 
-    /// What a node that has joined without a vote is, and what to do next.
+    /// Describes a node that has joined as a learner, and what to do next.
     private static func learnerText(_ wish: ClusterJoin, _ view: ClusterView, start: String, at server: String)
         -> String
     {

@@ -3,7 +3,7 @@ import Foundation
 import Logging
 import Node
 
-/// `cluster reset-state`: puts the leader's state in the place of a node's own.
+/// `cluster reset-state`: replaces a node's state with the leader's.
 struct ClusterResetStateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "reset-state",

@@ -1,7 +1,7 @@
 import CommandLineClient
 import JSON
 
-/// The cluster's condition, judged from what one server answered.
+/// The cluster's condition, judged from one server's responses.
 struct ClusterStatus: Equatable, Sendable {
     /// The verdict; only ``unhealthy`` means that requests fail.
     enum Verdict: String, Equatable, Sendable {
@@ -100,7 +100,7 @@ struct ClusterStatus: Equatable, Sendable {
         return fields.value
     }
 
-    /// The page for people: verdict and findings first, since that is what somebody who was woken up looks for.
+    /// The human-readable output. The verdict and findings come first, since an on-call operator looks for those.
     func lines(width: Int?, style: TextStyle) -> [String] {
         let verdict: String
         switch self.verdict {

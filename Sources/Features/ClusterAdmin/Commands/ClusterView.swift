@@ -17,22 +17,22 @@ struct ClusterView: Equatable, Sendable {
         /// Entries by group; of the node that was asked, and of all where it leads; else empty.
         let lag: [(group: Int, entries: Int)]
         let clockOffsetMilliseconds: Int?
-        /// What it is in each group; empty where the server does not say.
+        /// Its role in each group; empty if the server does not report it.
         let roles: [(group: Int, role: String)]
 
         /// The furthest it is behind in any group; nil when that is not known.
         var largestLag: Int? { lag.map(\.entries).max() }
-        /// Whether it has a vote in any group: what it takes part in stops without it.
+        /// Whether it has a vote in any group, and so counts towards a quorum.
         var hasVote: Bool {
             (roles.map(\.role) + [role]).contains { $0 == "voter" || $0 == "leaving" }
         }
-        /// Whether it is not the same in all groups.
+        /// Whether its role differs between groups.
         var isDivided: Bool { Set(roles.map(\.role)).count > 1 }
 
         init?(_ value: JSONValue) {
             guard let node = value.member("nodeId")?.integerValue else { return nil }
             self.node = node
-            // What a server answers is somebody's input, and goes to a terminal.
+            // A server's response is untrusted, and goes to a terminal.
             address = TerminalText.sanitized(value.text("address"))
             role = TerminalText.sanitized(value.text("role"))
             site = TerminalText.sanitized(value.text("site"))
@@ -67,7 +67,7 @@ struct ClusterView: Equatable, Sendable {
     let status: JSONValue
     let membersDocument: JSONValue
     let members: [Member]
-    /// Where the groups are and where they go; nil if the server was not asked.
+    /// The placement of groups; nil if it was not requested.
     var placement: JSONValue?
 
     init(address: String, status: JSONValue, members: JSONValue) {
@@ -174,14 +174,14 @@ struct ClusterView: Equatable, Sendable {
     /// Whether more than one group keeps instances, so that there is a placement to ask for.
     var hasSeveralGroups: Bool { groups.count > 2 }
 
-    /// Moves are no finding: they take nothing from the redundancy.
+    /// Moves are not a finding, because they do not reduce redundancy.
     private var placementLine: String? {
         guard let placement = placement.map({ Placement(document: $0) }), !placement.isSettled else { return nil }
         return "  placement: \(TerminalText.sanitized(placement.progress))"
     }
 
-    /// What the members have in common, and who keeps it from being more; nil where the server does not say. Nothing is
-    /// wrong while a cluster is being upgraded.
+    /// The cluster's feature level, and the members that keep it from rising; nil if the server does not report it.
+    /// This is not a finding, since it is normal during an upgrade.
     private var levelLine: String? {
         guard let level = status.member("featureLevel")?.integerValue else { return nil }
         let supported = status.member("supportedFeatureLevel")?.integerValue ?? level

@@ -3,7 +3,7 @@ import CommandLineClient
 import Node
 import StateMachine
 
-/// `log`: what a server has written down, for people.
+/// `log`: inspects a stopped server's Raft log.
 struct LogCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "log",

@@ -2,7 +2,7 @@ import CommandLineClient
 import JSON
 import Synchronization
 
-/// Where the groups are and where they go, as a server says it.
+/// The placement of groups and their moves, as a server reports it.
 struct Placement: Sendable {
     let document: JSONValue
 
@@ -152,7 +152,7 @@ extension Session {
         try showPlan(await placement())
     }
 
-    /// Removes a member, which the cluster puts off for as long as replicas move off it.
+    /// Removes a member, which the cluster postpones while replicas move off it.
     func remove(_ node: NodeArgument) async throws {
         let state = Mutex("removing node \(node)")
         let request = APIRequest.removeMember(node)

@@ -2,7 +2,7 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `quarantine`: what the server does not execute any more.
+/// `quarantine`: lists and lifts quarantines.
 struct QuarantineCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "quarantine",
@@ -15,7 +15,6 @@ struct QuarantineCommand: AsyncParsableCommand {
     )
 }
 
-/// `quarantine list`.
 struct QuarantineListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
@@ -54,7 +53,6 @@ struct QuarantineListCommand: AsyncParsableCommand {
     }
 }
 
-/// `quarantine lift`.
 struct QuarantineLiftCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lift",

@@ -2,9 +2,9 @@ import CommandLineClient
 import JSON
 import Synchronization
 
-/// What several commands do with a cluster.
+/// Helpers for the cluster commands.
 extension Session {
-    /// A learner that lacks no more decisions than this takes part without holding the others up.
+    /// A learner that lags by at most this many entries can vote without slowing the others.
     private static let lagLimit = 1_000
     private static let pollInterval: Duration = .milliseconds(500)
 
@@ -42,7 +42,7 @@ extension Session {
         try confirm(node, "promoted", "node \(node) is a voter")
     }
 
-    /// Promotes the node, or says what it has to wait for.
+    /// Promotes the node, or returns the reason why it must wait.
     private func promotionObstacle(_ node: NodeArgument) async throws -> String? {
         let members: [ClusterView.Member]
         do {

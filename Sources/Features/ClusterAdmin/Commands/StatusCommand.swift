@@ -2,7 +2,7 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `status`: is the cluster well, and how much is there?
+/// `status`: the cluster's health and workload.
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
@@ -35,7 +35,7 @@ struct StatusCommand: AsyncParsableCommand {
                     try await Self.read(session.connection)
                 }
             } catch let failure as ClientFailure {
-                // Scripts shall see one code for "not well", whatever the reason.
+                // Scripts get one exit code for an unhealthy cluster, whatever the reason.
                 throw ClientFailure(code: .refused, message: failure.message, status: failure.status)
             }
             try session.show(status.document) {
@@ -57,7 +57,7 @@ struct StatusCommand: AsyncParsableCommand {
     }
 
     private static func read(_ connection: ServerConnection) async throws -> ClusterStatus {
-        // Neither request is repeated on 503: that it is unavailable now is the answer.
+        // Neither request is retried on 503, since unavailability is the result to report.
         let health = try await connection.exchange(.status)
         let topology = try await connection.exchange(.topology)
         switch ResponseJudgement(topology, to: .topology) {

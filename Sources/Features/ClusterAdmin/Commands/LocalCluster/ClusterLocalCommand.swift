@@ -21,7 +21,7 @@ struct ClusterLocalCommand: AsyncParsableCommand {
             """
     )
 
-    /// Certificates of a cluster to play with last ten years.
+    /// The certificates of a local cluster last ten years.
     private static let certificateDays: Int64 = 3_650
 
     @Option(help: "How many nodes, 1 to 9. Default: 3, or as many as the folder has.")

@@ -22,7 +22,7 @@ struct LocalCluster: Sendable {
     let folder: String
     let definition: LocalClusterDefinition
 
-    /// Takes up the cluster in `folder`, or plans a new one there: free ports are chosen and remembered.
+    /// Opens the cluster in `folder`, or plans a new one there: free ports are chosen and remembered.
     ///
     /// - Parameters:
     ///   - wanted: nil takes what the folder has, or three nodes from port 8080 on.
@@ -182,7 +182,7 @@ extension LocalCluster {
         }
     }
 
-    /// How to look at the cluster, and how to harm it.
+    /// Advice on how to inspect the cluster and how to kill a node.
     private func advice(_ running: RunningNodes, _ style: TextStyle) -> String {
         let port = definition.nodes[0].httpPort
         let kills = definition.nodes.compactMap { node in
@@ -229,7 +229,7 @@ extension LocalCluster {
             ["serve", "--data", dataFolder(node), "--port", String(node.httpPort)] + definition.serveOptions
             + definition.nodes.flatMap { ["--console-url", "http://127.0.0.1:\($0.httpPort)"] }
         var options = PlatformOptions()
-        // A session of its own: Ctrl-C reaches this process alone, which then stops the nodes in order.
+        // A session of its own: Ctrl-C reaches this process alone, which then shuts the nodes down gracefully.
         options.createSession = true
         do {
             let result = try await Subprocess.run(
@@ -312,7 +312,7 @@ private final class RunningNodes: Sendable {
         changes.continuation.yield()
     }
 
-    /// The process has ended, or never began.
+    /// The process has exited, or never started.
     func ended(_ node: UInt64) {
         state.withLock { state in
             if state.processes.removeValue(forKey: node) == nil { state.started += 1 }
@@ -320,7 +320,7 @@ private final class RunningNodes: Sendable {
         changes.continuation.yield()
     }
 
-    /// Returns once `count` processes have begun or failed to.
+    /// Returns once `count` processes have started or failed to.
     func untilStarted(_ count: Int) async {
         for await _ in changes.stream where state.withLock({ $0.started >= count }) { return }
     }
