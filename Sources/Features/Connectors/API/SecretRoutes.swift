@@ -65,14 +65,15 @@ enum SecretRoutes {
             )
         }
         row.sealed = try call.secretBox().seal(value, context: row.context)
-        // Sealed anew each time, so a repetition would not match its receipt; and it needs none.
+        // The value is encrypted with a new nonce each time, so a retry would not match its receipt. It needs none.
         _ = try await call.submitFurther(Command(SaveSecret(row)))
         return .done()
     }
 }
 
 extension SecretRecord {
-    /// A value opens only beside what it was saved with, even for somebody who can change the data folder.
+    /// A value decrypts only with the settings that it was saved with, even for somebody who can change the data
+    /// folder.
     fileprivate var context: [UInt8] {
         let lists = [["secret", tenantID, name], hosts, processes]
         return JSONValue.array(lists.map { .array($0.map { .string($0) }) }).serialized()

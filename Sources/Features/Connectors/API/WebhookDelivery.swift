@@ -30,7 +30,7 @@ struct WebhookDelivery {
         }
     }
 
-    /// Strangers can have expressions evaluated, so they get a tenth of the usual budget.
+    /// Unauthenticated callers can trigger expressions, so they get a tenth of the usual budget.
     private static let stepLimit = 100_000
 
     private let endpoint: ConnectorModels.Endpoint

@@ -3,7 +3,7 @@ package import ProcessEngine
 package import Records
 package import Runners
 
-/// Where in which model a job is, and variables that its input mappings read.
+/// A job's position in its model, and the variables that its input mappings read.
 package struct JobScope: AnswerKind, FieldCoded {
     package static let number: UInt16 = 3_200
     package static let blank = JobScope()
