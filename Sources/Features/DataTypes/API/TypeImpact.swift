@@ -8,8 +8,8 @@ import ProcessEngine
 import ProcessesFeature
 import Subscriptions
 
-/// What a new version of a type would change: its rules, who uses it, and the stored values that do not fit it.
-/// It reads page by page, so it holds up nobody, and it may miss a value that is written meanwhile.
+/// What a new version of a type would change: its rules, who uses it, and the stored values that do not fit it. It
+/// reads page by page, so it blocks no other work, and it may miss a value that is written meanwhile.
 final class TypeImpact {
     static let shape: Shape = [
         "name": .text, "currentVersion": Shape.integer.orNull, "compatible breaking": .boolean,

@@ -10,7 +10,7 @@ struct TypePage {
 
     /// By name.
     let types: [TypeSource]
-    /// The name behind which the next page begins.
+    /// The name after which the next page starts.
     let next: String?
 
     init(_ call: Call, tenantID: String, prefix: String, after: String?, limit: Int) async throws {

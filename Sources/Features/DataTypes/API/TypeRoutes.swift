@@ -106,7 +106,7 @@ enum TypeRoutes {
     private static func validate(_ call: Call) async throws -> Response {
         let value = try member("value", of: call)
         let schema = try await call.schema(of: [try await source(call)])
-        // A large value must not hold up the other connections of this thread.
+        // A large value must not block the other connections of this thread.
         let validation = await Task.detached { schema.validate(value) }.value
         return .json(
             JSONValue(members: [

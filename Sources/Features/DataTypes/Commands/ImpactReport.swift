@@ -1,7 +1,7 @@
 import CommandLineClient
 import JSON
 
-/// The answer of an impact test, for people.
+/// Formats the result of an impact test.
 struct ImpactReport {
     private let report: JSONValue
 

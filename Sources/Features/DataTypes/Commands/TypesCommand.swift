@@ -38,7 +38,7 @@ package struct TypesCommand: AsyncParsableCommand {
         }
     }
 
-    /// A violation in an answer, for people.
+    /// Formats a violation.
     static func line(_ violation: JSONValue) -> String {
         let pointer = violation.text("pointer")
         return TerminalText.sanitized("\(pointer.isEmpty ? "the value" : pointer) \(violation.text("message"))")
