@@ -116,7 +116,7 @@ extension ChangeRecorded: StreamedEvent {
     }
 }
 
-/// Publishes nothing itself, but says who is behind the other events of its command.
+/// Publishes nothing itself, but names the actor of the other events of its command.
 extension BatchItemEnded: StreamedEvent {
     package func note(in notes: inout EventNotes, _ transaction: Transaction) throws {
         guard notes.actor == nil else { return }

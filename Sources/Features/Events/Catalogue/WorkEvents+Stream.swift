@@ -221,7 +221,7 @@ extension DecisionEvaluated: StreamedEvent {
 
 extension EvaluationDeleted: StreamedEvent {
     package func note(in notes: inout EventNotes, _ transaction: Transaction) throws {
-        // Old evaluations that make room for new ones are deleted by nobody, like history that expires.
+        // Evicted evaluations publish no deletion event, like history that expires.
         guard !transaction.events.contains(where: { $0.number == DecisionEvaluated.number }) else { return }
         let rows = transaction.state.rows(DecisionInstanceRecord.self)
         var next = Key(key.rawValue &+ 1)

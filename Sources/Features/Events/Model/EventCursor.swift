@@ -48,7 +48,7 @@ package struct EventCursor: Hashable, Sendable {
         set { positions[group] = newValue }
     }
 
-    /// Moves behind an event. Those of one group must be passed in the order in which they were read.
+    /// Advances past an event. A group's events must be passed in the order in which they were read.
     package mutating func advance(past event: CloudEvent) { self[event.group] = event.position }
 
     /// The later position of each group.

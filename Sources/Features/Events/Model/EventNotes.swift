@@ -107,7 +107,8 @@ package struct EventNotes {
         (lastPlace, isOwnerWritten) = (place, true)
     }
 
-    /// Reads stored notes, each with the place of its event among the `count` of its command, until `body` says no.
+    /// Reads stored notes, each with the position of its event among the `count` of its command, until `body` returns
+    /// false.
     static func read(_ bytes: [UInt8], count: Int, _ body: (Int, EventNote) -> Bool) throws {
         var reader = ByteReader(bytes)
         var (place, note) = (0, EventNote())

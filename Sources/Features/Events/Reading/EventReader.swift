@@ -8,7 +8,7 @@ package import Node
 package struct EventBatch: Sendable {
     /// In order within each group, and otherwise by time.
     package var events: [CloudEvent] = []
-    /// Behind the events, and behind those that were not selected.
+    /// The position after the events, including those that were not selected.
     package var cursor: EventCursor
     /// Whether all groups were read to their end.
     package var isAtEnd = true
@@ -21,7 +21,7 @@ package final class EventReader: NodeService {
     package static let eventLimit = 10_000
     static let byteLimit = 4 << 20
     private static let groupsAtOnce = 16
-    /// Waiting readers look this often. Under load they so get fewer, larger batches than with a wake-up per commit.
+    /// The polling interval of waiting readers. Under load it gives fewer, larger batches than a wake-up per commit.
     private static let pace = Duration.milliseconds(20)
     private static let patience = Duration.seconds(5)
 
@@ -41,7 +41,7 @@ package final class EventReader: NodeService {
     /// Before the oldest event that is kept.
     package func earliest() async throws -> EventCursor { try await cursor(.earliest, isLinearizable: false) }
 
-    /// Behind everything that was acknowledged before.
+    /// After everything that has been acknowledged so far.
     package func latest() async throws -> EventCursor { try await cursor(.latest, isLinearizable: true) }
 
     private func cursor(_ question: GroupQuestion, isLinearizable: Bool) async throws -> EventCursor {
@@ -54,7 +54,7 @@ package final class EventReader: NodeService {
                 case .success(let page):
                     cursor[group] = page.position
                     open.removeAll { $0.runner.group == group }
-                // The oldest entries went while they were looked at.
+                // The oldest entries were deleted while they were being read.
                 case .failure(.expired): failure = .unavailable("the history of group \(group) is being trimmed")
                 case .failure(let error): failure = error
                 }
@@ -84,7 +84,7 @@ package final class EventReader: NodeService {
             let left = deadline - ContinuousClock.now
             guard batch.events.isEmpty, left > .zero, !Task.isCancelled else { return batch }
             if batch.isAtEnd || batch.cursor == cursor {
-                // Each look at a group elsewhere is a request.
+                // Each poll of a remote group costs a request.
                 let elsewhere = visibleStreams.count { $0.isElsewhere }
                 try? await Task.sleep(for: min(left, Self.pace + .milliseconds(elsewhere)))
             }

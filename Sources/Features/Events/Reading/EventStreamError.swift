@@ -3,7 +3,7 @@ package import Identifiers
 
 /// Why events cannot be read.
 package enum EventStreamError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// Events behind the cursor have been deleted.
+    /// Events after the cursor have been deleted.
     case expired(GroupID)
     /// May succeed later, or on another node.
     case unavailable(String)

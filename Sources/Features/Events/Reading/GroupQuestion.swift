@@ -4,7 +4,7 @@ import Node
 import Records
 import StateMachine
 
-/// What is asked of one group's stream.
+/// A query on one group's stream.
 enum GroupQuestion: Sendable {
     case earliest
     case latest
@@ -20,7 +20,7 @@ struct PageRequest: Sendable {
 }
 
 struct GroupPage: Sendable {
-    /// Behind the events, and behind those that were not selected.
+    /// The position after the events, including those that were not selected.
     var position: EventPosition
     var events: [CloudEvent] = []
     var isAtEnd = true
@@ -32,7 +32,7 @@ struct EventsRequest: PeerRequest {
 
     let group: GroupID
     let question: GroupQuestion
-    /// Whether the answer has to show everything that was acknowledged before.
+    /// Whether the response has to show everything that was acknowledged before.
     let isLinearizable: Bool
 
     func write(to writer: inout ByteWriter) {

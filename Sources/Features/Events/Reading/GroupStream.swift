@@ -29,7 +29,7 @@ final class GroupStream: Sendable {
             do {
                 return try page(request, end: end, floor: try source.floor(isFresh: false))
             } catch EventStreamError.expired {
-                // What is gone may lie before the position.
+                // The deleted entries may lie before the position.
                 return try page(request, end: end, floor: try source.floor(isFresh: true))
             }
         }
@@ -73,10 +73,10 @@ final class GroupStream: Sendable {
         return page
     }
 
-    /// Where a reader at `position` goes on.
+    /// Where a reader at `position` continues.
     ///
-    /// After a restore, other entries have the indexes of those that were lost. They are newer than all that the
-    /// reader has seen, so it goes back to the first batch that is newer than its position.
+    /// After a restore, other entries have the indexes of those that were lost. They are newer than all that the reader
+    /// has seen, so it goes back to the first batch that is newer than its position.
     private func checked(_ position: EventPosition, end: LogIndex, floor: LogIndex) throws -> EventPosition {
         var position = position
         position.index = max(position.index, source.origin)

@@ -31,7 +31,7 @@ final class PlacedStream: Sendable {
 
     var isElsewhere: Bool { cluster == nil && runner.isElsewhere }
 
-    /// Costs next to nothing, so that readers can wait by asking.
+    /// Very cheap, so that readers can poll it.
     func isKnownToEnd(at position: EventPosition) -> Bool {
         lastPosition.withLock { $0 } == position && !isElsewhere && end.withLock { $0 } == position.index
     }
