@@ -20,7 +20,7 @@ struct FTPCommand {
     }
 }
 
-/// What the server says to a command. After the code 421 it closes the connection.
+/// The server's reply to a command. After the code 421 it closes the connection.
 struct Reply: Error {
     let code: Int
     let text: String
