@@ -6,7 +6,7 @@ import StateMachine
 
 /// Other clusters, which administrators reach through this node (`docs/internals/http.md`).
 enum FleetRoutes {
-    /// Whatever the other cluster answers.
+    /// The other cluster's response, whatever its type.
     private static let relayed = [Route.Success.other("*/*")]
 
     static let routes: [Route] = [
@@ -34,7 +34,7 @@ enum FleetRoutes {
             needs: .administrator,
             handler: translating(remove)
         ),
-        // Three ways, so that the audit log has the changes and not every look.
+        // Three routes, so that the audit log records the changes but not every read.
         Route(
             .GET,
             "/thalweg/v1/fleet/{name}/relay",
@@ -64,9 +64,10 @@ enum FleetRoutes {
         ),
     ]
 
-    /// Says what is to be sent. A browser sends it for no link and no form, so no answer is ever shown as a page.
+    /// Names the request to relay. A browser does not send this header for links or forms, so no response is ever
+    /// rendered as a page.
     private static let requestField = "Thalweg-Request"
-    /// What another cluster calls anything else is passed on as plain text.
+    /// Responses of any other media type are relayed as plain text.
     private static let mediaTypes = ["application/json", "application/problem+json", "text/xml"]
 
     private static func translating(_ handler: @escaping Route.Handler) -> Route.Handler {

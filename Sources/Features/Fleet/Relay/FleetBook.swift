@@ -10,9 +10,9 @@ package final class FleetBook: Sendable {
     package let allowed: [Origin.Pattern]
     private let list: Mutex<[FleetMember]>
     private let save: @Sendable (String) throws -> Void
-    /// Changes take turns here, where waiting for the disk holds up no connection.
+    /// Changes are serialized here, so that waiting for the disk blocks no connection.
     private let changes = DispatchQueue(label: "fleet")
-    /// By name: how many of a member's addresses have failed, which says whose turn it is.
+    /// By name: how many of a member's addresses have failed, which selects the next one to try.
     let failures = Mutex<[String: Int]>([:])
 
     /// - Parameters:
@@ -39,12 +39,12 @@ package final class FleetBook: Sendable {
         return member
     }
 
-    /// Adds a cluster that answers and takes the token. One of the same name is replaced as a whole, so that no token
-    /// ever goes to an address that it was not given with.
+    /// Adds a cluster that responds and accepts the token. One of the same name is replaced as a whole, so that no
+    /// token ever goes to an address that it was not given with.
     package func add(_ member: FleetMember) async throws {
         for address in member.addresses { try check(address) }
         let reply = try await send(RelayedRequest(line: "GET /thalweg/v1/about"), to: member)
-        // What is that long is no description of a cluster.
+        // A response that long is not a cluster's description.
         let about = try? JSONParser.parse(await reply.body { _ in throw CancellationError() })
         guard reply.status == 200, about?.objectValue?["clusterId"] != nil else {
             throw FleetFailure.unreachable(
@@ -68,7 +68,7 @@ package final class FleetBook: Sendable {
         failures.withLock { $0[name] = nil }
     }
 
-    /// Asked before every request, too: the operator may have allowed more when the cluster was added.
+    /// Also checked before every request, since the allow list may have been wider when the cluster was added.
     func check(_ address: Origin) throws {
         guard !allowed.contains(where: { $0.matches(address) }) else { return }
         throw FleetFailure.notAllowed(

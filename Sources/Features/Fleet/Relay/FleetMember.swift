@@ -6,7 +6,7 @@ package enum FleetFailure: Error, Hashable {
     case invalid(String)
     case notAllowed(String)
     case unknown(String)
-    /// The other cluster did not answer, or not as it should.
+    /// The other cluster did not respond, or its response was invalid.
     case unreachable(String)
 }
 
