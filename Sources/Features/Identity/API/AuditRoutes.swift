@@ -4,7 +4,6 @@ import JSON
 import NIOHTTP1
 import StateMachine
 
-/// The audit log.
 enum AuditRoutes {
     static let routes: [Route] = [
         Route.search("/v2/audit-logs/search", .auditLog, needs: .login),

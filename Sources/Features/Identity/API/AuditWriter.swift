@@ -9,7 +9,7 @@ import Synchronization
 
 /// Collects this node's entries for the audit log, and sends them in batches (`docs/internals/security.md`).
 final class AuditWriter: Sendable {
-    /// What makes requests the same for folding.
+    /// Requests with equal values here are folded into one entry.
     private struct Fold: Hashable {
         var actorID: String?
         var source: String
@@ -27,9 +27,9 @@ final class AuditWriter: Sendable {
         /// For each kind of request of this minute: an entry that counts those after the first.
         var folds: [Fold: AuditRecord] = [:]
         var foldsEnd: GroupTime = 0
-        /// Entries for which there was no room.
+        /// Entries that were dropped because the queue was full.
         var lost: Int64 = 0
-        /// How many entries were ever put in line, and how many are written.
+        /// How many entries were ever queued, and how many are written.
         var added = 0
         var written = 0
         var isRunning = false
@@ -37,7 +37,7 @@ final class AuditWriter: Sendable {
 
     private static let waitingLimit = 100_000
     private static let foldMilliseconds: Int64 = 60_000
-    /// Kinds of requests that are told apart in one minute. Strangers get fewer.
+    /// The limit on distinct kinds of requests in one minute. It is lower for unauthenticated callers.
     private static let foldLimit = (anonymous: 1_000, all: 20_000)
     private static let interval = Duration.milliseconds(100)
 
@@ -59,7 +59,7 @@ final class AuditWriter: Sendable {
         if mustStart { Task.detached { await self.run() } }
     }
 
-    /// Waits a little until all that is in line is written. If it is not by then, it stays in line.
+    /// Waits briefly until the queued entries are written. Unwritten ones stay queued.
     func settle() async {
         let wanted = self.state.withLock { $0.added }
         for _ in 0..<200 where self.state.withLock({ $0.written < wanted }) {
@@ -106,7 +106,7 @@ final class AuditWriter: Sendable {
     }
 
     private static func append(_ entry: AuditRecord, _ state: inout State) {
-        // Changes of rights are few, and are not pushed out by the others.
+        // Permission changes are few, and are not pushed out by the others.
         let limit = Self.waitingLimit * (entry.trail == .administration ? 2 : 1)
         guard state.waiting.count < limit else {
             state.lost += entry.count
@@ -129,7 +129,7 @@ final class AuditWriter: Sendable {
                         state.written += batch.count
                     }
                 } else if case .answered(.rejected) = outcome, batch.contains(where: { $0.entityDescription != nil }) {
-                    // Descriptions need feature level 2, and must not hold up the log until the cluster has it.
+                    // Descriptions need feature level 2, and must not block the log until the cluster has it.
                     self.state.withLock { state in
                         for place in batch.indices { state.waiting[place].entityDescription = nil }
                     }

@@ -3,13 +3,13 @@ import Identity
 import NIOHTTP1
 import StateMachine
 
-/// How the audit log calls a route.
+/// How the audit log describes a route.
 struct AuditedRoute: Sendable {
     /// The parts of an entry that are the same for all requests.
     private(set) var template = AuditRecord.blank
     /// Whether a request that succeeds leaves an entry.
     let isChange: Bool
-    /// What workers do all day is counted, not listed.
+    /// Frequent requests, such as those of workers, are counted instead of listed.
     let isFolded: Bool
     /// Other routes may ignore `?dryRun=true`, and must not be hidden by it.
     let hasDryRun: Bool
@@ -38,10 +38,10 @@ struct AuditedRoute: Sendable {
         }
     }
 
-    /// After 504 a change may have been made all the same, so it is kept like one that was.
+    /// After a 504 the change may have been applied, so it is logged like a successful one.
     static func hasFailed(_ status: Int) -> Bool { status >= 400 && status != 504 }
 
-    /// The entry for a request that was answered like this; nil if it leaves none.
+    /// The entry for a request with this status; nil if it leaves none.
     func entry(for call: Call, status: Int) -> AuditRecord? {
         let isTrial = self.hasDryRun && (try? call.isDryRun()) == true
         guard self.isChange && !isTrial || [401, 403, 429].contains(status) else { return nil }
@@ -54,7 +54,7 @@ struct AuditedRoute: Sendable {
         if Self.hasFailed(status) || isOwnAccount { entry.trail = .access }
         entry.actorID = facts.actorID
         entry.actorType = facts.actorID == nil ? "ANONYMOUS" : facts.isClient ? "CLIENT" : "USER"
-        // What a stranger wrote in the path is not kept.
+        // The path parameters of unauthenticated requests are not stored.
         let segments = facts.actorID == nil || self.parameters.isEmpty ? [] : call.segments
         let named = self.parameters.filter(segments.indices.contains).map { place in
             // A whole token in place of its id.
@@ -66,7 +66,8 @@ struct AuditedRoute: Sendable {
         entry.relatedEntityKey = isSame ? nil : related.map { Problem.shortened($0, to: Self.textBytes) }
         entry.entityDescription = facts.description.map { Problem.shortened($0, to: Self.descriptionBytes) }
         if entry.category != "ADMIN" {
-            // A command that names only a key does not say its tenant; who has only one can act in no other.
+            // A command that names only a key does not state its tenant, but a caller with one tenant can act in no
+            // other.
             let tenants = facts.access.flatMap { $0.isAdministrator ? nil : $0.tenants } ?? []
             entry.tenantID = facts.tenantID ?? (tenants.count == 1 ? tenants[0] : nil)
         }

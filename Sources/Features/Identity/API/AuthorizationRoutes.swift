@@ -4,7 +4,7 @@ import JSON
 import NIOHTTP1
 import StateMachine
 
-/// Who has which permissions.
+/// Grants of permissions.
 enum AuthorizationRoutes {
     private static let path = "/v2/authorizations"
     static let ownerKinds: [EntityKind] = [.user, .client, .role, .group, .mappingRule]

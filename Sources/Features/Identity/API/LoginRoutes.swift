@@ -119,7 +119,7 @@ enum LoginRoutes {
         return try await call.change(.setUp(user)) { _ in .item(user.row, EntityKind.user.view, status: 201) }
     }
 
-    /// Without login everybody is the same one, who may use everything.
+    /// Without login, all callers are one user who may do everything.
     @Sendable
     private static func user(_ call: Call) async throws -> Response {
         let book = call.caller == nil ? IdentityBook.empty : try await call.book()
@@ -172,7 +172,7 @@ enum LoginRoutes {
         ])
     }
 
-    /// A new token, and what the cluster keeps of it.
+    /// Generates a token, and the record that the cluster stores of it.
     private static func draw(for username: String, seconds: Int64?, scope: TokenScope? = nil, _ call: Call)
         async throws -> (String, TokenRecord)
     {
@@ -274,7 +274,7 @@ enum LoginRoutes {
 }
 
 extension Call {
-    /// The header field for a cookie that no script reads, and no other site has sent.
+    /// The header for a cookie that scripts cannot read and cross-site requests do not send.
     func cookie(_ name: String, _ value: String, path: String = "/", seconds: Int64) -> (name: String, value: String) {
         // Behind a proxy only the browser knows that it uses TLS.
         let isSecure =

@@ -5,7 +5,7 @@ import JSON
 import NIOHTTP1
 import StateMachine
 
-/// Single sign-on. The provider sends the browser back to the console, which passes the code on. So both requests come
+/// Single sign-on. The provider sends the browser back to the console, which forwards the code. So both requests come
 /// from the console's own origin, and no cookie has to cross sites.
 enum SignOnRoutes {
     private static let path = "/thalweg/v1/session/sign-on"

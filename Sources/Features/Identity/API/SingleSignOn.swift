@@ -16,7 +16,7 @@ final class SingleSignOn: Sendable {
     }
 
     /// One login. Everything follows from a secret in the browser's cookie, so nodes keep nothing, and any node can
-    /// finish what another has begun.
+    /// finish what another has started.
     struct Attempt {
         let secret: String
         let redirectURI: String

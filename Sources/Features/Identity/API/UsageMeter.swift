@@ -4,14 +4,14 @@ import Identity
 import StateMachine
 import Synchronization
 
-/// Keeps tenants within their quotas of instances and bytes, by figures that it reads from the state now and then
+/// Enforces tenants' quotas of instances and bytes, using periodic measurements of the state
 /// (`docs/internals/security.md`). The engine knows nothing of quotas.
 final class UsageMeter: Sendable {
     private struct Account {
         /// Nil before the first measurement that worked.
         var measured: TenantUsage?
-        /// What this node has let in since the measurement before the last began. A request that was let in shortly
-        /// before a measurement is often not committed by then, least of all the one that has set it off.
+        /// What this node has admitted since the second-to-last measurement began. A request admitted shortly before a
+        /// measurement is often not committed by then, especially the one that triggered it.
         var admitted = TenantUsage()
         /// The part of that from before the last measurement, which the next one replaces.
         var settling = TenantUsage()
@@ -22,23 +22,23 @@ final class UsageMeter: Sendable {
 
     private struct State {
         var accounts: [String: Account] = [:]
-        /// Tenants to measure, the one under way first.
+        /// Tenants to measure, the current one first.
         var line: [String] = []
     }
 
     private enum Verdict {
         case admitted
-        /// The figure says that there is no room; if it is not `isSure`, a new one may say otherwise.
+        /// The quota appears to be exceeded. Unless `isSure`, a new measurement may say otherwise.
         case full(TenantUsage, isSure: Bool)
         case unknown
     }
 
     private static let freshness = Duration.seconds(1)
     private static let shortestRest = Duration.milliseconds(100)
-    /// After a measurement the readers rest so many times as long as it took.
+    /// The pause after a measurement, as a multiple of its duration.
     private static let restFactor = 9
     private static let longestRest = Duration.seconds(30)
-    /// How long a request waits for a figure, and how often it looks.
+    /// How long a request waits for a measurement, and how often it polls.
     private static let patience = Duration.seconds(8)
     private static let lookInterval = Duration.milliseconds(20)
 
@@ -47,9 +47,9 @@ final class UsageMeter: Sendable {
 
     init(measure: @escaping @Sendable (_ tenantID: String) async throws -> TenantUsage) { self.measure = measure }
 
-    /// Lets in a request that adds so much.
+    /// Admits a request that adds this usage.
     ///
-    /// - Throws: 429 if there is no room for it; 503 if that is not known in time.
+    /// - Throws: 429 if it exceeds the quota; 503 if that is not known in time.
     func admit(_ wanted: TenantUsage, to tenantID: String, within quota: TenantQuota) async throws(Problem) {
         let end = ContinuousClock.now + Self.patience
         while true {
@@ -66,7 +66,7 @@ final class UsageMeter: Sendable {
         }
     }
 
-    /// A figure that shows everything that was answered before, or the last one if that takes too long.
+    /// A measurement that includes all acknowledged requests, or the previous one if that takes too long.
     func usage(of tenantID: String) async -> TenantUsage? {
         let start = ContinuousClock.now
         while self.state.withLock({ $0.accounts[tenantID]?.measuredAt }).map({ $0 < start }) ?? true {
@@ -91,7 +91,7 @@ final class UsageMeter: Sendable {
                 needsFigure = !isFresh
                 return .admitted
             }
-            // What was let in may have ended already, or may never have been carried out.
+            // Admitted work may have ended already, or may never have been executed.
             let isSure = isFresh && quota.excess(of: wanted, over: measured) != nil
             needsFigure = !isSure
             return .full(isSure ? measured : measured + account.admitted, isSure: isSure)
@@ -109,12 +109,13 @@ final class UsageMeter: Sendable {
         if mustStart { Task.detached { await self.measureAll() } }
     }
 
-    /// Measures one tenant at a time, for as long as any is in line.
+    /// Measures one tenant at a time, for as long as any is queued.
     private func measureAll() async {
         var next = self.state.withLock { $0.line.first }
         while let tenantID = next {
             let (start, before) = (ContinuousClock.now, self.state.withLock { $0.accounts[tenantID]?.admitted })
-            // If a group cannot be read, the old figure stands: the tenant can go on in the others.
+            // If a group cannot be read, the old measurement stays, so that the tenant can continue in the other
+            // groups.
             let usage = try? await self.measure(tenantID)
             let rest = min(max((ContinuousClock.now - start) * Self.restFactor, Self.shortestRest), Self.longestRest)
             self.state.withLock { state in
@@ -150,7 +151,7 @@ extension TenantUsage {
 }
 
 extension TenantQuota {
-    /// Which limit would be passed, in words; nil if none. A limit that `wanted` adds nothing to is not looked at.
+    /// Describes the limit that would be exceeded; nil if none. Limits that `wanted` adds nothing to are not checked.
     fileprivate func excess(of wanted: TenantUsage, over usage: TenantUsage) -> String? {
         let total = usage + wanted
         if let limit = self.runningInstances, wanted.runningInstances > 0, total.runningInstances > limit {

@@ -2,7 +2,6 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `audit`.
 struct AuditCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "audit",

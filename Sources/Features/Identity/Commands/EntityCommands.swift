@@ -18,7 +18,6 @@ extension EntityFamily {
     }
 }
 
-/// `roles`.
 struct RolesCommand: AsyncParsableCommand, EntityFamily {
     static let (noun, collection, idName) = ("role", "roles", "roleId")
     static let configuration = CommandConfiguration(
@@ -33,7 +32,6 @@ struct RolesCommand: AsyncParsableCommand, EntityFamily {
     )
 }
 
-/// `groups`.
 struct GroupsCommand: AsyncParsableCommand, EntityFamily {
     static let (noun, collection, idName) = ("group", "groups", "groupId")
     static let configuration = CommandConfiguration(
@@ -48,7 +46,6 @@ struct GroupsCommand: AsyncParsableCommand, EntityFamily {
     )
 }
 
-/// `tenants`.
 struct TenantsCommand: AsyncParsableCommand, EntityFamily {
     static let (noun, collection, idName) = ("tenant", "tenants", "tenantId")
     static let configuration = CommandConfiguration(
@@ -126,7 +123,6 @@ struct TenantsCommand: AsyncParsableCommand, EntityFamily {
     }
 }
 
-/// `mapping-rules`.
 struct MappingRulesCommand: AsyncParsableCommand, EntityFamily {
     static let (noun, collection, idName) = ("mapping rule", "mapping-rules", "mappingRuleId")
     static let format = ListFormat(

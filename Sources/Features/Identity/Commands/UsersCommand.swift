@@ -50,7 +50,6 @@ struct AdminCommand: AsyncParsableCommand {
     }
 }
 
-/// `whoami`.
 struct WhoAmICommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "whoami",
@@ -75,7 +74,6 @@ struct WhoAmICommand: AsyncParsableCommand {
     }
 }
 
-/// `users`.
 struct UsersCommand: AsyncParsableCommand, EntityFamily {
     static let (noun, collection, idName) = ("user", "users", "username")
     static let format = ListFormat(none: "no users", ["USER": "username", "NAME": "name", "EMAIL": "email"])
@@ -177,7 +175,6 @@ struct UsersCommand: AsyncParsableCommand, EntityFamily {
     }
 }
 
-/// `tokens`.
 struct TokensCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tokens",

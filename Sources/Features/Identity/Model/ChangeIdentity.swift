@@ -57,8 +57,8 @@ extension ChangeIdentity: CommandKind {
         }
     }
 
-    /// Nobody may give away or get hold of more than they have: who could reset an administrator's password, or hand
-    /// out the role, would be an administrator.
+    /// Prevents privilege escalation: nobody may grant or obtain more than they have. Anybody who could reset an
+    /// administrator's password, or assign the role, would be an administrator.
     private func checkReach(of access: Access, _ book: IdentityBook) throws {
         switch self {
         case .setUp, .create, .setQuota: break

@@ -1,8 +1,8 @@
 package import Records
 package import StateMachine
 
-/// All identities at one moment, with the ready ones. Every node keeps the committed one in memory, so that a request
-/// is checked without a disk or another node.
+/// All identities at one moment, including the built-in ones. Every node keeps the committed one in memory, so that a
+/// request is checked without a disk or another node.
 package final class IdentityBook: Sendable {
     /// Rows of each table.
     package static let rowLimit = 20_000
@@ -83,14 +83,14 @@ package final class IdentityBook: Sendable {
         return all
     }
 
-    /// What somebody may do who is all of these.
+    /// The combined permissions of these entities.
     ///
     /// - Parameter hasTenants: whether memberships in tenants count; without, everybody is in the default tenant alone.
     package func access(of roots: [EntityID], subject: String, userName: String? = nil, hasTenants: Bool) -> Access {
         access(ofClosure: closure(of: roots), subject: subject, userName: userName, hasTenants: hasTenants)
     }
 
-    /// The same for whoever has the result of `closure(of:)` already.
+    /// The same, given the result of `closure(of:)`.
     package func access(ofClosure all: [EntityID], subject: String, userName: String?, hasTenants: Bool) -> Access {
         func names(_ kind: EntityKind, in ids: [EntityID]) -> [String] { ids.filter { $0.kind == kind }.map(\.name) }
         let isAdministrator = all.contains(ReadyRoles.admin)

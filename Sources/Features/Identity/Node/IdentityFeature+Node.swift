@@ -23,7 +23,7 @@ extension NodeIdentities: NodeService {
     func observer(of group: GroupID) -> (any StateObserver)? { group == .cluster ? IdentityObserver(self) : nil }
 }
 
-/// Answered once the node checks requests against all changes of identities that are committed by now.
+/// Responds once the node checks requests against all identity changes that are committed by now.
 struct ConfirmIdentities: Hashable {}
 
 extension ConfirmIdentities: PeerRequest {

@@ -1,14 +1,13 @@
 package import Identity
 
-/// Tells who may log in and what they may do, from this node's own copy (`docs/internals/security.md`).
+/// Provides users and their permissions, from this node's own copy (`docs/internals/security.md`).
 package protocol IdentityGateway: Sendable {
     /// What the node has at this moment, however old.
     var lastKnown: IdentityBook { get }
 
-    /// What requests are checked against: no change that was answered is missing from it. It rarely waits.
+    /// The identities that requests are checked against, including every acknowledged change. It rarely waits.
     ///
-    /// - Parameter isStrict: whether a node that is cut off from the majority of group 0 refuses to go on with what it
-    ///   has.
+    /// - Parameter isStrict: whether a node that is cut off from the majority of group 0 refuses to use its own copy.
     /// - Returns: nil if the node cannot be sure.
     func inForce(isStrict: Bool) async -> IdentityBook?
 

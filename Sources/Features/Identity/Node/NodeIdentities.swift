@@ -27,7 +27,7 @@ final class NodeIdentities: IdentityGateway {
 
     private let runner: GroupRunner
     private let node: NodeID
-    /// Nil for a node that is alone.
+    /// Nil for a single server.
     private let link: ClusterLink?
     private let state = Mutex(State())
     /// The committed identities, and the entry that they are up to date with.
@@ -46,7 +46,7 @@ final class NodeIdentities: IdentityGateway {
         var (now, pause) = (start, Duration.milliseconds(1))
         while true {
             let known = renewIfDue(at: now)
-            // Whoever is alone has nobody who could change them behind its back.
+            // On a single server, no other node can change them.
             if let time = known.confirmedAt, link == nil || now - time < Self.lease { return lastKnown }
             let isHopeless = known.tryingSince.map { now - $0 >= Self.patience } ?? false
             if isHopeless, isCutOff { return isStrict ? nil : lastKnown }
@@ -82,7 +82,7 @@ final class NodeIdentities: IdentityGateway {
 
     func spread() async -> [UInt64] {
         let start = ContinuousClock.now
-        // First, so that the members are those of now.
+        // First, so that the member list is current.
         var silent = await confirm() ? [] : [node]
         guard let link else { return silent.map(\.rawValue) }
         let others = runner.view.withLock { $0.membership.configuration.allMembers }.filter { $0 != node }

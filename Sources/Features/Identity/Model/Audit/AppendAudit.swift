@@ -2,7 +2,7 @@ package import Identifiers
 package import Records
 package import StateMachine
 
-/// A node adds what it has noted to the audit log. The group gives each entry its place and its hash.
+/// Appends a node's entries to the audit log. The group gives each entry its sequence and its hash.
 package struct AppendAudit: CommandKind, FieldCoded {
     package static let number: UInt16 = 171
     package static let name = "APPEND_AUDIT_LOG"
@@ -57,7 +57,7 @@ package struct AuditEntryAdded: InsertsRow {
     package init(_ row: AuditRecord) { self.row = row }
 }
 
-/// The oldest entry of a trail has made room.
+/// The oldest entry of a trail was evicted.
 package struct AuditEntryDropped: RemovesRow {
     package typealias Row = AuditRecord
     package static let number: UInt64 = 1_411

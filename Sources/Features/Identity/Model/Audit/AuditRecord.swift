@@ -3,8 +3,8 @@ package import Identifiers
 package import Records
 package import StateMachine
 
-/// The audit log has three trails. Each has its own chain of hashes and its own room, so that a flood of one kind of
-/// entries pushes out none of another.
+/// The audit log has three trails. Each has its own chain of hashes and its own capacity, so that a flood of one kind
+/// of entries evicts none of another.
 package enum AuditTrail: String, SpelledWord, CaseIterable {
     /// Changes of identities and of the cluster.
     case administration = "ADMINISTRATION"
@@ -20,7 +20,7 @@ package struct AuditRecord: Hashable, Sendable {
     package var trail = AuditTrail.access
     /// Counts the entries of the trail from 1.
     package var sequence: Int64 = 0
-    /// By the clock of the node that was asked.
+    /// By the clock of the node that received the request.
     package var time: GroupTime = 0
     package var actorID: String?
     /// `USER`, `CLIENT` or `ANONYMOUS`.
@@ -33,7 +33,7 @@ package struct AuditRecord: Hashable, Sendable {
     package var operationType = ""
     package var entityType = ""
     package var category = ""
-    /// The key or id of what was asked for or made; empty if there is none.
+    /// The key or id of the entity that was requested or created; empty if there is none.
     package var entityKey = ""
     /// The member, the owner, or the user of a token.
     package var relatedEntityKey: String?

@@ -1,7 +1,7 @@
 package import Records
 package import StateMachine
 
-/// That something is a member of a group, a role or a tenant.
+/// A membership in a group, a role or a tenant.
 package struct MemberRecord: Hashable, Sendable {
     package var key = Key(0)
     package var member: EntityID

@@ -2,7 +2,7 @@ package import Records
 
 /// How much a tenant may ask for and keep. Nil is no limit.
 package struct TenantQuota: Hashable, Sendable {
-    /// What each node takes from the tenant's members together.
+    /// The limit on each node for all of the tenant's members together.
     package var requestsPerSecond: Int64?
     /// In the whole cluster.
     package var runningInstances: Int64?
