@@ -119,7 +119,7 @@ private struct EventLogRows: Sendable {
                 guard await feed.send(piece) else { throw CancellationError() }
                 piece.removeAll(keepingCapacity: true)
             }
-            // The empty line shows the client that the scan goes on, even if nothing matches.
+            // The empty line shows the client that the scan is still running, even if nothing matches.
             guard await feed.send(piece + [UInt8(ascii: "\n")]) else { throw CancellationError() }
         }
         return firstStart

@@ -5,7 +5,7 @@ import ProcessKit
 import StateMachine
 import Synchronization
 
-/// What the newest completed instances of each definition have taught, since a page asks again every few seconds.
+/// Caches the forecaster of each definition, since a page polls every few seconds.
 final class ForecastCache: Sendable {
     struct Entry: Sendable {
         let definition: ViewValue
@@ -18,7 +18,7 @@ final class ForecastCache: Sendable {
     private static let entryLimit = 32
     private static let stepLimit = 100_000
     private static let lifetime = Duration.seconds(60)
-    /// A shorter history is cheap to read, and each new instance changes what it says.
+    /// A shorter history is cheap to read, and each new instance changes its forecast.
     private static let leastKeptSteps = 2_000
 
     private let queue = AnalysisQueue()

@@ -1,6 +1,6 @@
 /// When a running instance is expected to complete.
 package struct Forecast: Sendable {
-    /// What the instances behind a forecast have in common with the running one.
+    /// What the instances that a forecast is based on have in common with the running one.
     package enum Basis: String, CaseIterable, Sendable {
         /// They waited at exactly the same elements.
         case point = "POINT"
