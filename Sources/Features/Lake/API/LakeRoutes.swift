@@ -6,7 +6,7 @@ package import LakeTables
 import NIOHTTP1
 import StateMachine
 
-/// Watching and operating the lake. Any node passes a request to the writer.
+/// Watching and operating the lake. Any node forwards a request to the writer.
 enum LakeRoutes {
     private static let path = "/thalweg/v1/lake"
     private static let note = "409 without `--lake`"
@@ -89,8 +89,8 @@ extension Call {
         return reader
     }
 
-    /// Returns when the tables have all that was acknowledged before. Callers who may not flush the lake share a
-    /// bounded rate of commits.
+    /// Returns when the tables contain everything that was acknowledged before. Callers who may not flush the lake
+    /// share a bounded rate of commits.
     package func flushLake() async throws {
         let mayFlush = access.map { $0.allows(.updateSystem) && $0.belongs(to: defaultTenantID) } ?? true
         _ = try await order(LakeOrder(mayFlush ? .flush : .pacedFlush))

@@ -5,7 +5,7 @@ import Records
 import StateMachine
 import Synchronization
 
-/// What a client asks of the lake's writer, which may be on another node.
+/// A client's request to the lake's writer, which may be on another node.
 struct LakeOrder: PeerRequest {
     enum Action: UInt8 {
         case status = 0
@@ -27,7 +27,7 @@ struct LakeOrder: PeerRequest {
 
     init(_ action: Action, keys: [Int64] = []) { (self.action, self.keys) = (action, keys) }
 
-    /// How long the client waits. The work goes on after that.
+    /// How long the client waits. The work continues after that.
     var patience: Duration {
         switch action {
         case .status: .seconds(10)
@@ -51,7 +51,7 @@ struct LakeOrder: PeerRequest {
     }
 }
 
-/// How an order ended.
+/// The result of an order.
 enum LakeAnswer: Sendable {
     case done(JSONValue)
     case failed(String)

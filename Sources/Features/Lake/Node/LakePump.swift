@@ -10,7 +10,7 @@ import ReplicaCore
 import StateMachine
 import Synchronization
 
-/// Moves events into the lake and carries out orders, for as long as this node leads.
+/// Moves events into the lake and executes orders, for as long as this node leads.
 ///
 /// It only reads the history, so nothing in the engine ever waits for it.
 struct LakePump {
@@ -127,7 +127,7 @@ struct LakePump {
         }
     }
 
-    /// - Parameter acceptsLoss: goes on although the lake is missing or another cluster's, or events have expired.
+    /// - Parameter acceptsLoss: continues although the lake is missing or another cluster's, or events have expired.
     private func open(acceptsLoss: Bool) async throws -> LakeWriter {
         // A leader that was deposed learns of it here, and so does not fence its successor.
         guard await service.node.groups.cluster.requests.passReadBarrier(.current, timeout: .seconds(5)),

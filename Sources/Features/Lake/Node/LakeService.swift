@@ -13,11 +13,11 @@ import Node
 import ProcessKit
 import Synchronization
 
-/// Runs the lake's writer while this node leads group 0, passes orders to it, and raises the lake's alarm.
+/// Runs the lake's writer while this node leads group 0, forwards orders to it, and raises the lake's alarm.
 final class LakeService: NodeService {
-    /// What the writer tells the rest of the node.
+    /// The writer's status, for the rest of the node.
     struct Progress {
-        /// Behind the committed events; nil until the lake has been opened.
+        /// The position after the committed events; nil until the lake has been opened.
         var cursor: EventCursor?
         var committedAt: Int64?
         var tables = JSONValue.array([])
@@ -82,7 +82,7 @@ final class LakeService: NodeService {
 
     // MARK: Orders
 
-    /// Has the writer carry out an order, wherever it is.
+    /// Sends an order to the writer, on whichever node it runs.
     func perform(_ order: LakeOrder) async -> LakeAnswer {
         // Long enough for an election.
         let deadline = ContinuousClock.now + .seconds(5)
@@ -115,7 +115,7 @@ final class LakeService: NodeService {
         return .failed("The lake has not finished yet, and goes on. Run 'thalweg lake status'")
     }
 
-    /// - Returns: whether to go on waiting.
+    /// - Returns: whether to keep waiting.
     static func pause(_ duration: Duration, before deadline: ContinuousClock.Instant) async -> Bool {
         (try? await Task.sleep(for: duration)) != nil && .now < deadline
     }
@@ -130,7 +130,7 @@ final class LakeService: NodeService {
 
     // MARK: Status
 
-    /// The age of the oldest event that the tables lack. Where that cannot be told, the time without a commit.
+    /// The age of the oldest event that the tables lack. If that is unknown, the time without a commit.
     private func lag(_ known: Progress) async -> Int64 {
         var oldest = known.committedAt ?? known.since
         if let cursor = known.cursor, let reader = neighbours.withLock({ $0.reader }),

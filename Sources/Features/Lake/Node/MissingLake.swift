@@ -10,7 +10,7 @@ struct MissingLake: NodeService {
     var peerHandlers: [PeerHandler] {
         [
             PeerHandler(LakeOrder.self) { [node] _, incoming in
-                // An empty answer makes the other node look for the leader again.
+                // An empty response makes the other node look for the leader again.
                 guard node.groups.cluster.view.withLock({ $0.leader }) == node.node else { return incoming.reply([]) }
                 let reason = "Node \(node.node) leads the cluster but has no --lake. Give all nodes the same --lake"
                 incoming.reply(LakeAnswer.failed(reason).bytes)

@@ -1,7 +1,7 @@
 /// The orders that wait for the writer.
 ///
-/// Each costs a commit. Paced flushes need no right to operate the lake, so those that wait together are one order,
-/// and after a burst they take turns.
+/// Each costs a commit. Paced flushes need no permission to operate the lake, so those that wait together are one
+/// order, and after a burst they take turns.
 struct OrderQueue {
     private static let limit = 1_000
     private static let pace = Duration.seconds(5)

@@ -46,7 +46,7 @@ package struct LakeReader: Sendable {
     }
 }
 
-/// A thread for work that blocks, so that a stalled disk holds up nothing else.
+/// A thread for work that blocks, so that a stalled disk blocks nothing else.
 package struct BlockingQueue: Sendable {
     private let queue = DispatchQueue(label: "lake")
 

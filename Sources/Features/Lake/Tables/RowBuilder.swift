@@ -39,7 +39,7 @@ package final class RowBuilder {
         }
         event.data.withUnsafeBufferPointer { data in
             if isOwn { members.scan(data) } else { members.clear() }
-            // A job whose error nothing catches goes on, with an incident.
+            // A job whose error nothing catches continues, with an incident.
             if row?.state == "ERROR_THROWN", !members.isTrue("isCaught", in: data) { row = nil }
             let treatment = row?.table == .variables ? members.withText("name", in: data, rules.treatment) : .keep
             guard treatment != .exclude else { return }

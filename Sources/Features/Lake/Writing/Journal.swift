@@ -7,7 +7,7 @@ import ProcessKit
 struct JournalEntry {
     var number: Int64
     var clusterID: String
-    /// Behind the events that the tables have, with this commit.
+    /// The position after the last event that the tables contain with this commit.
     var cursor: EventCursor
     /// Running instances whose rows were erased.
     var erased: Set<Int64> = []

@@ -23,7 +23,7 @@ final class LakeWriter: @unchecked Sendable {
     private(set) var tables: [LakeTable: DeltaTable] = [:]
     /// The latest commit.
     private(set) var entry: JournalEntry
-    /// Behind the events that were added, whether committed or not.
+    /// The position after the events that were added, whether committed or not.
     var cursor: EventCursor
     /// The number of this writer's first commit. It is in the name of each file that the writer makes.
     let epoch: Int64
