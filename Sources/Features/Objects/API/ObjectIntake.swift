@@ -5,14 +5,14 @@ import JSON
 package import Objects
 import StateMachine
 
-/// Takes in the objects of one request: small ones go into their commands, large ones to the nodes' disks.
+/// Receives the objects of one request: small ones go into their commands, large ones to the nodes' disks.
 package final class ObjectIntake {
     private let call: Call
     private let tenantID: String
     /// Of the whole request, if it says so.
     private let announced: Int64?
     private var upload: (any BlobUpload)?
-    /// Memory, and a place among the requests that may take long.
+    /// Reserved memory, and a permit for a long request.
     private var reservations: [any Sendable] = []
     private var uncommitted = 0
     private var unadmittedBytes: Int64
@@ -30,7 +30,7 @@ package final class ObjectIntake {
     convenience init(_ call: Call, collection: String, tenantID: String) async throws {
         let announced = call.request.header("Content-Length").flatMap { Int64($0) }
         try call.authorize(.createObject, on: collection, tenantID: tenantID)
-        // With room for what a form has around its file.
+        // Allows for the multipart overhead around the file.
         guard announced ?? 0 <= ObjectLimits.objectBytes + (1 << 20) else { throw Self.tooLarge }
         try await call.checkQuota(of: tenantID, startsInstance: false, bytes: announced ?? 1)
         try self.init(call, tenantID: tenantID, announced: announced, isStreamed: call.request.isStreamed)
@@ -55,7 +55,7 @@ package final class ObjectIntake {
         if isJSON, bytes.count <= ObjectLimits.valueBytes {
             do {
                 try JSONScanner.validate(bytes)
-                // A byte order mark could not stand inside of an answer.
+                // A byte order mark cannot be embedded in a response.
                 if bytes.first != 0xEF { command.draft.value = String(validating: bytes, as: UTF8.self) }
             } catch {
                 if isStrict { throw RequestObject.malformed(error) }

@@ -130,7 +130,7 @@ enum ObjectRoutes {
         try call.tenantID(named: call.queryText("tenantId") ?? defaultTenantID)
     }
 
-    /// Counted from behind `/thalweg/v1/objects`.
+    /// Counted from after `/thalweg/v1/objects`.
     private static func segment(_ place: Int, _ call: Call) -> String {
         Call.unescaped(call.request.target.path.utf8.split(separator: UInt8(ascii: "/"))[3 + place])
     }

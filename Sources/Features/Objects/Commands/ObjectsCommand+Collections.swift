@@ -139,7 +139,7 @@ extension ObjectsCommand {
                     root: APIRequest.ownRoot
                 )
                 (search.isDescending, search.tenantID) = (self.isDescending, session.connection.tenant)
-                // With 256 KiB in each, a page stays below what the client reads of an answer.
+                // With 256 KiB in each item, a page stays below the client's limit on responses.
                 search.itemsAtOnce = 200
                 for member in try JSONText.object(Array(self.filter.utf8), from: "--filter").objectValue?.members ?? []
                 {

@@ -6,7 +6,7 @@ package enum BlobFailure: Error, Hashable, Sendable, CustomStringConvertible {
     /// It may work later, or on another node.
     case unavailable(String)
     case diskFull(String)
-    /// All nodes that should have a chunk were asked, and none has a sound copy.
+    /// All nodes that should have a chunk were asked, and none has an intact copy.
     case lost(String)
 
     package var description: String {
@@ -22,7 +22,7 @@ package protocol BlobGateway: Sendable {
     func beginUpload(size: Int64?) async throws -> any BlobUpload
     /// The bytes of a chunk, checked against its name: this node's, or else another's.
     func read(_ chunk: ChunkName) async throws -> ChunkBuffer
-    /// Sets aside the memory that the transfer of an object takes, for as long as the result lives.
+    /// Reserves the memory for the transfer of an object, for as long as the result lives.
     func reserveMemory(size: Int64?) throws -> any Sendable
 }
 
@@ -36,10 +36,10 @@ package protocol BlobUpload: Sendable {
     func makeBuffer(for count: Int) -> ChunkBuffer
     /// Returns when a quorum has every chunk on its disks.
     ///
-    /// - Parameter next: gives the next chunk, or nil behind the last. What it throws is passed on.
+    /// - Parameter next: returns the next chunk, or nil after the last. Its errors are rethrown.
     func write(_ next: () async throws -> ChunkBuffer?) async throws -> [ChunkName]
-    /// To be called once, when the commands that name its chunks are answered.
+    /// Call it once, when the commands that name its chunks have their results.
     ///
-    /// - Parameter isCommitted: false has the nodes look for garbage at once.
+    /// - Parameter isCommitted: false makes the nodes collect garbage immediately.
     func end(isCommitted: Bool)
 }

@@ -76,7 +76,7 @@ struct ChunkBackup: BackupCopier {
         }
     }
 
-    /// - Returns: nil for what is lost of an object that is deleted, so that deleting it lets backups go on.
+    /// - Returns: nil for a lost chunk of a deleted object, so that deleting the object lets backups continue.
     private static func read(_ chunk: ChunkName, of blob: BlobRecord, _ exchange: ChunkExchange) async throws
         -> ChunkBuffer?
     {
@@ -92,7 +92,7 @@ struct ChunkBackup: BackupCopier {
 
 /// Brings the chunks that a restored state names into its data folder. Blocks.
 struct ChunkRestore {
-    /// Gives the sound bytes of a chunk, or nil.
+    /// Returns the verified bytes of a chunk, or nil.
     let source: (ChunkName) throws -> ChunkBuffer?
 
     init(backup: String) {

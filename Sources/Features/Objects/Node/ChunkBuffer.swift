@@ -2,7 +2,7 @@ package import Objects
 
 /// The bytes of one chunk, in memory that is lent for as long as this lives (`docs/internals/objects.md`).
 ///
-/// `@unchecked Sendable`: whoever gets it empty fills it alone, and hands it on only to be read.
+/// `@unchecked Sendable`: whoever gets it empty fills it alone, and shares it only for reading.
 package final class ChunkBuffer: @unchecked Sendable {
     /// How many bytes it holds.
     package private(set) var count = 0

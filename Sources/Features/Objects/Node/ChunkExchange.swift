@@ -12,10 +12,10 @@ import Synchronization
 struct ChunkExchange: Sendable {
     /// Stands in the place of a snapshot's name on the bulk stream.
     static let bulkName = "chunks"
-    /// A node that is further behind with uploads leaves their chunks to its keeper.
+    /// A node with a larger backlog of uploads leaves their chunks to its `ChunkKeeper`.
     private static let backlogLimit = 128
     private static let namesAtOnce = 4_096
-    /// So many of the largest fit into an answer between nodes.
+    /// This many of the largest blobs fit into one response between nodes.
     private static let blobsAtOnce = 64
 
     let base: NodeContext
@@ -66,7 +66,7 @@ struct ChunkExchange: Sendable {
         return "'\(texts[0])/\(texts[1])' of tenant '\(texts[2])' (key \(blob))"
     }
 
-    // MARK: Asking
+    // MARK: Requests to other nodes
 
     @discardableResult
     func ask(_ request: ChunkRequest, of node: NodeID, timeout: Duration = .seconds(30)) async throws -> [ChunkName] {
@@ -94,7 +94,7 @@ struct ChunkExchange: Sendable {
         return bytes
     }
 
-    /// A sound copy from another node.
+    /// Fetches an intact copy from another node.
     func fetch(_ chunk: ChunkName) async throws -> ChunkBuffer {
         let (holders, connected) = (holders, connected)
         var unsure = holders.all.filter { $0 != base.node && !connected.contains($0) }.map { "node \($0) is away" }
@@ -111,7 +111,7 @@ struct ChunkExchange: Sendable {
         throw BlobFailure.lost("Expected a sound copy of chunk \(chunk), but no node has one")
     }
 
-    /// - Returns: nil if the node has no sound copy.
+    /// - Returns: nil if the node has no intact copy.
     private func download(_ chunk: ChunkName, from node: NodeID) async throws -> ChunkBuffer? {
         var attempt = 0
         while true {
@@ -119,7 +119,7 @@ struct ChunkExchange: Sendable {
                 let bytes = try await store.downloads.take { try await transfer(chunk, from: node) }
                 return try await store.perform { bytes?.name == chunk ? bytes : nil }
             } catch let error as TransportError where error.code == .transfer && attempt < 8 {
-                // The stream does not tell a node that is busy from one that has no such file.
+                // The stream does not distinguish a busy node from one that has no such file.
                 guard try await ask(.lacking([chunk]), of: node, timeout: .seconds(5)).isEmpty else { return nil }
                 try await Task.sleep(for: .milliseconds(10 << attempt))
                 attempt += 1
@@ -133,7 +133,7 @@ struct ChunkExchange: Sendable {
         do {
             _ = try await transport.fetch(file: chunk.description, of: Self.bulkName, from: node, offset: 0) { piece in
                 guard piece.fileSize <= ObjectLimits.chunkBytes else { throw TransportError(.invalid, "too large") }
-                // The transport sees to it that the pieces add up to no more than one size.
+                // The transport ensures that the pieces do not exceed the announced size.
                 received.withLock { bytes in
                     if bytes == nil { bytes = ChunkMemory.buffer(for: Int(piece.fileSize)) }
                     piece.bytes.withUnsafeBytes { bytes?.append($0) }
@@ -146,7 +146,7 @@ struct ChunkExchange: Sendable {
         return received.withLock { $0 }
     }
 
-    // MARK: Answering
+    // MARK: Serving other nodes
 
     /// Blocks.
     func serve(_ request: BulkRequest) -> BulkAnswer {

@@ -12,7 +12,7 @@ struct ChunkFolder: Sendable {
     enum Content {
         case sound(ChunkBuffer)
         case absent
-        /// It cannot be read, or is not what its name says.
+        /// It cannot be read, or its hash does not match its name.
         case damaged
     }
 
@@ -34,7 +34,7 @@ struct ChunkFolder: Sendable {
 
     /// Reads from the device, and leaves nothing in the system's cache: a large object would push the state out of it.
     ///
-    /// - Parameter tag: that of the sound bytes, if it is known. Bytes that have it are not hashed.
+    /// - Parameter tag: the tag of the intact bytes, if it is known. Bytes that have it are not hashed.
     func read(_ chunk: ChunkName, tag: ChunkTag? = nil) throws -> Content {
         let descriptor = open(file(of: chunk), O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
@@ -107,7 +107,7 @@ struct ChunkFolder: Sendable {
         guard DataFolder.syncFolder(shelf(of: chunk)) else { throw Self.failure("sync", shelf(of: chunk)) }
     }
 
-    /// Makes the whole way to a chunk durable: whoever made a folder or gave the name may not have got that far.
+    /// Syncs every folder on a chunk's path, because the writer may have crashed before doing so.
     func settle(_ chunk: ChunkName) throws {
         for folder in [shelf(of: chunk), path, "\(path)/.."] where !DataFolder.syncFolder(folder) {
             throw Self.failure("sync", folder)

@@ -6,10 +6,10 @@ import Objects
 import StateMachine
 import Synchronization
 
-/// Sees to it that this node has the chunks that it should, sound, and no others. It remembers nothing from one round
-/// to the next, so a missed upload, a snapshot, a new disk and a damaged file are all mended in the same way.
+/// Ensures that this node has intact copies of the chunks that it should have, and no others. It keeps no state between
+/// rounds, so a missed upload, a snapshot, a new disk and a damaged file are all repaired in the same way.
 struct ChunkKeeper: Sendable {
-    /// When any of this changes, chunks may be missing, or may be had at last.
+    /// When any of this changes, chunks may be missing or may have become available.
     private struct Outlook: Equatable {
         var holders: ChunkHolders
         var connected: Set<NodeID>
@@ -17,7 +17,7 @@ struct ChunkKeeper: Sendable {
     }
 
     private static let scannedBytesPerSecond = 8 << 20
-    /// After a round the keeper rests so many times as long as it took to read the lists.
+    /// The pause after a round, as a multiple of the time that it took to read the lists.
     private static let restFactor = 10
 
     let exchange: ChunkExchange
@@ -50,7 +50,7 @@ struct ChunkKeeper: Sendable {
         }
     }
 
-    /// Asks no leader and has no state saved: where no large objects were ever kept, they cost nothing.
+    /// Contacts no leader and forces no save, so it costs nothing where large objects were never stored.
     private func isInUse() async throws -> Bool {
         if try await offload({ store.folder.exists }) { return true }
         let request = SearchRequest(view: .blob, limit: 1)
@@ -112,7 +112,7 @@ struct ChunkKeeper: Sendable {
         if let failure { throw failure }
     }
 
-    /// Looks at the blobs again: an object may have been deleted while this round went on.
+    /// Reads the blobs again, since an object may have been deleted during this round.
     private func report(_ lost: Set<ChunkName>) async throws {
         var (confirmed, objects) = (Set<ChunkName>(), [Key]())
         if !lost.isEmpty {
@@ -134,7 +134,7 @@ struct ChunkKeeper: Sendable {
         store.count { $0.lost = confirmed.count }
     }
 
-    /// Reads all chunks again and again, slowly, until the task is cancelled. What is damaged, the next round replaces.
+    /// Slowly scrubs all chunks until the task is cancelled. The next round replaces damaged ones.
     func scan() async {
         var next = ContinuousClock.now + interval
         while (try? await Task.sleep(until: next)) != nil {

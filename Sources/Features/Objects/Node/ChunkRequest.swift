@@ -5,11 +5,11 @@ import Objects
 import Records
 import StateMachine
 
-/// What one node asks of another about chunks. Their bytes go over the bulk stream.
+/// A request about chunks between nodes. Their bytes go over the bulk stream.
 enum ChunkRequest: Hashable, PeerRequest {
-    /// Fetch this from the sender. Answered once it is durable.
+    /// Fetch this from the sender. Responds once it is durable.
     case hold(ChunkName, upload: Key)
-    /// Answered with those of which the receiver has no copy that it thinks sound.
+    /// Returns the chunks of which the receiver has no intact copy, as far as it knows.
     case lacking([ChunkName])
     /// There may be something to fetch or to collect.
     case round

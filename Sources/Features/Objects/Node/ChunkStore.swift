@@ -6,7 +6,7 @@ import Objects
 import StateMachine
 import Synchronization
 
-/// This node's chunks, and what is known of them. What touches the disk blocks.
+/// This node's chunks, and what is known of them. Calls that touch the disk block.
 final class ChunkStore: Sendable {
     struct Figures: Sendable {
         var present = 0
@@ -23,7 +23,7 @@ final class ChunkStore: Sendable {
     private struct State {
         var figures = Figures()
         var damaged: Set<ChunkName> = []
-        /// The shelves whose way is known to be durable, by their digits.
+        /// The subfolders whose path is known to be durable, by their digits.
         var settled: Set<Substring> = []
         /// Of chunks whose bytes this process has seen to match their names.
         var tags: [ChunkName: ChunkTag] = [:]
@@ -31,7 +31,7 @@ final class ChunkStore: Sendable {
         var transferBytes = 0
     }
 
-    /// Gives memory back when it goes.
+    /// Releases its memory on deinit.
     private final class Reservation: Sendable {
         let store: ChunkStore
         let bytes: Int
@@ -54,7 +54,7 @@ final class ChunkStore: Sendable {
     }()
 
     let folder: ChunkFolder
-    /// Held while a chunk is deleted, so that none is pinned and then goes all the same.
+    /// Held while a chunk is deleted, so that a chunk cannot be pinned and then deleted anyway.
     let pins: Mutex<ChunkPins>
     /// A node sends eight files at once, to all others together, and snapshots need their turn, too.
     let downloads = Turns(3)
@@ -77,7 +77,7 @@ final class ChunkStore: Sendable {
 
     func count(_ change: (inout Figures) -> Void) { state.withLock { change(&$0.figures) } }
 
-    /// Has the keeper make a round soon.
+    /// Requests a round of the `ChunkKeeper` soon.
     func wantRound() { state.withLock { $0.wantsRound = true } }
     func takeWishForRound() -> Bool { state.withLock { exchange(&$0.wantsRound, with: false) } }
 
@@ -88,7 +88,7 @@ final class ChunkStore: Sendable {
         try await Self.threads.runIfActive(work)
     }
 
-    /// Nil unless there is a sound copy.
+    /// Nil unless there is an intact copy.
     ///
     /// - Parameter isQuick: whether a known tag will do. SHA-256 is slower than a disk on many processors.
     func read(_ chunk: ChunkName, isQuick: Bool = false) throws -> ChunkBuffer? {
@@ -116,7 +116,7 @@ final class ChunkStore: Sendable {
         }
     }
 
-    /// Whether there is a sound copy; it is durable then.
+    /// Whether there is an intact copy; it is durable then.
     func confirm(_ chunk: ChunkName) throws -> Bool {
         guard try read(chunk) != nil else { return false }
         try folder.settle(chunk)
@@ -177,7 +177,7 @@ final class ChunkStore: Sendable {
 
     // MARK: Health
 
-    /// Nil unless an object has lost content for good.
+    /// Nil unless an object has permanently lost content.
     var trouble: String? {
         let lost = figures.lost
         return lost == 0
@@ -205,7 +205,7 @@ final class ChunkStore: Sendable {
     }
 }
 
-/// Lets so many tasks do something at once; the others wait in the order in which they came.
+/// An asynchronous semaphore, whose waiters are served in order.
 final class Turns: Sendable {
     private let state: Mutex<(free: Int, waiting: [CheckedContinuation<Void, Never>])>
 

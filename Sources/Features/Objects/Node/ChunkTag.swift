@@ -18,7 +18,7 @@ struct ChunkTag: Equatable, Sendable {
             EVP_CIPHER_CTX_free(cipher)
             ERR_clear_error()
         }
-        // GCM writes nothing at its end, but wants a place for it.
+        // GCM's final step writes nothing, but needs a buffer.
         var (count, rest) = (Int32(0), [UInt8](repeating: 0, count: 16))
         let isDone = chunk.withBytes { bytes in
             let start = bytes.baseAddress?.assumingMemoryBound(to: UInt8.self)

@@ -40,9 +40,9 @@ struct NodeBlobs: BlobGateway {
 /// Each chunk is written here, and the other holders fetch it from here (`docs/internals/objects.md`).
 private final class NodeUpload: BlobUpload {
     private struct Progress {
-        /// Requests to hold a chunk that are not answered yet. A quorum does not wait for them.
+        /// Pending requests to hold a chunk. A quorum does not wait for them.
         var open = 0
-        /// Who has failed to hold one.
+        /// The nodes that have failed to hold a chunk.
         var behind: Set<NodeID> = []
     }
 

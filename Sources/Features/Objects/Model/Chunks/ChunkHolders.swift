@@ -1,10 +1,10 @@
 package import Identifiers
 
-/// The nodes that are to have every chunk: the members of the group that has the objects.
+/// The nodes that must store every chunk: the members of the group that has the objects.
 package struct ChunkHolders: Hashable, Sendable {
     /// One set of voters, or two while the group changes from one to the other.
     private let electorates: [[NodeID]]
-    /// Those without a vote too, in the order of their numbers.
+    /// Including learners, in the order of their ids.
     package let all: [NodeID]
 
     package init(voters: [NodeID], outgoing: [NodeID] = [], learners: [NodeID] = []) {
@@ -12,12 +12,12 @@ package struct ChunkHolders: Hashable, Sendable {
         all = Set(voters + outgoing + learners).sorted()
     }
 
-    /// Whether a chunk on these nodes outlives whatever a committed entry of the group outlives.
+    /// Whether a chunk on these nodes is as durable as a committed entry of the group.
     package func isQuorum(_ nodes: Set<NodeID>) -> Bool {
         electorates.allSatisfy { voters in voters.count(where: nodes.contains) > voters.count / 2 }
     }
 
-    /// Whom to ask for a chunk: holders first, and not always the same one; then the others, who may not have handed
+    /// The nodes to ask for a chunk: first the holders, in a varying order; then the others, which may not have handed
     /// it over yet.
     package func sources(of chunk: ChunkName, among connected: Set<NodeID>) -> [NodeID] {
         let holders = all.filter(connected.contains)
@@ -28,9 +28,9 @@ package struct ChunkHolders: Hashable, Sendable {
 
 /// What a node has to do so that it has the chunks that it should, and no others.
 package struct ChunkSurvey: Sendable {
-    /// Those of objects that are there.
+    /// The chunks of existing objects.
     package private(set) var needed: Set<ChunkName> = []
-    /// Those of deleted objects, which stay where they are for a while.
+    /// The chunks of deleted objects, which are kept for a while.
     private var lingering: Set<ChunkName> = []
 
     package init() {}
@@ -40,10 +40,10 @@ package struct ChunkSurvey: Sendable {
         if blob.expiresAt == nil { needed.formUnion(names) } else { lingering.formUnion(names) }
     }
 
-    /// What a holder has to fetch.
+    /// The chunks that a holder must fetch.
     package func missing(from sound: Set<ChunkName>) -> [ChunkName] { needed.subtracting(sound).sorted() }
 
-    /// What may go unless it is pinned.
+    /// The chunks that may be deleted unless they are pinned.
     package func garbage(among present: Set<ChunkName>) -> [ChunkName] {
         present.subtracting(needed).subtracting(lingering).sorted()
     }

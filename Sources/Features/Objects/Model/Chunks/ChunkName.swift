@@ -1,6 +1,6 @@
 import Hashing
 
-/// What a chunk is called everywhere: the SHA-256 of its bytes, in hexadecimal digits. It is safe as a file's name.
+/// A chunk's identity: the SHA-256 of its bytes, in hexadecimal. It is safe as a file name.
 package struct ChunkName: Hashable, Comparable, Sendable, CustomStringConvertible {
     private static let length = 64
 
@@ -32,7 +32,7 @@ package struct ChunkName: Hashable, Comparable, Sendable, CustomStringConvertibl
         }
     }
 
-    /// What stands for all of an object: the name of its only chunk, or else the hash of the names and their number.
+    /// The hash of a whole object: the name of its only chunk, or else the hash of the names and their number.
     package static func contentHash(of names: [ChunkName]) -> String {
         names.count == 1 ? names[0].description : "\(ChunkName(of: Array(joined(names).utf8)))-\(names.count)"
     }

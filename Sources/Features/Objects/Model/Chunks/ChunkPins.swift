@@ -1,11 +1,11 @@
 package import StateMachine
 
-/// Which chunks a node must keep although no blob names them yet (`docs/internals/objects.md`). No clock has a part in
-/// it.
+/// Which chunks a node must keep although no blob names them yet (`docs/internals/objects.md`). It does not depend on
+/// any clock.
 ///
-/// A sweep goes: `beginSweep`, read which uploads are open, `release`, read the blobs, and delete each chunk that none
-/// names and that is not `protected`. Both reads must show all that was committed before them. So an upload that has
-/// lost its pins had ended before the blobs were read, and whatever it committed is among them.
+/// The steps of a sweep are: `beginSweep`, read which uploads are open, `release`, read the blobs, and delete each
+/// chunk that none names and that is not `protected`. Both reads must show all that was committed before them. So an
+/// upload that has lost its pins had ended before the blobs were read, and whatever it committed is among them.
 package struct ChunkPins: Sendable {
     private var uploads: [Key: Set<ChunkName>] = [:]
     private var counts: [ChunkName: Int] = [:]

@@ -9,7 +9,7 @@ extension UploadRecord {
     )
 }
 
-/// A node is about to store chunks. Answered with the key of the upload.
+/// A node is about to store chunks. The result is the key of the upload.
 package struct BeginUpload: CommandKind, FieldCoded {
     package static let number: UInt16 = 204
     package static let name = "BEGIN_UPLOAD"
@@ -29,7 +29,7 @@ package struct BeginUpload: CommandKind, FieldCoded {
     }
 }
 
-/// The node is still at it. An upload that has ended never comes back: its chunks may be gone.
+/// Renews an upload's lease. An upload that has ended cannot be renewed, because its chunks may be gone.
 package struct RenewUpload: CommandKind, FieldCoded {
     package static let number: UInt16 = 205
     package static let name = "RENEW_UPLOAD"
@@ -53,7 +53,7 @@ package struct RenewUpload: CommandKind, FieldCoded {
     }
 }
 
-/// What was not committed of an upload by now never will be.
+/// Ends an upload. Nothing more of it can be committed.
 package struct EndUpload: CommandKind, FieldCoded {
     package static let number: UInt16 = 206
     package static let name = "END_UPLOAD"

@@ -2,8 +2,8 @@ import Identifiers
 package import Records
 package import StateMachine
 
-/// A version that came through a file share, and that triggers have not been told of yet. Such clients often deliver
-/// one file in several steps: an empty file first, or a temporary name and a rename.
+/// A version that came through a file share, and that triggers have not been notified of yet. Such clients often
+/// deliver one file in several steps: an empty file first, or a temporary name and a rename.
 package struct ArrivalRecord: Hashable, Sendable {
     /// In milliseconds: how long a rename may take to follow an upload, and content to follow an empty file.
     static let renameWait: Int64 = 2_000
@@ -74,21 +74,21 @@ extension Transaction {
         try runtime(ObjectUpkeep.self).stored(ObjectArrival(row: row, isNew: isNew, formerName: formerName), self)
     }
 
-    /// Tells triggers of a version whose wait is over.
+    /// Notifies triggers of a version whose wait is over.
     func end(_ arrival: ArrivalRecord) throws {
         try emit(ArrivalEnded(arrival.key))
         guard let row = try state.rows(ObjectRecord.self).get(arrival.key), row.isLatest || row.size > 0 else { return }
         try announce(row, isNew: arrival.isNew, formerName: arrival.formerName)
     }
 
-    /// Content is on its way, so an empty file of that name is no delivery.
+    /// Content is about to arrive, so an empty file of that name does not count as a delivery.
     func expectContent(for name: ObjectName) throws {
         guard var arrival = try state.placeholder(name)?.arrival, arrival.dueAt != nil else { return }
         arrival.dueAt = nil
         try emit(ArrivalSaved(arrival))
     }
 
-    /// Content has come. An empty file that was created for it goes, so that the content is the first version.
+    /// Content has arrived. An empty file that was created for it is removed, so that the content is the first version.
     func dropPlaceholder(_ name: ObjectName) throws {
         guard let (row, arrival) = try state.placeholder(name) else { return }
         if row.version == 1 { try remove(row) } else { try emit(ArrivalEnded(arrival.key)) }

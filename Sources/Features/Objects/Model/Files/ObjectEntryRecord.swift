@@ -122,7 +122,7 @@ extension Transaction {
         if let row = try state.entry(name) { try emit(ObjectEntryRemoved(row.key)) }
     }
 
-    /// Takes an object away with all its versions and its properties.
+    /// Removes an object with all its versions and its properties.
     func removeObject(_ name: ObjectName) throws {
         for row in try state.versions(of: name) { try remove(row) }
         if !name.isFolder { try removeEntry(name) }

@@ -7,7 +7,7 @@ package struct ObjectLockRecord: Hashable, Sendable {
     var key = Key(0)
     package var name = ObjectName()
     package var token = ""
-    /// Only who has taken the lock may use its token.
+    /// Only the owner of the lock may use its token.
     var subject = ""
     /// What the client has said about itself, in XML.
     package var owner = ""
@@ -87,7 +87,7 @@ struct ObjectLockRemoved: RemovesRow {
 extension Rejection {
     fileprivate static let lockPrefix = "Locked:"
 
-    /// Whether a lock is in the way. Goes by the text, because the codes of rejections are a closed list.
+    /// Whether a lock caused the rejection. It checks the text, because the codes of rejections are a closed list.
     package var isLocked: Bool { code == .invalidState && reason.hasPrefix(Self.lockPrefix) }
 }
 

@@ -32,7 +32,8 @@ package struct FileSelection: Hashable, Sendable {
         try condition.check(latest, root)
     }
 
-    /// Whether this is a file that the caller is still delivering. Who may only upload may rename and delete that.
+    /// Whether this is a file that the caller is still delivering. A caller who may only upload may still rename and
+    /// delete such a file.
     fileprivate func isUpload(of access: Access, in state: any GroupState) throws -> Bool {
         guard !root.isFolder, access.allows(.createObject, at: root) else { return false }
         let arrivals = try state.versions(of: root).map { try state.arrival(of: $0) }

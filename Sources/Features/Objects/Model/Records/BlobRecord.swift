@@ -6,7 +6,7 @@ package import StateMachine
 /// (`docs/internals/objects.md`).
 package struct BlobRecord: Hashable, Sendable {
     package var key = Key(0)
-    /// For how many milliseconds it outlives its object, so that downloads and backups under way can end.
+    /// For how many milliseconds it outlives its object, so that downloads and backups in progress can finish.
     package var grace: Int64 = 0
     /// Nil while its object is there.
     package var expiresAt: GroupTime?
@@ -35,7 +35,7 @@ extension BlobRecord: Record {
     }
 }
 
-/// A put that is under way. Nodes keep its chunks for as long as this row is there, and it can be committed no longer.
+/// An upload in progress. Nodes keep its chunks while this row exists, and it can be committed only during that time.
 package struct UploadRecord: Hashable, Sendable {
     /// In milliseconds.
     package static let lease: Int64 = 120_000

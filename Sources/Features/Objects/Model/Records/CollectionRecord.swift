@@ -3,12 +3,12 @@ import ProcessEngine
 package import Records
 package import StateMachine
 
-/// Objects of one tenant that share their rights, their indexes and how long they are kept.
+/// Objects of one tenant that share their permissions, their indexes and how long they are kept.
 package struct CollectionRecord: Hashable, Sendable {
     package var key = Key(0)
     package var tenantID = ""
     package var name = ""
-    /// Paths into JSON values, like `customer.id`. The place of a path is that of its term in an object's row.
+    /// Paths into JSON values, like `customer.id`. The index of a path is that of its term in an object's row.
     package var indexes: [String] = []
     /// The latest one included.
     package var keepVersions: Int64 = 10
@@ -22,7 +22,7 @@ package struct CollectionRecord: Hashable, Sendable {
     /// The data type that new versions must fit: `customer` for its latest version, or `customer@3`.
     package var type: String?
 
-    /// - Throws: a rejection unless a collection may be called so.
+    /// - Throws: a rejection for an invalid collection name.
     package static func check(name: String) throws(Rejection) {
         let isPlain = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
         // The routes for searches have that word in the place of a name.
@@ -35,7 +35,7 @@ package struct CollectionRecord: Hashable, Sendable {
         }
     }
 
-    /// - Throws: a rejection for content that queries would leave out without a word, or that does not fit the type.
+    /// - Throws: a rejection for content that queries would silently omit, or that does not fit the type.
     func checkAccepts(_ object: ObjectRecord, in transaction: Transaction) throws {
         if let type, let value = object.value {
             try transaction.requireFit(Array(value.utf8), type: type, tenantID: tenantID, subject: object.name.quoted)

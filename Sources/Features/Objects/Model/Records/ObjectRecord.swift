@@ -12,7 +12,7 @@ package struct ObjectName: Hashable, Sendable {
         (self.tenantID, self.collection, self.name) = (tenantID, collection, name)
     }
 
-    /// - Throws: a rejection unless an object may be called so.
+    /// - Throws: a rejection for an invalid object name.
     package func check() throws(Rejection) {
         try CollectionRecord.check(name: collection)
         // Clients and proxies take dots out of a path.
@@ -55,7 +55,7 @@ package struct ObjectRecord: Hashable, Sendable {
     package var fileName: String?
     package var processID: String?
     package var processInstanceKey: Key?
-    /// What its writer knows this write by.
+    /// The writer's own id for this write.
     package var writeID: String?
     /// Signs links to it.
     package var secret = ""
@@ -70,7 +70,7 @@ package struct ObjectRecord: Hashable, Sendable {
 
     package var isBlob: Bool { value == nil && encoded == nil }
 
-    /// What counts against a quota. An empty object takes room, too.
+    /// What counts against a quota. An empty object takes space, too.
     package var storedBytes: Int64 { size + Int64(name.name.utf8.count + metadata.count) }
 }
 
@@ -165,7 +165,7 @@ extension GroupState {
 }
 
 extension Transaction {
-    /// Takes one version away. Its chunks stay a little longer.
+    /// Removes one version. Its chunks stay a little longer.
     func remove(_ row: ObjectRecord) throws {
         try emit(ObjectRemoved(row.key))
         if try state.arrival(of: row) != nil { try emit(ArrivalEnded(row.key)) }
