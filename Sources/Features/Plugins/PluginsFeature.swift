@@ -8,7 +8,7 @@ import Plugins
 import PluginsCommands
 package import StateMachine
 
-/// Plug-ins: their packages, who has approved them, and how they are on the runners.
+/// Plug-ins: their packages, who has approved them, and their status on the runners.
 package struct PluginsFeature: Feature {
     package init() {}
 

@@ -5,7 +5,7 @@ import JSON
 import Plugins
 import StateMachine
 
-/// Describes packages, with what the runners have said of them.
+/// Describes packages, with the runners' reports on them.
 struct PluginListing {
     static let runnerStates = ["starting", "running", "draining", "failed", "declined"]
 

@@ -141,7 +141,7 @@ extension Call {
         }
     }
 
-    /// Deletes the files of the packages that a change removes. If that fails, they only take up room.
+    /// Deletes the files of the packages that a change removes. If that fails, they only take up space.
     fileprivate func deletingUnusedPackages<Value>(of id: String, after change: () async throws -> Value) async throws
         -> Value
     {

@@ -10,8 +10,8 @@ package final class PluginServices: Sendable {
 
     init(publishers: [Publisher]) { self.publishers = publishers }
 
-    /// The job types of all plug-ins that this node has told a runner of. They stay, so that a runner can still report
-    /// the jobs of a plug-in that was disabled meanwhile.
+    /// The job types of all plug-ins that this node has announced to a runner. They stay, so that a runner can still
+    /// report the jobs of a plug-in that was disabled meanwhile.
     package var jobTypes: [String] { self.types.withLock { $0 } }
 
     func note(_ plugins: [InstalledPlugin]) {

@@ -6,7 +6,6 @@ import JobSchema
 import PluginHost
 import PluginManifest
 
-/// `plugins templates`.
 package struct ElementTemplatesCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "templates",

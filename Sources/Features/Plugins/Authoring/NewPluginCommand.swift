@@ -5,7 +5,6 @@ import JSON
 import PluginHost
 import PluginManifest
 
-/// `plugins new`.
 package struct NewPluginCommand: ParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "new",

@@ -4,7 +4,6 @@ import JSON
 import PluginHost
 import PluginManifest
 
-/// `plugins pack`.
 package struct PackPluginCommand: ParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "pack",

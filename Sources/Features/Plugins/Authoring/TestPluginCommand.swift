@@ -3,7 +3,6 @@ import CommandLineClient
 import JSON
 import JobKit
 
-/// `plugins test`.
 package struct TestPluginCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "test",

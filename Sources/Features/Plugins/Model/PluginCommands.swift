@@ -122,7 +122,7 @@ package struct RemovePlugin: PluginCommand {
     }
 }
 
-/// A runner tells how its plug-ins are. Reports of runners that are gone are dropped meanwhile.
+/// A runner reports the status of its plug-ins. This also drops the reports of runners that are gone.
 package struct ReportPlugins: CommandKind, FieldCoded {
     package static let number: UInt16 = 2_903
     package static let name = "REPORT_PLUGINS"

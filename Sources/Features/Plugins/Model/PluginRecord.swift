@@ -52,7 +52,7 @@ extension PluginRecord: Record {
     }
 }
 
-/// How the plug-ins of one runner are, as it has told last. Nothing depends on this row.
+/// The last reported status of one runner's plug-ins. Nothing depends on this row.
 package struct PluginReportRecord: Hashable, Sendable {
     /// In milliseconds. A runner that has been silent for so long is gone.
     package static let lifetime: Int64 = 45_000

@@ -3,7 +3,7 @@ import Records
 package import StateMachine
 
 extension Module {
-    /// Which plug-ins are installed and enabled, and how they are on each runner. All of it is in group 1.
+    /// Which plug-ins are installed and enabled, and their status on each runner. All of it is in group 1.
     package static let plugins = Module(
         "plugins",
         eventNumbers: 2_900...2_999,

@@ -3,7 +3,7 @@ import Identifiers
 import Node
 import Synchronization
 
-/// Tells a waiting poll when the plug-ins may have changed, so that an idle node does not read them again and again.
+/// Wakes a waiting poll when the plug-ins may have changed, so that an idle node does not read them again and again.
 final class PluginChanges: NodeService {
     /// Of group 1; 0 while this node has no replica of it.
     private let appliedIndex = Atomic<UInt64>(0)

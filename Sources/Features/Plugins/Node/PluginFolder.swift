@@ -9,7 +9,7 @@ import ProcessKit
 import ServiceLifecycle
 import StateMachine
 
-/// Installs what is placed in `--plugins`. It looks once a second, because network folders announce no changes.
+/// Installs what is placed in `--plugins`. It polls once a second, because network folders announce no changes.
 struct PluginFolder: Service {
     let path: String
     let backend: Backend
@@ -17,7 +17,7 @@ struct PluginFolder: Service {
 
     func run() async throws {
         try? await cancelWhenGracefulShutdown {
-            // By name: the stamps at the last look, and those that have been dealt with.
+            // By name: the stamps of the last poll, and those that have been handled.
             var (earlier, handled) = ([String: Int](), [String: Int]())
             while true {
                 let stamps = try await onOwnThread { self.stamps() }
@@ -81,7 +81,7 @@ struct PluginFolder: Service {
         self.logger.notice("installed a plug-in", metadata: ["id": "\(row.pluginID)", "version": "\(row.version)"])
     }
 
-    /// Shows why an entry is no plug-in, or with nil that this is over.
+    /// Records why an entry is not a valid plug-in; nil clears that.
     private func reject(_ name: String, because reason: String?) async throws {
         let call = self.call
         guard let reason else {
