@@ -5,7 +5,7 @@ import JobKit
 import PluginManifest
 import PluginStore
 
-/// What a client says of a connection, checked. No message quotes a value.
+/// A validated connection from a client's request. No message quotes a value.
 struct ConnectionForm {
     static let types = BuiltInJobs.connectionTypes.map { $0.name }
 

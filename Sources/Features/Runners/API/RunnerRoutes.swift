@@ -10,7 +10,7 @@ import Outcomes
 package import ProcessEngine
 import Runners
 
-/// What runners ask for beside the ordinary routes of jobs: logs, checkpoints, locks and alarms.
+/// Routes for runners beyond the ordinary job API: logs, checkpoints, locks and alarms.
 enum RunnerRoutes {
     /// Whoever may work on some jobs. The job's group checks this one, and its lease.
     static let holder = RouteNeed.oneOf([.work, .updateInstance])
@@ -72,7 +72,7 @@ enum RunnerRoutes {
     ]
 
     private static let streams = JobLogStream.allCases.map(\.rawValue)
-    /// All tenants together must leave room in the book for the cluster's own alarms.
+    /// The alarms of all tenants together must leave space for the cluster's own.
     private static let openAlarmLimit = (tenant: 20, all: 200)
     private static let lockNameBytes = 256
 
@@ -143,7 +143,7 @@ enum RunnerRoutes {
         return key
     }
 
-    /// Frees what instances hold that have ended. They may be in other groups, so the lock's own group cannot know.
+    /// Releases the locks of ended instances. Those may be in other groups, so the lock's own group cannot know.
     ///
     /// - Returns: whether there were any.
     private static func freeAbandoned(_ lock: LockRecord, _ call: Call) async throws -> Bool {
@@ -230,7 +230,7 @@ extension Call {
         return claim
     }
 
-    /// Rows whatever the caller may read, and never stale ones: decisions rest on them.
+    /// Reads rows without authorization and never stale, because decisions depend on them.
     fileprivate func currentRows(of view: View, _ filter: SearchFilter) async throws -> [ViewRow] {
         let request = SearchRequest(view: view, filter: filter, limit: 10_000)
         return try await self.seeingAll.queries { queries, _ in

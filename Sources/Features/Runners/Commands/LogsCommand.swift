@@ -78,7 +78,7 @@ struct LogsCommand: AsyncParsableCommand {
                 try await long.find(key: self.key?.text, process: self.process, element: self.element)
             }
             while true {
-                // Asked first: what was written before the end is then in the pages that follow.
+                // Checked first, so that the following pages contain everything that was written before the end.
                 let subject = try await self.subject(session)
                 if let subject, let key { search.filter[subject.field] = .string(key.text) }
                 while true {
@@ -99,7 +99,7 @@ struct LogsCommand: AsyncParsableCommand {
         }
     }
 
-    /// What the key is the key of; nil without one.
+    /// The kind of entity that the key belongs to; nil without a key.
     private func subject(_ session: Session) async throws -> (field: String, hasEnded: Bool)? {
         guard let key else { return nil }
         do {
@@ -126,7 +126,7 @@ struct LogsCommand: AsyncParsableCommand {
     }
 }
 
-/// `locks`: who holds what built-in jobs have acquired.
+/// `locks`: lists the locks of built-in jobs and their holders.
 struct LocksCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "locks",

@@ -41,7 +41,7 @@ struct WholeLogs {
         self.parts = Dictionary(grouping: fitting, by: Self.heading)
     }
 
-    /// Shows the whole log that a piece of the replicated one belongs to, the first time that it is asked.
+    /// Shows the whole log that a piece of the replicated one belongs to, on the first call for it.
     ///
     /// - Returns: false if the piece has to be shown: there is no whole log, or some of it is missing.
     mutating func show(inPlaceOf item: JSONValue, heading: inout String) async throws -> Bool {
@@ -51,7 +51,7 @@ struct WholeLogs {
         return self.shown[own] == true
     }
 
-    /// Those that no piece has led to.
+    /// Shows the logs that no replicated piece has referred to.
     mutating func showRest(heading: inout String) async throws {
         for name in self.parts.keys.sorted() {
             _ = try await self.show(inPlaceOf: self.parts[name]?.first ?? .null, heading: &heading)
@@ -69,7 +69,7 @@ struct WholeLogs {
                 (position, hasGap) = (offset, true)
             }
             try await self.read(part) { text in
-                // What a runner sent again, to another node, is there twice.
+                // Text that a runner resent to another node is stored twice.
                 if offset >= position { try self.print(text, of: part, heading: &heading) }
                 offset += text.count
                 (position, hasEnd) = (max(position, offset), hasEnd || text.isEmpty)
@@ -81,7 +81,7 @@ struct WholeLogs {
         return hasEnd && !hasGap
     }
 
-    /// Ends early if the part is damaged, or goes meanwhile.
+    /// Ends early if the part is damaged, or is deleted meanwhile.
     private func read(_ part: JSONValue, _ take: ([UInt8]) throws -> Void) async throws {
         var (frames, start) = (FrameStream(), 0)
         while !frames.isDamaged {

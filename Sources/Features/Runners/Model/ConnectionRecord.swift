@@ -72,7 +72,7 @@ extension View {
             ViewField("type", .string),
             ViewField("settings", .json, in: .item),
             ViewField("secretNames", .json, in: .item),
-            // For the node alone: no answer has it, and no filter can ask about it.
+            // For the node alone: no response contains it, and no filter can use it.
             ViewField("sealed", .string, in: []),
             ViewField("processes", .json, in: .item),
             ViewField("updatedAt", .date),
@@ -146,7 +146,7 @@ package struct SaveConnection: CommandKind, FieldCoded {
     }
 }
 
-/// Takes a connection away; jobs that name it fail from then on.
+/// Removes a connection; jobs that name it fail from then on.
 package struct RemoveConnection: CommandKind, FieldCoded {
     package static let number: UInt16 = 193
     package static let name = "REMOVE_CONNECTION"

@@ -6,7 +6,7 @@ package import Records
 package enum JobLogStream: String, SpelledWord, CaseIterable {
     case output = "OUTPUT"
     case errors = "ERRORS"
-    /// What the runner has to say.
+    /// The runner's own messages.
     case note = "NOTE"
     case progress = "PROGRESS"
 }
@@ -99,7 +99,7 @@ struct JobLogAdded: InsertsRow {
     var contentBytes: Int { row.text.utf8.count }
 }
 
-/// The oldest piece has made room, or its time is over.
+/// The oldest piece was evicted or has expired.
 struct JobLogDropped: RemovesRow {
     typealias Row = JobLogRecord
     static let number: UInt64 = 1_601
@@ -144,7 +144,7 @@ package struct AppendJobLog: CommandKind, FieldCoded {
     private var pieces: [Piece]
     /// Milliseconds that they are kept for.
     private var retention: Int64
-    /// What the logs of a group may take in all.
+    /// The size limit for all logs of a group.
     private var room: Int64
 
     package init(_ lease: JobLeaseReference, _ pieces: [Piece], retention: Int64, room: Int64 = 128 << 20) {
@@ -198,14 +198,14 @@ package struct AppendJobLog: CommandKind, FieldCoded {
             }
             try transaction.emit(JobLogAdded(row))
         }
-        // Each row that goes makes room for at least 150 bytes, so the size of a command bounds this.
+        // Each evicted row frees at least 150 bytes, so the size of a command bounds this loop.
         while let oldest = try rows.scan(limit: 1).first, row.groupBytes - oldest.groupBytes + oldest.size > room {
             try transaction.emit(JobLogDropped(oldest.key))
         }
         return .done
     }
 
-    /// Rounded up, so that rows go in batches.
+    /// Rounded up, so that rows expire in batches.
     private func expiry(at now: GroupTime) -> GroupTime {
         let step = min(max(retention / 16, 1), 60_000)
         return GroupTime(now.later(by: max(0, retention)).rawValue / step * step).later(by: step)

@@ -8,7 +8,7 @@ package struct LockRecord: Hashable, Sendable {
     package var tenantID = ""
     package var name = ""
     package var instanceKey = Key(0)
-    /// Tells apart the branches of the instance.
+    /// Distinguishes the branches of the instance.
     package var holder = ""
     package var acquiredAt: GroupTime = 0
     package var expiresAt: GroupTime = 0
@@ -114,7 +114,7 @@ package struct AcquireLock: CommandKind, FieldCoded {
     }
 }
 
-/// A node frees what these holders have. Those that have nothing are passed over.
+/// Releases the locks of these holders. Holders without a lock are skipped.
 package struct ReleaseLocks: CommandKind, FieldCoded {
     package static let number: UInt16 = 196
     package static let name = "RELEASE_LOCKS"

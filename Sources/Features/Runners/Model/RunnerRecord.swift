@@ -70,9 +70,9 @@ struct RunnerRemoved: RemovesRow {
     init(_ key: Key) { self.key = key }
 }
 
-/// A runner says that it is there, or that it ends. Most heartbeats write nothing to the log.
+/// A runner's heartbeat, or its notice of shutdown. Most heartbeats write nothing to the log.
 ///
-/// The answer is `.made` if the runner is paused, and `.done` otherwise.
+/// The result is `.made` if the runner is paused, and `.done` otherwise.
 package struct ReportRunner: CommandKind, FieldCoded {
     package static let number: UInt16 = 3_300
     package static let name = "REPORT_RUNNER"
@@ -142,7 +142,7 @@ package struct ReportRunner: CommandKind, FieldCoded {
     }
 }
 
-/// Has the runners of a name take no further jobs, or take them again.
+/// Pauses or resumes the runners with a name.
 package struct PauseRunner: CommandKind, FieldCoded {
     package static let number: UInt16 = 3_301
     package static let name = "PAUSE_RUNNER"

@@ -23,7 +23,7 @@ extension Module {
     )
 }
 
-/// Sees to it that logs and locks go when their time is over.
+/// Removes logs and locks when they expire.
 package final class RunnerUpkeep: ModuleRuntime {
     package init() {}
 
@@ -44,7 +44,7 @@ package final class RunnerUpkeep: ModuleRuntime {
     }
 }
 
-/// Takes away some of the logs and locks whose time is over. What is left is due again.
+/// Removes some expired logs and locks. The rest are due again.
 struct DropExpired: InternalCommandKind, FieldCoded {
     static let number: UInt16 = 190
     static let source = InternalCommandSource.state

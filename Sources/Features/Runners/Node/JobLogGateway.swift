@@ -1,6 +1,6 @@
 package import Gateway
 
-/// A stretch of the whole log of one attempt at a job, which one node keeps (`docs/internals/runners.md`).
+/// A segment of the whole log of one attempt at a job, which one node keeps (`docs/internals/runners.md`).
 package struct JobLogPart: Hashable, Sendable {
     package var node: UInt64 = 0
     package var jobKey: Int64 = 0
@@ -35,7 +35,7 @@ package protocol JobLogGateway: Sendable {
     ///   - length: of the text.
     func append(_ frames: [UInt8], at place: JobLogPart, length: Int64) async throws(JobLogRefusal)
 
-    /// What all nodes have, and the nodes that did not answer.
+    /// The parts on all nodes, and the nodes that did not respond.
     ///
     /// - Parameter key: of a job, of its instance or of that one's root; nil for all.
     func parts(of key: Int64?) async -> (parts: [JobLogPart], silent: [UInt64])

@@ -4,8 +4,8 @@ import Node
 import Records
 import Synchronization
 
-/// The parts of whole logs on this node's disk: a file for each, with what it is at its head. Nothing is synced, and
-/// nothing is decompressed here. The oldest go when their time is over or room is needed.
+/// The parts of whole logs on this node's disk: one file for each, with its metadata in a header. Nothing is synced or
+/// decompressed here. The oldest are deleted when they expire or space is needed.
 final class JobLogShelf: Sendable {
     private struct Entry {
         let part: JobLogPart
@@ -18,14 +18,14 @@ final class JobLogShelf: Sendable {
     private static let partLimit = 10_000
     private static let readBytes = 1 << 20
     private static let headLimit = 64 << 10
-    /// So much of the disk is left to the node; of a small one a quarter.
+    /// The disk space left free for the node; a quarter on a small disk.
     private static let reserve: UInt64 = 1 << 30
 
     private let folder: URL
     private let retention: Double
     private let room: Int64
     private let queue = DispatchQueue(label: "job-logs")
-    /// By name. Only the queue comes here.
+    /// By name. Used only on `queue`.
     private let entries = Mutex<[String: Entry]>([:])
 
     init(folder: String, retention: Duration, room: Int64) {
@@ -51,7 +51,7 @@ final class JobLogShelf: Sendable {
             guard tidy(&entries, for: Int64(frames.count)) else {
                 return JobLogRefusal("the node's disk is nearly full, or its --job-log-megabytes are too few")
             }
-            // Parts are small beside the room, so that making room takes little away.
+            // Parts are small relative to the space limit, so that eviction removes little at a time.
             let open = own.first {
                 $0.last?.upperBound == place.offset && $0.bytes < min(room / 8, 64 << 20)
                     && entries[$0.part.name] != nil
@@ -145,14 +145,14 @@ final class JobLogShelf: Sendable {
         entries[name] = nil
     }
 
-    // MARK: Room
+    // MARK: Disk space
 
     private func tidyNowAndThen() {
         entries.withLock { _ = tidy(&$0, for: 0) }
         queue.asyncAfter(deadline: .now() + min(60, max(1, retention / 4))) { [weak self] in self?.tidyNowAndThen() }
     }
 
-    /// - Returns: whether there is room for so many more bytes.
+    /// - Returns: whether there is space for this many more bytes.
     private func tidy(_ entries: inout [String: Entry], for bytes: Int64) -> Bool {
         var excess = entries.values.reduce(bytes) { $0 + $1.bytes } - room
         if let (available, total) = DataFolder.space(at: folder.deletingLastPathComponent().path) {
