@@ -5,7 +5,7 @@ import NIOCore
 import NIOHTTP1
 import Synchronization
 
-/// One call of a client, and its way to the REST routes.
+/// One gRPC call, and its access to the REST routes.
 final class GRPCCall: ServerContext.TransportSpecific {
     enum Interruption {
         case clientLeft, deadline, shutdown
@@ -33,7 +33,7 @@ final class GRPCCall: ServerContext.TransportSpecific {
         self.windows = windows
     }
 
-    /// Ends the call's long waits. A command that is on its way is still carried out.
+    /// Ends the call's long waits. A command that is in progress is still executed.
     func interrupt(_ reason: Interruption) {
         self.interruption.withLock { $0 = $0 ?? reason }
         self.stream.stopWaiting()

@@ -3,7 +3,7 @@ import GRPCMessages
 import Gateway
 import HTTPAPI
 
-/// Says whether this node takes commands, as `/thalweg/v1/ready` does. It needs no login.
+/// Reports whether this node takes commands, as `/thalweg/v1/ready` does. It needs no login.
 struct HealthService: StandardHealth.SimpleServiceProtocol {
     private static let services = ["", ZeebeGateway.descriptor.fullyQualifiedService]
 
@@ -24,7 +24,8 @@ struct HealthService: StandardHealth.SimpleServiceProtocol {
             let report = await Self.report(on: request.service, context.call)
             if report != last { try await response.write(report) }
             last = report
-            // Not a long wait: strangers could use those up. The stream makes way when the server is full.
+            // Not a long wait, because unauthenticated clients could exhaust those. The stream is evicted when the
+            // server is full.
             try await Task.sleep(for: .seconds(1))
         }
     }

@@ -6,11 +6,11 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// The jobs of one activation, on their way to a worker.
+/// The jobs of one activation that are being sent to a worker.
 struct JobBatch {
     struct Job {
         var message = ZeebeJob()
-        /// Names this activation, so that giving the job back cannot take it from a later worker.
+        /// Identifies this activation, so that returning the job cannot take it from a later worker.
         let lease: String
 
         var bytes: Int { 512 + self.message.variables.utf8.count + self.message.customHeaders.utf8.count }
@@ -106,8 +106,8 @@ extension JobBatch.Job {
 }
 
 extension Backend {
-    /// Lets activations time out now. The node does so in its own name, since the worker may have lost its rights. If
-    /// that fails, they time out when they would have.
+    /// Expires activations immediately. The node does so under its own identity, since the worker may have lost its
+    /// permissions. If that fails, they expire at their deadline.
     func giveBack(_ jobs: [(key: Int64, lease: String)]) {
         for (key, lease) in jobs {
             let command = Command.updateJob(Key(rawValue: key), .init(timeoutMilliseconds: 0), lease: lease)

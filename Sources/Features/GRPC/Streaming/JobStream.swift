@@ -17,7 +17,7 @@ struct JobStream {
     /// How long a stream outlasts failing activations, as during an election, before its worker must look elsewhere.
     private static let patience = Duration.seconds(30)
     private static let retryPause = Duration.milliseconds(250)
-    /// Between two looks at a full window, growing while nothing changes.
+    /// The pause between checks of a full window. It grows while nothing changes.
     private static let checkPauses = TimeAmount.milliseconds(20)...TimeAmount.seconds(1)
 
     private var request = ZeebeActivateJobsRequest()

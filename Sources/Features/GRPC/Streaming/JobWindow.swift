@@ -10,7 +10,8 @@ final class JobWindow: Sendable {
         var waiter: AsyncStream<Void>.Continuation?
     }
 
-    /// What one search can ask about. Only a worker that also polls can get more, which then end by their timeout.
+    /// The most keys that one search can check. Only a worker that also polls can get more, and those end by their
+    /// timeout.
     private static let capacity = 10_000
 
     let type: String
@@ -56,8 +57,8 @@ final class JobWindow: Sendable {
 
 /// The windows of one connection. When it is lost, their jobs are offered again.
 final class JobWindows: Sendable {
-    /// A worker that ends its stream may go on to finish its jobs, or exit. Shorter than the time after which the
-    /// server itself closes an idle connection.
+    /// A worker that ends its stream may still finish its jobs, or exit. Shorter than the time after which the server
+    /// itself closes an idle connection.
     private static let afterStream = TimeAmount.seconds(60)
 
     let loop: any EventLoop

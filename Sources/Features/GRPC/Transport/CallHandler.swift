@@ -5,7 +5,7 @@ import NIOHPACK
 import NIOHTTP1
 import NIOHTTP2
 
-/// Looks after the stream of one call: collects its one request message, starts its task, and ends its waits when the
+/// Handles the stream of one call: collects its one request message, starts its task, and ends its waits when the
 /// client leaves, its deadline passes or the server shuts down.
 final class CallHandler: ChannelInboundHandler {
     typealias InboundIn = HTTP2Frame.FramePayload
@@ -15,7 +15,7 @@ final class CallHandler: ChannelInboundHandler {
         case new
         case receiving(GRPCCall)
         case running(GRPCCall)
-        /// Whatever else comes is dropped.
+        /// Any further input is dropped.
         case answered
     }
 

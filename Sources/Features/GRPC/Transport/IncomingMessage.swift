@@ -3,7 +3,7 @@ import GRPCCore
 import HTTPAPI
 import NIOCore
 
-/// The one message of a request, on its way in. Its prefix is a flag for compression and a big-endian 32-bit length.
+/// The single message of a request, as it is received. Its prefix is a compression flag and a big-endian 32-bit length.
 struct IncomingMessage {
     static let encodings = ["gzip", "deflate"]
     private static let prefixBytes = 5
@@ -56,7 +56,8 @@ struct IncomingMessage {
     func content(for call: GRPCCall) async throws(RPCError) -> [UInt8] {
         let small = min(self.limit, BodyRoom.freeBytes)
         if let content = try self.content(upTo: small) { return content }
-        // Decoding takes several times a message's size, so strangers' large ones are refused before that.
+        // Decoding takes several times a message's size, so large ones from unauthenticated clients are refused before
+        // that.
         if call.stream.isStranger { try await call.authenticate() }
         guard let content = try self.content(upTo: self.limit) else {
             throw RPCError(Problem.tooLarge(limit: self.limit))
@@ -90,7 +91,7 @@ struct IncomingMessage {
         }
         guard content.count <= limit else { return nil }
         guard status == Z_STREAM_END, stream.avail_in == 0 else { throw damage }
-        // A copy without the spare capacity, which the room does not count.
+        // A copy without the spare capacity, which the memory budget does not count.
         return content.withUnsafeBufferPointer { Array($0) }
     }
 

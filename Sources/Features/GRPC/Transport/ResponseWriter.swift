@@ -107,10 +107,10 @@ final class ResponseWriter: ClosableRPCWriterProtocol {
             return self.write(buffer, promise: nil)
         }
         let isLast = !self.isStreaming || self.isNextLast.load(ordering: .relaxed)
-        // It is sent even where there is no room, since a command's result cannot be asked for again.
+        // It is sent even if the memory budget is exhausted, since a command's result cannot be requested again.
         let room = self.stream.roomForAnswer()
         _ = room.resize(to: buffer.readableBytes)
-        // A small last message costs no more than an idle stream, which makes way when the server is full.
+        // A small last message costs no more than an idle stream, which is evicted when the server is full.
         var patience: Scheduled<Void>?
         if !isLast || buffer.readableBytes > BodyRoom.freeBytes {
             let limit = TimeAmount(self.stream.backend.configuration.limits.idleTimeout)

@@ -1,6 +1,6 @@
 import NIOCore
 
-/// Puts off a connection's flush until its event loop has done the work that is due. Commands are committed in batches,
+/// Defers a connection's flush until its event loop has done the work that is due. Commands are committed in batches,
 /// so the responses to many calls then leave in one system call.
 final class SharedFlush: ChannelOutboundHandler {
     typealias OutboundIn = NIOAny
