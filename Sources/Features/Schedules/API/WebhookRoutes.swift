@@ -36,7 +36,7 @@ enum WebhookRoutes {
             let secret = Base64.decode(String(text.dropFirst(secretPrefix.count))), (24...64).contains(secret.count)
         else { throw .invalid("Expected '\(secretPrefix)' followed by 24 to 64 bytes in Base64 for 'webhook.secret'") }
         definition.set("webhook", .object(webhook))
-        // The same request must make the same command, to be found unchanged or to meet its receipt.
+        // The same request must make the same command, to be found unchanged or to match its receipt.
         let context = context(of: try ScheduleRoutes.address(call))
         let sealed = try call.secretBox().seal(secret, context: context, isRepeatable: true)
         return (JSONValue.object(definition).serialized(), Array(sealed.utf8))
@@ -84,9 +84,9 @@ enum WebhookRoutes {
             throw Call.rejected(DeliverWebhook.unsigned, DeliverWebhook.name)
         }
         call.note?.set(webhook: command.target.name, tenantID: command.target.tenantID)
-        // Only now: a stranger must neither use up a quota nor learn of it.
+        // Only after the signature check: an unauthenticated caller must neither use up a quota nor learn of it.
         try await call.checkQuotas(ofWebhookIn: command.target.tenantID)
-        // Without an `Idempotency-Key`: a stranger must not meet the receipt of anybody's request.
+        // Without an `Idempotency-Key`, so that an external sender cannot match the receipt of another request.
         let delivery = Command(command, by: Requester(subject: "webhook:\(command.target.name)"))
         guard let answer = try await call.submitFurther(delivery).as(ScheduleAnswer.self) else {
             throw Call.unexpectedAnswer(DeliverWebhook.name)

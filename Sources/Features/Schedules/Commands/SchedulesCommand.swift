@@ -2,7 +2,7 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `schedules`: what starts processes by itself.
+/// `schedules`: manages the schedules that start processes.
 struct SchedulesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "schedules",

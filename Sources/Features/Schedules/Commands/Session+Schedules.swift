@@ -42,7 +42,7 @@ extension Session {
         }
     }
 
-    /// Prints one: what is said of it in a line, then its definition.
+    /// Prints one: a summary line, then its definition.
     func show(_ collection: ScheduleCollection, _ name: String, format: ListFormat) async throws {
         let item = try await self.connection.send(self.request(.get, collection, name))
         try self.show(item) {

@@ -17,8 +17,8 @@ package struct DropFolders: Sendable {
         (self.root, self.commands, self.queries, self.logger) = (root, commands, queries, logger)
     }
 
-    /// Keeps a watch for each of them, until its task is cancelled. Nobody waits for a watch to end: a network folder
-    /// can hang for ever, and whatever a watch leaves half done is taken up again.
+    /// Runs a watch for each of them until its task is cancelled. Nothing waits for a watch to end, because a network
+    /// folder can hang for ever; work that a watch leaves half done is resumed later.
     package func run() async {
         var watches: [FolderWatch.Subject: Task<Void, Never>] = [:]
         repeat {

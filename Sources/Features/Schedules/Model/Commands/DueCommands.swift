@@ -8,7 +8,7 @@ extension ExecutionMark.Kind {
 }
 
 extension Transaction {
-    /// Has what is done count as work that nobody asked for, which leaves room for clients in every batch.
+    /// Charges the work as background work, which leaves space for clients in every batch.
     fileprivate func charge(to key: Key) { payer = Payer(kind: 150, key) }
 }
 
@@ -43,7 +43,7 @@ struct AdvanceSchedule: InternalCommandKind, FieldCoded {
     }
 }
 
-/// Has the next schedules of a calendar take up its change.
+/// Applies a calendar's change to the next page of its schedules.
 struct FollowCalendar: InternalCommandKind, FieldCoded {
     static let number: UInt16 = 181
     static let source = InternalCommandSource.state
@@ -75,7 +75,7 @@ struct FollowCalendar: InternalCommandKind, FieldCoded {
     }
 }
 
-/// Pauses a schedule whose run has ended the process twice, or failed by a fault of ours. It reads no definition.
+/// Pauses a schedule whose run has crashed the process twice, or hit an internal error. It reads no definition.
 struct HaltSchedule: InternalCommandKind, FieldCoded {
     static let number: UInt16 = 182
     static let source = InternalCommandSource.leader
@@ -86,7 +86,7 @@ struct HaltSchedule: InternalCommandKind, FieldCoded {
 
     static func subject(_ key: Key) -> String { "schedule:\(key)" }
 
-    /// Takes back the quarantine of a schedule or calendar, if it has one.
+    /// Lifts the quarantine of a schedule or calendar, if it has one.
     static func lift(_ key: Key, in transaction: Transaction) throws {
         guard try transaction.state.quarantine(subject: subject(key)) != nil else { return }
         try transaction.emit(QuarantineLifted(subject: subject(key)))
@@ -97,7 +97,7 @@ struct HaltSchedule: InternalCommandKind, FieldCoded {
         try visitor.field("reason", &reason)
     }
 
-    /// The last resort has nobody behind it.
+    /// A halt is the last resort, so it cannot be quarantined itself.
     var mark: ExecutionMark { .none }
 
     func execute(in transaction: Transaction) throws {
@@ -124,7 +124,7 @@ struct HaltSchedule: InternalCommandKind, FieldCoded {
     }
 }
 
-/// Forgets events whose time is over.
+/// Removes expired deliveries.
 struct ForgetDeliveries: InternalCommandKind, FieldCoded {
     static let number: UInt16 = 183
     static let source = InternalCommandSource.state
@@ -139,7 +139,7 @@ struct ForgetDeliveries: InternalCommandKind, FieldCoded {
         for var row in try state.scan(
             Scan<DeliveryRecord>(index: DeliveryRecord.expiry, through: now.rawValue, limit: 500)
         ) {
-            // Without its claim, a file whose run goes on would get another.
+            // Without its claim, a file whose run is still active would get another.
             if row.claim != nil, try state.rows(RunRecord.self).get(row.key)?.state.isOver == false {
                 row.expiresAt = now + DeliveryRecord.longestMemory * 1_000
                 try transaction.emit(DeliverySaved(row))

@@ -2,13 +2,13 @@ package import Identifiers
 package import Records
 package import StateMachine
 
-/// Says when a schedule will run, or one that is not saved would. It changes nothing; it is a command so that the
-/// answer comes from the clock and the time zones of the leader, which fires.
+/// Computes the next runs of a saved or unsaved schedule. It changes nothing; it is a command so that the result comes
+/// from the clock and the time zones of the leader, which fires.
 package struct PreviewSchedule: ScheduleCommand {
     package static let number: UInt16 = 187
     package static let name = "PREVIEW_SCHEDULE"
     package static let blank = Self(ScheduleAddress(), definition: [], from: nil, count: 0)
-    /// The most instants of one answer.
+    /// The maximum number of instants in one result.
     package static let countLimit: Int64 = 500
 
     package var target: ScheduleAddress

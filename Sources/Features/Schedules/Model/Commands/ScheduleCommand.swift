@@ -36,7 +36,7 @@ extension ScheduleCommand {
         LiveSchedule(try transaction.state.existingSchedule(target.name, tenantID: tenantID), in: transaction)
     }
 
-    /// Rights on a schedule are rights on its process.
+    /// Permissions on a schedule are those on its process.
     func require(_ permissions: Permission..., of access: Access, in state: any GroupState) throws {
         try access.require(tenant: tenantID)
         let processID = try state.existingSchedule(target.name, tenantID: tenantID).processID
@@ -48,21 +48,20 @@ extension ScheduleCommand {
     }
 }
 
-/// What a command has made or found.
+/// The result of a schedule command.
 package struct ScheduleAnswer: AnswerKind, FieldCoded {
-    /// What the command came to.
     package enum Outcome: UInt8, NumberedWord {
         case created = 0
         case changed = 1
         case unchanged = 2
-        /// Of an event: it has come before.
+        /// For an event: it was delivered before.
         case duplicate = 3
         /// Of an event: the overlap policy leaves it out.
         case skipped = 4
         /// Of a watched event: it has to be delivered again later.
         case queueFull = 5
 
-        /// As the API says it.
+        /// Its name in the API.
         package var word: String { "\(self)".uppercased() }
     }
 

@@ -6,7 +6,7 @@ import StateMachine
 /// A JSON object of a definition. Reading is strict: what is unknown or out of range is refused, with its name.
 struct Properties {
     let object: JSONObject
-    /// What stands before names in messages, like `holidays[2].`.
+    /// The prefix of names in messages, like `holidays[2].`.
     private let path: String
 
     init(_ value: JSONValue, allowed: [String], path: String = "") throws(Rejection) {
@@ -41,7 +41,7 @@ struct Properties {
         return .invalid("Expected \(expected) for '\(path)\(name)', but got \(found?.prefix(100) ?? "none")")
     }
 
-    /// A text that `read` makes something of.
+    /// A string, parsed by `read`.
     func value<Value>(_ name: String, _ expected: String, _ read: (String) -> Value?) throws(Rejection) -> Value? {
         guard let given = self[name] else { return nil }
         guard let value = given.stringValue.flatMap(read) else { throw mismatch(name, expected) }
@@ -89,7 +89,7 @@ struct Properties {
         return items
     }
 
-    /// A list of texts that `read` makes something of.
+    /// A list of strings, each parsed by `read`.
     func values<Value>(_ name: String, limit: Int, _ expected: String, _ read: (String) -> Value?) throws(Rejection)
         -> [Value]?
     {
@@ -111,14 +111,14 @@ struct Properties {
         return given[0]
     }
 
-    /// Refuses properties that would have no effect: who writes one relies on it.
+    /// Rejects properties that would have no effect, because a user who writes one relies on it.
     func refuse(_ names: [String], unless isOfUse: Bool, needing condition: String) throws(Rejection) {
         guard !isOfUse, let name = names.first(where: { self[$0] != nil }) else { return }
         throw .invalid("Expected '\(path)\(name)' only with \(condition); leave it out")
     }
 }
 
-/// Names of schedules and calendars. They stand in paths, in tags and in run ids.
+/// Names of schedules and calendars. They appear in paths, in tags and in run ids.
 enum ScheduleName {
     static let expectation = "a name of 1 to 64 letters, digits, '_', '-' or '.' that begins with a letter or digit"
 

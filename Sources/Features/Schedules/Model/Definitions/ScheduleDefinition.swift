@@ -2,8 +2,7 @@ import JSON
 import Records
 import StateMachine
 
-/// What a user says of a schedule (docs/guides/schedules.md). It is kept as the JSON that was written, and read from
-/// there.
+/// A schedule's definition (docs/guides/schedules.md). It is kept as the JSON that was written, and read from there.
 struct ScheduleDefinition {
     /// Whether a run that waits at an incident counts for the overlap policy.
     enum FailurePolicy: String, CaseIterable {
@@ -28,7 +27,7 @@ struct ScheduleDefinition {
     let variables: JSONObject
     let timing: Timing?
     let trigger: (any Trigger)?
-    /// For how many seconds an event that comes again is known as the same.
+    /// For how many seconds a repeated event is recognized as a duplicate.
     let memory: Int64
     let misfire: Misfire
     let limits: RunLimits
@@ -93,7 +92,7 @@ struct RunLimits: Hashable {
     var running: Int64 = 1
     /// Runs that may wait for their turn.
     var queued: Int64 = 0
-    /// Rows of runs that are over.
+    /// The number of ended runs to keep.
     var kept: Int64 = 100
     var cancelsOthers = false
 

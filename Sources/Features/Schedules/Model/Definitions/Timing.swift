@@ -15,13 +15,13 @@ struct Timing: Hashable {
         case previousWorkday = "previous-workday"
     }
 
-    /// What becomes of a time of day that the clock jumps over.
+    /// How to handle a local time that a clock change skips.
     enum SkippedTime: String, CaseIterable {
         case shift
         case skip
     }
 
-    /// What becomes of a time of day that the clock shows twice.
+    /// How to handle a local time that a clock change repeats.
     enum RepeatedTime: String, CaseIterable {
         case first
         case both
@@ -66,7 +66,7 @@ struct Timing: Hashable {
     }
 }
 
-/// What becomes of instants that were not fired in time. Durations are in seconds.
+/// How to handle instants that were not fired in time. Durations are in seconds.
 struct Misfire {
     enum Policy: String, CaseIterable {
         case none

@@ -2,16 +2,16 @@ import Identifiers
 package import Records
 package import StateMachine
 
-/// An event that has triggered a schedule, kept so that it is known when it comes again. It outlives its run's row.
+/// An event that has triggered a schedule, kept so that a repetition is recognized. It outlives its run's row.
 package struct DeliveryRecord: Hashable, Sendable {
-    /// In seconds. The claim of a file is kept for so long in any case: its node may be away.
+    /// In seconds. The claim of a file is kept at least this long, because its node may be down.
     static let longestMemory = 90 * Zone.day
 
     /// That of its run.
     var key = Key(0)
     var scheduleKey = Key(0)
     var runID = ""
-    /// What a node has called the file when it took it.
+    /// The name that a node gave the file when it claimed it.
     var claim: String?
     /// Of a file's run, once that is over.
     var outcome: RunState?
@@ -45,7 +45,7 @@ extension DeliveryRecord: Record {
     }
 }
 
-/// An event has come, or the run of a file is over.
+/// An event has arrived, or the run of a file has ended.
 package struct DeliverySaved: ReplacesRow {
     package static let number: UInt64 = 1_530
     package var row: DeliveryRecord

@@ -30,7 +30,7 @@ package struct RemoteRunSaved: ReplacesRow {
     package func apply(to state: any GroupState) throws { try state.rows(RemoteRunRecord.self).put(row) }
 }
 
-/// Such a run has ended, or has gone with its schedule.
+/// Such a run has ended, or was removed with its schedule.
 package struct RemoteRunRemoved: RemovesRow {
     package typealias Row = RemoteRunRecord
     package static let number: UInt64 = 1_513

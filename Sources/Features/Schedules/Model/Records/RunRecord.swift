@@ -2,7 +2,6 @@ import Identifiers
 package import Records
 package import StateMachine
 
-/// What has become of a run.
 package enum RunState: UInt8, NumberedWord, CaseIterable {
     case queued = 0
     case running = 1
@@ -17,7 +16,7 @@ package enum RunState: UInt8, NumberedWord, CaseIterable {
 
     var isOver: Bool { self != .queued && self != .running }
 
-    /// As the API says it.
+    /// Its name in the API.
     package var word: String { "\(self)".uppercased() }
 }
 

@@ -60,7 +60,7 @@ package struct RunSaved: ReplacesRow {
     }
 }
 
-/// The row of a run has made way for newer ones, or has gone with its schedule.
+/// The row of a run was evicted, or was removed with its schedule.
 package struct RunRemoved: RemovesRow {
     package typealias Row = RunRecord
     package static let number: UInt64 = 1_511
@@ -79,7 +79,7 @@ package struct CalendarSaved: ReplacesRow {
     package var contentBytes: Int { row.definition.count }
 }
 
-/// More schedules have taken up the change of their calendar.
+/// More schedules have applied the change of their calendar.
 package struct CalendarFollowed: EventKind, FieldCoded {
     package static let number: UInt64 = 1_521
     package static let blank = Self()

@@ -31,7 +31,7 @@ struct ScheduleProgress: Hashable, Sendable {
     var over: Int64 = 0
     /// Its newest row, to which a skipped instant may be added.
     var lastRun: Key?
-    /// Whether those that run have to make way for the one that waits.
+    /// Whether the running runs must be cancelled for the queued one.
     var mustCancel = false
 
     mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

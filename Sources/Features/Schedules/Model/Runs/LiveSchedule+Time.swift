@@ -2,7 +2,7 @@ import Identifiers
 import Records
 import StateMachine
 
-/// A schedule's definition, ready to say what is due.
+/// A schedule's parsed definition, from which due instants are computed.
 struct Plan {
     let timetable: Timetable
     let misfire: Misfire
@@ -12,15 +12,15 @@ struct Plan {
     let present: Int64
 }
 
-/// What time does to a schedule.
+/// Time-based firing of a schedule.
 extension LiveSchedule {
-    /// Instants that one command looks at.
+    /// The maximum number of instants that one command examines.
     static let walkLimit = 2_000
     /// Milliseconds until a broken schedule is tried again.
     private static let retryDelay: Int64 = 60_000
 
-    /// - Returns: nil for a schedule that does not go by time.
-    /// - Throws: a rejection that says why its instants cannot be worked out.
+    /// - Returns: nil for a schedule that is not time-based.
+    /// - Throws: a rejection that says why its instants cannot be computed.
     func plan() throws -> Plan? {
         let definition = try ScheduleDefinition(row.definition)
         guard let timing = definition.timing else { return nil }
@@ -29,8 +29,8 @@ extension LiveSchedule {
         return Plan(timetable: timetable, misfire: definition.misfire, delay: delay, present: now.seconds - delay)
     }
 
-    /// Does something with the plan, and then works out when to wake next. Without a plan the schedule is broken, and
-    /// keeps its place: once it is mended, what it has lost meanwhile is a misfire like any other.
+    /// Runs `body` with the plan, and then computes when to wake next. Without a plan the schedule is broken, and keeps
+    /// its position: once it is fixed, the instants that it missed are ordinary misfires.
     private func withPlan(_ body: (Plan) throws -> Void) throws {
         guard progress.state != .paused else { return }
         (progress.state, progress.reason, progress.wakesAt, progress.nextRunAt) = (.active, nil, nil, nil)
@@ -62,7 +62,7 @@ extension LiveSchedule {
 
     private var isAwake: Bool { progress.wakesAt.map { $0 <= now } ?? false }
 
-    /// Deals with the next instant if it is due; after an outage, with all that are.
+    /// Fires the next instant if it is due; after an outage, all that are due.
     func fire() throws {
         guard isAwake else { return }
         try withPlan { plan in
@@ -73,8 +73,8 @@ extension LiveSchedule {
         }
     }
 
-    /// Works out the next instant after a change of the definition or the calendar. The change makes nothing due that
-    /// lies before it.
+    /// Computes the next instant after a change of the definition or the calendar. The change makes no earlier instant
+    /// due.
     func replan() throws {
         let isBehind = isAwake || progress.state == .broken
         try withPlan { plan in
@@ -117,7 +117,7 @@ extension LiveSchedule {
         let (due, hasMore) = walk(plan, through: plan.present)
         let reason = "it was not fired in time"
         if hasMore {
-            // The newest ones may still run. They are looked at again by the next command, with those behind them.
+            // The newest ones may still run. The next command examines them again, together with later ones.
             let horizon = plan.present - plan.misfire.within - Misfire.reach
             let isAncient = due[due.count - 1].end < horizon
             let old = isAncient ? due : due.dropLast(Int(Misfire.reach) + 1)

@@ -4,9 +4,9 @@ import JSON
 import Records
 import StateMachine
 
-/// What events do to a schedule.
+/// Event-based firing of a schedule.
 extension LiveSchedule {
-    /// Bytes that an event may bring along: they wait in the state with its run.
+    /// The size limit for an event's payload, which is stored in the state with its run.
     static let payloadLimit = 64 << 10
 
     /// The run for an event. Its id follows from the event's.
@@ -19,7 +19,7 @@ extension LiveSchedule {
         return run
     }
 
-    /// Whether its event has come before. A file whose run did not complete may be brought again.
+    /// Whether its event is a duplicate. A file whose run did not complete may be delivered again.
     func isRepetition(_ run: RunRecord) throws -> Bool {
         let values: [IndexValue] = [.key(row.key), .text(run.runID)]
         let rows = state.rows(DeliveryRecord.self)
@@ -30,7 +30,7 @@ extension LiveSchedule {
         return last.repeatsUntil > now
     }
 
-    /// Has the run of an event wait for its turn, and remembers the event.
+    /// Queues the run of an event, and remembers the event.
     ///
     /// - Parameter seconds: for how long.
     /// - Returns: the key of the run, unless it is skipped.
@@ -44,9 +44,9 @@ extension LiveSchedule {
         return key
     }
 
-    /// For senders that cannot try again. An event that finds no room is not remembered.
+    /// For senders that cannot retry. An event that finds the queue full is not remembered.
     ///
-    /// - Parameter seconds: nil for an event that cannot come twice.
+    /// - Parameter seconds: nil for an event that cannot be repeated.
     func admit(_ run: RunRecord, remembering seconds: Int64?) throws {
         if try seconds != nil && isRepetition(run) {
             try noteRepetition(run)
@@ -64,7 +64,7 @@ extension LiveSchedule {
         Rejection(.invalidState, "Expected room for another run of '\(row.name)', but there is none; try again later")
     }
 
-    /// Tells whoever waits for the end of a run: the claim of its file, and the schedules that follow this one.
+    /// Reports the end of a run to the claim of its file, and to the schedules that follow this one.
     func announceEnd(of run: RunRecord) throws {
         if run.cause == .file, var delivery = try state.rows(DeliveryRecord.self).get(run.key), delivery.claim != nil {
             (delivery.outcome, delivery.expiresAt) = (run.state, now + DeliveryRecord.longestMemory * 1_000)

@@ -2,7 +2,8 @@ import Identifiers
 import Records
 import StateMachine
 
-/// What other groups report on the runs that were sent to them. A run may have gone with its schedule meanwhile.
+/// Handles other groups' reports on the runs that were sent to them. A run may have been removed with its schedule
+/// meanwhile.
 extension Scheduler {
     static func runStarted(_ key: Key, as instance: Key, in transaction: Transaction) throws {
         try changeRun(key, in: transaction) { run, _ in
@@ -51,7 +52,7 @@ extension LiveSchedule {
     /// Nil for a run that was started in this group.
     func remote(_ run: RunRecord) throws -> RemoteRunRecord? { try state.rows(RemoteRunRecord.self).get(run.key) }
 
-    /// Whether a run is on its way to another group. It cannot be cancelled before its instance is known.
+    /// Whether a run is in transit to another group. It cannot be cancelled before its instance is known.
     var awaitsInstance: Bool {
         get throws {
             try state.runs(RunRecord.running, of: row.key).contains { try $0.instanceKey == nil && remote($0) != nil }

@@ -1,13 +1,14 @@
 import BPMNModel
 
-/// A cron expression of a schedule, as readings of a clock. The grammar is that of timers in models (`CronSchedule`);
-/// what crontab users expect comes on top: five fields, and that a day of the month *or* one of the week will do.
+/// A schedule's cron expression, matched against local clock readings. It has the grammar of timers in models
+/// (`CronSchedule`), plus what crontab users expect: five fields, and that either the day of the month *or* the day of
+/// the week may match.
 struct CronRule: Hashable {
     static let expectation = "a cron expression of five or six fields that fits some day, like '30 7 * * MON-FRI',"
 
     private let alternatives: [CronSchedule]
-    /// Whether it names times of day. One whose minute or hour begins with `*` stands for a rhythm instead, which goes
-    /// by the time that passes when clocks change.
+    /// Whether it names times of day. An expression whose minute or hour starts with `*` is an interval instead, which
+    /// follows elapsed time when clocks change.
     let namesTimes: Bool
 
     init?(_ text: String) {

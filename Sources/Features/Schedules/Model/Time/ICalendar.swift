@@ -3,8 +3,8 @@ import FEEL
 import JSON
 import StateMachine
 
-/// Reads holidays from iCalendar text (RFC 5545): events of whole days, once or every year. Any other event is
-/// refused: left out in silence, it would let a schedule run on a holiday.
+/// Reads holidays from iCalendar text (RFC 5545): events of whole days, once or every year. Any other event is refused:
+/// ignoring it would let a schedule run on a holiday.
 enum ICalendar {
     /// The definition of a calendar, with the events of its property `ics` among its holidays.
     static func importing(_ definition: [UInt8]) throws(Rejection) -> [UInt8] {
@@ -136,7 +136,7 @@ enum ICalendar {
         return date(String(until.prefix(8))).flatMap { end in lastYear(of: yearly, through: end).map { (yearly, $0) } }
     }
 
-    /// The year of the end counts only if its holiday is not behind the end.
+    /// The year of the end counts only if its holiday is not after the end.
     private static func lastYear(of yearly: String, through end: FEELDate) -> Int64? {
         let given = try? Properties(JSONValue(members: ["yearly": .string(yearly)]), allowed: ["yearly"])
         guard let holiday = given.flatMap({ try? YearlyHoliday("", $0) }) else { return nil }

@@ -31,7 +31,7 @@ struct Zone {
     private let rules: any TimeZoneRules
 
     init(_ name: String, rules: any TimeZoneRules) throws(Rejection) {
-        // That file is the zone of whichever machine leads.
+        // That file is the zone of whichever machine is the leader.
         guard name != "localtime", rules.offsetSeconds(zone: name, utcEpochSeconds: 0) != nil else {
             throw .invalid(
                 "Expected a time zone like 'Europe/Berlin' or 'UTC', but the leader does not know '\(name)'; check "

@@ -6,7 +6,7 @@ struct Occurrence: Hashable {
     var time: Int64
     /// Why nothing runs then; nil if something does.
     var skipReason: String?
-    /// Why it is not when the rule alone says.
+    /// Why it differs from the rule's own time.
     var note: String?
     /// The last second of a day that is left out as a whole.
     var lastOfDay: Int64?

@@ -45,7 +45,7 @@ extension LiveSchedule {
     }
 }
 
-/// An event on its way to a trigger.
+/// An event that is being delivered to a trigger.
 package struct TriggeringEvent: Hashable, Sendable, FieldCoded {
     package static let blank = Self(id: "", processID: nil, json: [], cursor: "")
     /// A larger event is recorded as a failed run, so its content need not be sent.
@@ -72,8 +72,8 @@ package struct TriggeringEvent: Hashable, Sendable, FieldCoded {
     }
 }
 
-/// A node hands events to a trigger. Their runs and the cursor are one transaction, and the command does nothing unless
-/// the cursor is still where the node has read from: so each event gets one run, however often it is sent.
+/// A node delivers events to a trigger. Their runs and the cursor are one transaction, and the command does nothing
+/// unless the cursor is still where the node read from. So each event gets one run, however often it is sent.
 package struct DeliverEvents: SubscriptionCommand {
     package static let number: UInt16 = 2_210
     package static let name = "DELIVER_EVENTS"
@@ -97,7 +97,7 @@ package struct DeliverEvents: SubscriptionCommand {
 
     package var byteCount: Int { events.reduce(0) { $0 + $1.json.count } }
 
-    /// The answer's `changed` is the number of events that were taken. The others wait for room in the queue.
+    /// The result's `changed` is the number of events that were taken. The others wait for space in the queue.
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         var row = try subscription(in: transaction.state)
         var taken = 0

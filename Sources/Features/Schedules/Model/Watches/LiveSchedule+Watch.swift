@@ -73,7 +73,7 @@ extension LiveSchedule {
 }
 
 extension WatchRecord {
-    /// Whether its holder may go on.
+    /// Whether its holder may continue.
     func isCurrent(in transaction: Transaction) throws -> Bool {
         guard state == .held, leaseEnd > transaction.now else { return false }
         guard !connection.isEmpty else { return true }

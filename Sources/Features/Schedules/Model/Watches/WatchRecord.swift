@@ -11,7 +11,7 @@ package enum WatchState: UInt8, NumberedWord {
     case paused = 3
 }
 
-/// Which runner watches the trigger of a schedule, and how that goes.
+/// Which runner watches the trigger of a schedule, and its status.
 package struct WatchRecord: Hashable, Sendable {
     /// That of its schedule.
     var key = Key(0)
@@ -33,7 +33,7 @@ package struct WatchRecord: Hashable, Sendable {
     /// Since when it has not been working.
     var downSince: GroupTime?
 
-    /// What its holder names it by.
+    /// The token by which its holder refers to it.
     var token: String { "\(key)-\(epoch)" }
 }
 
@@ -67,7 +67,7 @@ extension WatchRecord: Record {
     }
 }
 
-/// How far a watcher has come. It has its own row, so that nothing else about a watch copies it into the log.
+/// A watcher's position. It has its own row, so that nothing else about a watch copies it into the log.
 package struct WatchCursorRecord: Hashable, Sendable {
     /// That of its schedule.
     var key = Key(0)
@@ -101,7 +101,7 @@ package struct WatchSaved: ReplacesRow {
     package func apply(to state: any GroupState) throws { try state.rows(WatchRecord.self).put(row) }
 }
 
-/// The holder of a watch is still there.
+/// The holder of a watch has renewed its lease.
 package struct WatchRenewed: EventKind, FieldCoded {
     package static let number: UInt64 = 1_541
     package static let since: FeatureLevel = 2
@@ -129,7 +129,7 @@ package struct WatchRemoved: RemovesRow {
     package init(_ key: Key) { self.key = key }
 }
 
-/// A watcher has come further.
+/// A watcher's position has advanced.
 package struct WatchCursorSaved: ReplacesRow {
     package static let number: UInt64 = 1_543
     package static let since: FeatureLevel = 2
