@@ -79,7 +79,7 @@ struct DocumentPart {
         return number
     }
 
-    /// An object that is passed on as it is.
+    /// An object that is forwarded unchanged.
     func object() throws -> JSONObject {
         let limit = 4_096
         guard let object = value.objectValue, value.serialized().count <= limit else {
