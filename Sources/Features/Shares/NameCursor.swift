@@ -7,7 +7,7 @@ struct NameCursor {
     private let call: Call
     private let view: View
     private let folder: ObjectName
-    /// Where the next page starts; nil behind the last one.
+    /// Where the next page starts; nil after the last one.
     private var start: SearchFilter?
 
     init(_ call: Call, _ view: View, in folder: ObjectName, includingItself: Bool = false) {
@@ -33,7 +33,7 @@ struct NameCursor {
         return page.rows
     }
 
-    /// Goes on behind all that a subfolder contains.
+    /// Skips everything that a subfolder contains.
     mutating func skip(_ subfolder: String) {
         if start != nil { start = Self.name(.greaterOrEqual, Self.behind(folder.name + subfolder)) }
     }

@@ -9,7 +9,7 @@ extension Share {
     package func makeFolder(at path: SharePath) async throws {
         note(path)
         let object = try object(at: path, isFolder: true)
-        // Clients create the folders along a path, and expect to hear of those that exist.
+        // Clients create the folders along a path, and expect an error for those that exist.
         guard try await entry(at: path) == nil else { throw ShareError(.exists, "\(path.quoted) already exists") }
         try require(.createObject, at: object)
         try await requireParent(of: path)

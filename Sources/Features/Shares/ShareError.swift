@@ -15,7 +15,7 @@ package struct ShareError: Error, CustomStringConvertible {
         case exists
         /// The folder of a new file is missing, a folder is not empty, or the like.
         case conflict
-        /// What the client expected of a file is not so.
+        /// A precondition of the client does not hold.
         case conditionFailed
         case locked
         case tooLarge

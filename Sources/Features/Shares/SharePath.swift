@@ -1,6 +1,6 @@
 import HTTPAPI
 
-/// A place in the tree of shared files. The first name is a collection, as `COLLECTION` or `COLLECTION@TENANT`.
+/// A path in the tree of shared files. The first name is a collection, as `COLLECTION` or `COLLECTION@TENANT`.
 package struct SharePath: Sendable, CustomStringConvertible {
     package static let root = SharePath(checked: [])
     /// As on common file systems.

@@ -24,7 +24,7 @@ package struct ShareSession: Sendable {
     /// - Parameters:
     ///   - protocolName: for the audit log, such as `FTPS`.
     ///   - password: the user's password, or one of their API tokens.
-    /// - Throws: `unauthorized`, `throttled`, `unavailable`, or `forbidden` for a user without any right to files.
+    /// - Throws: `unauthorized`, `throttled`, `unavailable`, or `forbidden` for a user without any permission on files.
     package static func logIn(
         to backend: Backend,
         protocolName: String,

@@ -9,7 +9,7 @@ package struct ShareUpload: Sendable {
     package struct Options: Sendable {
         /// How many bytes will be sent, if that is known.
         package var size: Int64?
-        /// Nil goes by the file's extension.
+        /// Nil derives it from the file's extension.
         package var contentType: String?
         /// Keeps so many bytes of the caller's interrupted upload, or else of the file, and appends to them.
         package var offset: Int64 = 0
@@ -31,7 +31,7 @@ package struct ShareUpload: Sendable {
 
     /// Reads the source to its end, and returns when the file is replicated. Only then is it visible.
     ///
-    /// - Parameter source: must throw unless it ends regularly. Its error is passed on. To keep a resumable upload, do
+    /// - Parameter source: must throw unless it ends regularly. Its error is rethrown. To keep a resumable upload, do
     ///   not cancel the task.
     /// - Returns: the file's entity tag.
     @discardableResult
@@ -49,7 +49,7 @@ package struct ShareUpload: Sendable {
         var command = try await intake.read(whole, contentType: contentType, isStrict: false)
         (command.draft.name, command.condition) = (object, options.condition)
         if let failure = whole.failure, command.draft.size <= options.offset { throw failure }
-        // An interrupted upload makes way for the whole, but a file that is appended to stays as a version.
+        // A resumed upload replaces its partial content, but a file that is appended to stays as a version.
         let freed = beginning?.isPartial == true ? options.offset : 0
         if options.size == nil || options.offset > 0 {
             try await share.checkQuota(for: object, bytes: command.draft.size - freed)
