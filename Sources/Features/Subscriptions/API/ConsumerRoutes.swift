@@ -154,7 +154,7 @@ enum ConsumerRoutes {
         }
     }
 
-    /// Each event with the cursor behind it as its id. Without events, only an id, as a heartbeat.
+    /// Each event with the cursor after it as its id. Without events, only an id, as a heartbeat.
     private static func messages(
         _ page: SubscriptionFeed.Page,
         after start: EventCursor,

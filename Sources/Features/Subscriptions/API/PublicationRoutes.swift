@@ -44,7 +44,7 @@ enum PublicationRoutes {
         (event.subject, event.dataSchema) = (try body.string("subject"), try body.string("dataschema"))
         if body.has("data") { event.data = try body.requiredValue("data") }
 
-        // A repeated request has to make the same command in order to meet its receipt.
+        // A repeated request has to make the same command in order to match its receipt.
         var options = try call.options()
         if let id = try body.string("id") {
             event.id = id

@@ -8,7 +8,7 @@ import NIOHTTP1
 import StateMachine
 import Subscriptions
 
-/// Creating, inspecting and steering subscriptions (docs/guides/subscriptions.md).
+/// Creating, inspecting and controlling subscriptions (docs/guides/subscriptions.md).
 enum SubscriptionRoutes {
     static let one = "/thalweg/v1/subscriptions/{name}"
     private static let lookupsAtOnce = 8

@@ -64,7 +64,7 @@ extension SubscriptionsCommand {
             }
         }
 
-        /// Both requests may be repeated, whatever became of them.
+        /// Both requests are safe to retry, whatever their outcome.
         private func send(_ action: String, _ body: JSONFields, in session: Session) async throws -> JSONValue {
             var (body, attempt) = (body, 0)
             while true {

@@ -181,7 +181,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
     }
 }
 
-/// A place in the stream. A duration is turned into a time here; the server checks the rest.
+/// A position in the stream. A duration is turned into a time here; the server checks the rest.
 struct StartPosition: ExpressibleByArgument {
     let text: String
 

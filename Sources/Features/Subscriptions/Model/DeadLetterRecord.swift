@@ -2,7 +2,7 @@ package import Identifiers
 package import Records
 package import StateMachine
 
-/// An event that a webhook has not accepted. It names the event's place in the stream, and does not copy its data.
+/// An event that a webhook has not accepted. It names the event's position in the stream, and does not copy its data.
 package struct DeadLetterRecord: Hashable, Sendable {
     package var key = Key(0)
     package var subscriptionKey = Key(0)

@@ -75,7 +75,7 @@ package struct ListSubscriptions: SubscriptionCommand {
     }
 }
 
-/// Says that all events before a cursor were received.
+/// Acknowledges all events before a cursor.
 package struct AcknowledgeEvents: SubscriptionCommand {
     package static let number: UInt16 = 2_205
     package static let name = "ACKNOWLEDGE_EVENTS"
@@ -89,7 +89,7 @@ package struct AcknowledgeEvents: SubscriptionCommand {
 
     /// - Parameters:
     ///   - cursor: empty to leave it where it is.
-    ///   - failure: why the node that delivers does not get further.
+    ///   - failure: why the node that delivers makes no progress.
     ///   - isPulled: false for the node that delivers.
     package init(
         _ target: SubscriptionAddress,

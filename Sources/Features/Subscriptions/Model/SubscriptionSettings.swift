@@ -5,7 +5,7 @@ import JSON
 import Records
 package import StateMachine
 
-/// What a user says of a subscription (docs/guides/subscriptions.md). Times are in milliseconds.
+/// A subscription's settings (docs/guides/subscriptions.md). Times are in milliseconds.
 package struct SubscriptionSettings: Hashable, Sendable {
     /// Patterns, of which an event's type has to match one. None stands for all types.
     package var types: [String] = []

@@ -2,8 +2,8 @@ import EventStream
 import Identifiers
 import StateMachine
 
-/// The events that are read for a webhook and not yet accepted. Those of one instance go out one by one, others
-/// side by side, and the cursor passes an event only when all before it are done.
+/// The events that are read for a webhook and not yet accepted. Those of one instance are sent sequentially, others
+/// concurrently, and the cursor passes an event only when all before it are done.
 struct DeliveryWindow {
     struct Item: Sendable {
         let number: Int

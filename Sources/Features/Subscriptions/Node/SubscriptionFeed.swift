@@ -8,7 +8,7 @@ import Subscriptions
 
 /// The event stream as one subscription and one reader see it.
 struct SubscriptionFeed: Sendable {
-    /// Events that the subscription wants, and the cursor behind them and behind those that it does not want.
+    /// The matching events, and the cursor after them and after the skipped ones.
     struct Page: Sendable {
         var events: [CloudEvent] = []
         var cursor: EventCursor
@@ -16,7 +16,7 @@ struct SubscriptionFeed: Sendable {
         var unavailableGroups: [GroupID] = []
     }
 
-    /// How long a search for wanted events goes on before it reports how far it has come.
+    /// How long a search for matching events runs before it reports its position.
     private static let searchTime = Duration.seconds(2)
     /// A filter may leave out most events, so it is never given only a few.
     private static let smallestRead = 100
@@ -80,7 +80,7 @@ extension EventSubscriptionRecord {
     /// Nil for a trigger that has not started yet.
     var position: EventCursor? { EventCursor(cursor) }
 
-    /// What the secret is encrypted for.
+    /// The context with which the secret is encrypted.
     static func secretContext(_ address: SubscriptionAddress) -> [UInt8] {
         Array("subscription \(address.tenantID) \(address.name)".utf8)
     }
