@@ -7,7 +7,7 @@ enum DAVPath {
 
     private static let digits = Array("0123456789ABCDEF".utf8)
 
-    /// - Parameter text: the path of a URL, behind the prefix.
+    /// - Parameter text: the path of a URL, after the prefix.
     static func parse(_ text: Substring) throws -> SharePath {
         guard !text.utf8.contains(UInt8(ascii: "#")) else {
             throw ShareError(.invalid, "The URL has a fragment. Write '#' in a name as %23")

@@ -68,7 +68,7 @@ extension DAVRequest {
         return Response(status: 204)
     }
 
-    /// The first wish of the header `Timeout`, within the limits.
+    /// The first value of the header `Timeout`, within the limits.
     private var lockSeconds: Int64 {
         guard let wish = header("Timeout")?.prefix(while: { $0 != "," }).lowercased() else {
             return Self.defaultLockSeconds

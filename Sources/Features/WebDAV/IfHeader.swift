@@ -20,7 +20,7 @@ struct IfHeader {
 
     private(set) var lists: [List] = []
 
-    /// Whatever the conditions come to, the client has submitted these.
+    /// The tokens that the client has submitted, whether or not the conditions hold.
     var lockTokens: [String] { lists.flatMap(\.conditions).filter { !$0.isEntityTag }.map(\.text) }
 
     init(_ field: String?) throws(ShareError) {
