@@ -3,7 +3,7 @@ import FEEL
 package import JSON
 import Rows
 
-/// The input mappings of a connector task. They tell what the model has written from what came in variables.
+/// The input mappings of a connector task. They distinguish what the model has written from what came from variables.
 package struct InputMappings: Sendable {
     private struct Mapping: Sendable {
         let target: [String]
@@ -65,7 +65,7 @@ package struct InputMappings: Sendable {
         )
     }
 
-    /// Those that decide where secrets end up: those that name or pass on one, and those that they read.
+    /// Those that decide where secrets end up: those that name or forward one, and those that they read.
     package var aroundSecrets: InputMappings {
         var (carriers, chosen) = (Set<String>(), Set<Int>())
         for (place, mapping) in mappings.enumerated()

@@ -44,7 +44,7 @@ package enum OutboundConnector: String, CaseIterable, Sendable {
         }
     }
 
-    /// The inputs that name somebody or something, and prove nothing.
+    /// The inputs that are identifiers rather than credentials.
     package static let namingInputs = [
         "authentication.username", "authentication.clientId", "authentication.audience", "authentication.scopes",
         "connection.username", "connection.host", "connection.port", "connection.databaseName",
@@ -80,7 +80,7 @@ package enum OutboundConnector: String, CaseIterable, Sendable {
 
     /// Why these inputs cannot be served; nil if they can.
     ///
-    /// - Parameter input: gives an input as text by its dotted path.
+    /// - Parameter input: returns an input as text by its dotted path.
     package func refusal(_ input: (String) -> String?) -> String? {
         for (path, supported) in choices {
             guard let given = input(path), !supported.contains(where: { $0.lowercased() == given.lowercased() })

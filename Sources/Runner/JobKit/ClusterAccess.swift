@@ -2,7 +2,7 @@ package import CommandLineClient
 package import JSON
 
 extension APIRequest {
-    /// What only the holder of a job's lease may ask for.
+    /// A request that needs the job's lease.
     package static func holding(_ job: ActivatedJob, _ action: String, _ fields: JSONFields) -> APIRequest {
         var body = fields
         body["jobLeaseToken"] = job.leaseToken.map { .string($0) }

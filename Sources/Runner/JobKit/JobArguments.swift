@@ -10,7 +10,7 @@ package struct JobArguments: Sendable {
     private var declared: [JobArgument] = []
     /// The type of all members, for such an object.
     private var memberType: JobArgument.ValueType?
-    /// How messages call it, like `with.paging`.
+    /// Its name in messages, like `with.paging`.
     private let path: String
 
     /// Validates names, types and required arguments, at any depth.

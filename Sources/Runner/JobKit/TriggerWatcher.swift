@@ -12,8 +12,8 @@ package protocol TriggerWatcher: SendableMetatype {
 
     /// Runs until its task is cancelled; blocking work notices that through `Attempt.check`.
     ///
-    /// - Throws: why it cannot go on. That is shown on the schedule, and the watch is started again after a back-off.
-    ///   After `NOT_ALLOWED` it is left to other runners.
+    /// - Throws: why it cannot continue. That is shown on the schedule, and the watch is started again after a
+    ///   back-off. After `NOT_ALLOWED` it is left to other runners.
     static func watch(_ watch: Watch) async throws
 }
 
@@ -21,7 +21,7 @@ extension TriggerWatcher {
     package static func isAllowed(by allowances: Allowances) -> Bool { !allowances.hosts.isEmpty }
 }
 
-/// What a watcher tells the cluster. Every call is repeated until it is committed, and throws once the watch is lost.
+/// A watcher's channel to the cluster. Every call is retried until it is committed, and throws once the watch is lost.
 package protocol WatchChannel: Sendable {
     /// - Returns: false if the event has been delivered before.
     func deliver(id: String, trigger: JSONValue, cursor: JSONValue?) async throws -> Bool
@@ -46,7 +46,7 @@ package final class Watch: Sendable {
     private let channel: any WatchChannel
     private let stored: Mutex<JSONValue>
 
-    /// - Parameter grant: the cluster's answer to the runner that took the watch.
+    /// - Parameter grant: the cluster's response to the runner that took the watch.
     package init(_ grant: JSONObject, context: JobContext, channel: any WatchChannel) {
         schedule = grant["name"]?.stringValue ?? ""
         scheduleKey = grant["scheduleKey"]?.stringValue ?? ""
@@ -85,7 +85,7 @@ package final class Watch: Sendable {
         stored.withLock { $0 = cursor }
     }
 
-    /// Call this after each successful look at the outside system. It clears the error on the schedule, and is free.
+    /// Call this after each successful poll of the outside system. It clears the error on the schedule, and is free.
     package func markHealthy() { channel.markHealthy() }
 
     /// Stores a stream as an object of the schedule's tenant. Storing the same content under the same name again gives

@@ -3,7 +3,7 @@ import JSON
 /// An object in `plugin.json`, read strictly. Null counts as absent.
 struct Section {
     let object: JSONObject
-    /// What stands before its keys in messages, like `needs.`.
+    /// The prefix of its keys in messages, like `needs.`.
     let path: String
 
     /// - Parameter allowed: nil allows any key.

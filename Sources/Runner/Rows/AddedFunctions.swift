@@ -40,7 +40,7 @@ final class AddedFunctions: Sendable {
 
     private let failure = Mutex<(any Error)?>(nil)
 
-    /// Throws what has kept a function from answering.
+    /// Throws the error that made a function fail, if any.
     func check() throws { if let error = failure.withLock({ $0 }) { throw error } }
 
     /// A context of functions for each group that the expressions call.

@@ -7,7 +7,7 @@ package struct Inspection {
         package let name: String
         /// The field of a schema that reads all sampled values.
         package let field: JSONObject
-        /// What a person has to decide.
+        /// An ambiguity that the user has to resolve.
         package let doubt: String?
     }
 
@@ -22,7 +22,7 @@ package struct Inspection {
     package let sheets: [String]
     package let headerLine: Int?
     package private(set) var columns: [Column] = []
-    /// As they stand in the file.
+    /// As they are in the file.
     package private(set) var rows: [JSONValue] = []
     /// The first malformed rows.
     package private(set) var problems: [String] = []

@@ -2,7 +2,7 @@ import CommandLineClient
 import JSON
 import Synchronization
 
-/// Tells the cluster that this runner is there, and learns whether an operator has paused it.
+/// Sends this runner's heartbeats to the cluster, and learns whether an operator has paused it.
 final class Heartbeat: Sendable {
     /// For a server that refuses it: each refusal is an entry in the audit log.
     private static let refusedInterval = Duration.seconds(300)
@@ -31,7 +31,7 @@ final class Heartbeat: Sendable {
         let interval = max(.seconds(1), min(.seconds(5), self.settings.leaseDuration / 6))
         var status = 0
         repeat {
-            // Not cancelled with this task: it could arrive after the goodbye, and list the runner again.
+            // Not cancelled with this task: it could arrive after the final report, and list the runner again.
             status = await Task { await self.send(isEnding: false) }.value
         } while (try? await Task.sleep(for: [401, 403].contains(status) ? Self.refusedInterval : interval)) != nil
         if status == 200 { _ = await Task { await self.send(isEnding: true) }.value }

@@ -8,7 +8,7 @@ import ProcessKit
 import Rows
 import Synchronization
 
-/// Keeps the enabled plug-ins running on this runner, and tells the cluster how they are.
+/// Keeps the enabled plug-ins running on this runner, and reports their status to the cluster.
 final class PluginKeeper: Sendable {
     /// Works on the jobs of a type until it is interrupted, and returns why it may not.
     typealias Worker =
@@ -24,7 +24,7 @@ final class PluginKeeper: Sendable {
     let jobs: BuiltInJobs
     private let name: String
     private let token = Heartbeat.newToken()
-    /// Also older versions that finish their jobs. Nil until the cluster has answered.
+    /// Includes older versions that are finishing their jobs. Nil until the cluster has responded.
     private let plugins = Mutex<[KeptPlugin]?>(nil)
 
     init(_ settings: RunnerSettings, connection: ServerConnection, name: String, jobs: BuiltInJobs) {

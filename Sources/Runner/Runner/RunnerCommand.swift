@@ -3,7 +3,7 @@ import BuiltInJobs
 import JobSchema
 import TimeZones
 
-/// Does built-in jobs, as a client of any cluster.
+/// Executes built-in jobs, as a client of any cluster.
 package struct RunnerCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "runner",

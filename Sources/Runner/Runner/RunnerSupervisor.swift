@@ -11,7 +11,7 @@ package final class RunnerSupervisor: Sendable {
     /// A runner that lived for so long was not failing at its start.
     private static let steadyLife = Duration.seconds(30)
     private static let lineBytes = 2_000
-    /// Stands before each line of metrics. No text of a job has it: control characters are taken out of those.
+    /// Precedes each line of metrics. No text of a job has it: control characters are taken out of those.
     private static let mark = "\u{1}"
 
     private let settings: RunnerSettings
@@ -20,17 +20,17 @@ package final class RunnerSupervisor: Sendable {
     private let isStopping = Latch()
     private let figures = Mutex((starts: 0, text: ""))
 
-    /// - Parameter onNews: gets what the runner says, and what becomes of it.
+    /// - Parameter onNews: receives the runner's output, and notices of its starts and exits.
     package init(_ settings: RunnerSettings, token: String, onNews: @escaping @Sendable (String) -> Void) {
         self.settings = settings
         self.token = token
         self.onNews = onNews
     }
 
-    /// How a runner tells its metrics.
+    /// Encodes a runner's metrics as one line.
     static func line(forMetrics text: String) -> String { text.split(separator: "\n").map { mark + $0 }.joined() }
 
-    /// What the runner has told last, and whether it runs.
+    /// The runner's last reported metrics, and whether it is running.
     package var metricsText: String {
         let (starts, text) = self.figures.withLock { $0 }
         return RunnerFigures.metric("up", "Whether the node's runner is at work.", [text.isEmpty ? " 0" : " 1"])
@@ -42,7 +42,7 @@ package final class RunnerSupervisor: Sendable {
         self.figures.withLock { $0.text = line.dropFirst().replacing(Self.mark, with: "\n") + "\n" }
     }
 
-    /// Has `run` return, once the runner has ended in order.
+    /// Makes `run` return once the runner has shut down gracefully.
     package func stop() { self.isStopping.set() }
 
     /// Starts the runner, and again whenever it ends.
@@ -65,7 +65,7 @@ package final class RunnerSupervisor: Sendable {
         }
     }
 
-    /// A child has the signals blocked that its parent's thread has. It may die before it has read its input.
+    /// A child inherits the blocked signals of its parent's thread. It may die before it has read its input.
     static func blockBrokenPipes() {
         var blocked = sigset_t()
         sigemptyset(&blocked)

@@ -24,7 +24,7 @@ struct SourceState {
         try session.ensureRow(owner, in: table)
     }
 
-    /// - Parameter locks: waits for an earlier batch whose commit is still on its way.
+    /// - Parameter locks: waits for an earlier batch whose commit is still in progress.
     init(_ owner: String, locks: Bool, _ session: any DatabaseSession) throws {
         if locks { try session.execute("update \(Self.table) set begun = begun where name = \(.text(owner))") }
         let query: SQL = "select begun, finished, journal from \(Self.table) where name = \(.text(owner))"

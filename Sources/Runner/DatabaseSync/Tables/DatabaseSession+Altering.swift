@@ -2,8 +2,8 @@ import Databases
 import JobKit
 
 extension DatabaseSession {
-    /// Runs statements that need a table for themselves. The application queues behind them while they wait for a long
-    /// transaction, so they wait only for a second at a time.
+    /// Runs statements that need an exclusive lock on a table. The application queues behind them while they wait for a
+    /// long transaction, so they wait only for a second at a time.
     func altering(_ body: () throws -> Void) throws {
         if dialect == .mysql { try execute("set session lock_wait_timeout = 1") }
         defer { if dialect == .mysql { _ = try? execute("set session lock_wait_timeout = default") } }

@@ -3,12 +3,12 @@ import ProcessKit
 
 /// Why an attempt has failed.
 package struct JobFailure: Error, Equatable, Sendable, CustomStringConvertible {
-    /// In capitals, like `EXIT_3`: policies and error branches go by it.
+    /// In capitals, like `EXIT_3`: policies and error branches match on it.
     package let code: String
     package let text: String
-    /// Whether trying again is pointless.
+    /// Whether a retry is pointless.
     package let isFinal: Bool
-    /// How long the other side wants to be left alone.
+    /// How long the remote service asks to wait before a retry.
     package var backoff = Duration.zero
 
     package init(_ code: String, _ text: String, isFinal: Bool = false) {
@@ -28,10 +28,10 @@ package struct JobFailure: Error, Equatable, Sendable, CustomStringConvertible {
     package static func badContent(_ text: String) -> JobFailure { JobFailure("BAD_CONTENT", text, isFinal: true) }
 
     package static let resultTooLarge = tooLarge("Expected a result of at most 2 MiB, but got more; put it into a file")
-    /// The attempt was told to stop. Whoever told it knows why.
+    /// The attempt was asked to stop. The caller that asked knows why.
     package static let stopped = JobFailure("STOPPED", "the attempt was stopped")
 
-    /// What the system did not do to a file.
+    /// The failure of a system call on a file.
     package static func file(_ verb: String, _ path: String, _ number: Int32 = errno) -> JobFailure {
         let text = "cannot \(verb) \(quoted(path)): "
         switch number {

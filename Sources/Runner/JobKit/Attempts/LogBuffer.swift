@@ -1,6 +1,5 @@
-/// The log of one attempt on its way to the cluster. It keeps the beginning and the end, however much is written.
+/// Buffers one attempt's log for the cluster. It keeps the start and the end, however much is written.
 package struct LogBuffer: Sendable {
-    /// In the API's words.
     package enum Stream: String, CaseIterable, Sendable {
         case output = "OUTPUT"
         case errors = "ERRORS"
@@ -27,7 +26,7 @@ package struct LogBuffer: Sendable {
     private var room = LogBuffer.headBytes
     private var waiting: [Stream: [UInt8]] = [:]
     private var tails: [Stream: [UInt8]] = [:]
-    /// All that came after the head.
+    /// The number of bytes after the head.
     private var surplus = 0
     private var hasSaidFull = false
     private var progress: String?
@@ -53,7 +52,7 @@ package struct LogBuffer: Sendable {
     /// Only the latest is kept.
     mutating func setProgress(_ text: String) { progress = String(decoding: text.utf8.prefix(200), as: UTF8.self) }
 
-    /// Makes entries of what has come.
+    /// Turns the buffered text into entries.
     mutating func seal(at now: Int64, isLast: Bool) {
         for stream in Stream.allCases {
             let bytes = waiting[stream] ?? []
@@ -64,7 +63,7 @@ package struct LogBuffer: Sendable {
         }
         if let text = progress, isLast || now >= nextProgress {
             add(Array("\(text)\n".utf8)[...], .progress)
-            // The longer it runs the less often, so that a job of weeks has some hundred.
+            // The interval grows with the job's age, so that a job of weeks has only some hundred entries.
             (progress, nextProgress) = (nil, now + max(1_000, (now - start) / 50))
         }
         if isLast {
@@ -89,7 +88,7 @@ package struct LogBuffer: Sendable {
         while !rest.isEmpty {
             var piece = rest.prefix(Self.entryBytes)
             if piece.count < rest.count {
-                // Behind a line, or else before a character.
+                // Splits after a line, or else before a character.
                 let end =
                     piece.lastIndex(of: 10).map { $0 + 1 }
                     ?? piece[(piece.endIndex - 4)...].lastIndex { $0 & 0xC0 != 0x80 }

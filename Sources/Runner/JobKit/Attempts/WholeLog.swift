@@ -1,8 +1,8 @@
 import CJobs
 import Compression
 
-/// All that one attempt writes, as one text on its way to a node: compressed, and only if the replicated log cannot
-/// take it (`docs/internals/runners.md`). Lines of the streams stand in the order in which they became whole.
+/// The complete output of one attempt, compressed and sent to a node only if it exceeds the replicated log
+/// (`docs/internals/runners.md`). Lines of the streams are in the order in which they were completed.
 package struct WholeLog: Sendable {
     /// What one request carries.
     package struct Piece: Equatable, Sendable {
@@ -47,7 +47,7 @@ package struct WholeLog: Sendable {
         if text.count >= Self.frameBytes, self.isWanted { seal() }
     }
 
-    /// The oldest piece that no node has.
+    /// The oldest piece that no node has stored yet.
     mutating func next(isLast: Bool) -> Piece? {
         guard isWanted else { return nil }
         if isLast, !exchange(&isOver, with: true) {
@@ -62,7 +62,7 @@ package struct WholeLog: Sendable {
         return unsent.first
     }
 
-    /// The piece that `next` gave has arrived, or never will.
+    /// Drops the piece that `next` returned, which has arrived or never will.
     mutating func forget() { if exchange(&isOnItsWay, with: false) { unsent.removeFirst() } }
 
     private mutating func seal() {

@@ -4,7 +4,7 @@ package import Glibc
 package final class Descriptor: Sendable {
     package let number: Int32
 
-    /// Takes what a call has just returned; throws if that has failed.
+    /// Wraps the result of a system call, and throws if that has failed.
     package init(_ number: Int32, _ verb: String, _ path: String) throws {
         guard number >= 0 else { throw JobFailure.file(verb, path) }
         self.number = number
@@ -34,7 +34,7 @@ package struct AllowedFolders: Sendable {
 
     package init(_ paths: [String]) { roots = paths.map(Self.names) }
 
-    /// By bytes: a slash with an accent behind it is another character, but the same separator.
+    /// Splits by bytes: a slash followed by a combining accent is another character, but the same separator.
     package static func names(in path: String) -> [String] {
         path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }.filter { $0 != "." }
     }

@@ -38,7 +38,7 @@ package final class FileDraft: Sendable {
         self.upload = upload
     }
 
-    /// Another thread may let go of it late, when the next draft of the attempt has the name.
+    /// Another thread may release it late, when the attempt's next draft already has the name.
     deinit {
         var own = stat()
         guard upload == nil, fstat(file.number, &own) == 0, place.facts?.st_ino == own.st_ino else { return }

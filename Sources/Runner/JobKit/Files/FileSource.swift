@@ -31,7 +31,7 @@ package struct FileSource: Sendable {
         (self.file, self.path, self.facts, self.object) = (file, path, facts, object)
     }
 
-    /// Tells this state of the file from others.
+    /// Identifies this version of the file.
     package var stamp: String { object?.pin ?? Self.stamp(facts) }
 
     private static func stamp(_ facts: stat) -> String {

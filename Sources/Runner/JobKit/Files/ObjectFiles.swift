@@ -20,7 +20,7 @@ package struct ObjectAccess: Sendable {
 package struct ObjectFiles: Sendable {
     /// One version of an object.
     package struct Version: Sendable {
-        /// Names exactly this version.
+        /// The path of exactly this version.
         package let path: ObjectPath
         package let size: Int
         /// Whether an attempt at the current job wrote it.

@@ -81,8 +81,8 @@ extension FilePlace {
     }
 }
 
-/// An extended attribute that a move puts on its file. It is how a later attempt tells a file that the job has moved
-/// from a source that never existed.
+/// An extended attribute that a move puts on its file. It is how a later attempt distinguishes a file that the job has
+/// moved from a source that never existed.
 extension Descriptor {
     /// Does nothing where the file system or the file's permissions do not allow it.
     package func markAsMoved(by attempt: Attempt) { cjobs_set_mark(number, Self.mark(attempt)) }

@@ -12,7 +12,7 @@ struct HTTPJob {
     private static let ownHeaders = ["host", "content-length", "transfer-encoding", "connection", "upgrade"]
     private static let redirectLimit = 5
     private static let pageBytes = 16 << 20
-    /// How long and how often a page is waited for, rather than beginning again with the first.
+    /// How long and how often a page is waited for, rather than starting again with the first.
     private static let patience = (wait: Duration.seconds(30), count: 5)
 
     private let with: JobArguments
@@ -78,13 +78,14 @@ struct HTTPJob {
         return url
     }
 
-    /// The status of the first answer.
+    /// The status of the first response.
     func probe() async throws -> Int { Int(try await send(to: start, page: 1).response.status.code) }
 
     /// The response whatever its status, and where it came from.
     func sendOnce() async throws -> (response: HTTPClientResponse, url: URL) { try await send(to: start, page: 1) }
 
-    /// Sends one of many bodies. A passing failure is waited out here, as a new attempt would have to find its place.
+    /// Sends one of many bodies. Transient failures are retried here, since a new attempt would have to find its
+    /// position again.
     func deliver(_ json: [UInt8], idempotencyKey: String) async throws {
         var request = self
         request.body = RequestBody(json, contentType: "application/json")
@@ -139,7 +140,7 @@ struct HTTPJob {
         return ResponseText.utf8(bytes, contentType: response.headers.first(name: "Content-Type"), attempt)
     }
 
-    /// Disks are written on other threads: a slow one must not hold up the leases of all jobs.
+    /// Disks are written on other threads: a slow one must not delay the leases of all jobs.
     private func save(_ response: HTTPClientResponse, from url: URL, in draft: FileDraft) async throws {
         // Servers often label an archive with its compression, and its name says that it is wanted that way.
         let staysCompressed = [".gz", ".tgz", ".br", ".zst"].contains { draft.target.path.lowercased().hasSuffix($0) }
@@ -190,7 +191,7 @@ struct HTTPJob {
         result.set("count", .count(count))
     }
 
-    /// An answer that the job accepts.
+    /// Fetches a response that the job accepts.
     private func fetch(_ url: URL, page: Int) async throws -> (response: HTTPClientResponse, url: URL) {
         var waits = 0
         while true {
@@ -209,7 +210,7 @@ struct HTTPJob {
         }
     }
 
-    /// The answer behind all redirects.
+    /// Sends a request and follows its redirects.
     private func send(to first: URL, page: Int) async throws -> (response: HTTPClientResponse, url: URL) {
         var (url, redirects, isRenewed) = (first, 0, false)
         while true {

@@ -3,7 +3,7 @@ import JSON
 import JobKit
 import NIOHTTP1
 
-/// How one page of an answer leads to the next.
+/// How one page of a response leads to the next.
 struct Paging {
     /// Where OData 4, 4.01, 3 and 2 name the next page.
     private static let odataLinks = ["@odata.nextLink", "@nextLink", "odata.nextLink", "d.__next"]
@@ -23,7 +23,7 @@ struct Paging {
         return url.setting([(parameter, "1")])
     }
 
-    /// - Returns: no address behind the last page.
+    /// - Returns: no address after the last page.
     func read(_ bytes: [UInt8], headers: HTTPHeaders, at url: URL, page: Int) throws -> ([JSONValue], next: URL?) {
         guard let body = try? JSONParser.parse(bytes), let list = Self.value(at: items, in: body)?.arrayValue else {
             throw JobFailure(

@@ -5,7 +5,7 @@ enum ResponseText {
     /// Servers add these labels by default, whatever they send.
     private static let defaultLabels = ["iso-8859-1", "iso8859-1", "latin1", "us-ascii", "ascii", "windows-1252"]
 
-    /// A body that does not fit its charset is returned as it is: the request has had its effect, so the job goes on.
+    /// A body that does not fit its charset is returned as it is: the request has had its effect, so the job continues.
     static func utf8(_ bytes: [UInt8], contentType: String?, _ attempt: Attempt) -> [UInt8] {
         if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { return Array(bytes.dropFirst(3)) }
         guard let charset = charset(of: bytes, contentType: contentType), charset != "utf-8" else { return bytes }

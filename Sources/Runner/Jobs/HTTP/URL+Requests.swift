@@ -23,7 +23,7 @@ extension URL {
         self.init(string: encoded, relativeTo: base)
     }
 
-    /// For logs: without the query, where keys often stand.
+    /// For logs: without the query, where keys often appear.
     var shown: String { String(absoluteString.prefix { $0 != "?" }) }
 
     /// With these parameters in place of those of the same names.

@@ -4,7 +4,7 @@ import JobKit
 import ProcessKit
 import Synchronization
 
-/// The built-in job `thalweg:object`. Whatever it is told, it stays in the tenant of its job.
+/// The built-in job `thalweg:object`. Whatever its arguments, it stays in the tenant of its job.
 struct ObjectJob {
     private let action: String
     private let with: JobArguments
@@ -91,7 +91,7 @@ struct ObjectJob {
         return try await transfer.put(request, terms, bytes: bytes)
     }
 
-    /// All of the version that is meant but its content.
+    /// The metadata of the selected version.
     private func describe() async throws -> JSONValue {
         let connection = self.cluster.connection
         let latest = try await connection.send(
@@ -154,7 +154,7 @@ struct ObjectJob {
         return JSONValue(members: ["items": .array(page.items), "totalItems": .integer(page.totalItems)])
     }
 
-    /// What is not there counts as deleted: an earlier attempt may have done it.
+    /// A missing object counts as deleted, since an earlier attempt may have done it.
     private func delete() async throws -> JSONValue {
         let version = try self.version
         var request = self.address.request(.delete, query: ["version": version])
@@ -163,7 +163,7 @@ struct ObjectJob {
             throw self.with.mismatch("ifMatch", expected: "an objectKey")
         }
         do {
-            // A reference does not stand for what was put after it.
+            // A reference must not delete a newer version.
             if request.ifMatch == nil, version == nil, self.contentHash != nil {
                 request.ifMatch = try await self.describe().text("objectKey")
             }

@@ -36,7 +36,7 @@ struct AllowedCommands: Sendable {
     private func allows(_ path: String) -> Bool {
         entries.contains { entry in
             guard entry.hasSuffix("/") else { return entry == path }
-            // By bytes: a slash with an accent behind it is another character, but the same separator.
+            // Compares bytes: a slash followed by a combining accent is another character, but the same separator.
             return path.utf8.starts(with: entry.utf8)
                 && !path.utf8.dropFirst(entry.utf8.count).contains(UInt8(ascii: "/"))
         }

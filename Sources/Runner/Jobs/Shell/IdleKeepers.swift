@@ -8,7 +8,7 @@ package enum IdleKeepers {
     /// The one that has waited longest comes first.
     private static let all = Mutex<[(keeper: cjobs_keeper, since: Int64)]>([])
 
-    /// The one that has waited least, so that those that are not needed come to their end.
+    /// The most recently used one, so that unneeded ones time out.
     static func take() -> cjobs_keeper? {
         let limit = Attempt.now - Int64(CJOBS_IDLE_MILLISECONDS)
         let (old, found) = all.withLock { all in

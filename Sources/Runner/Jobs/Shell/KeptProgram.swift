@@ -3,7 +3,8 @@ package import Glibc
 package import JobKit
 import ProcessKit
 
-/// A program below a keeper, which sees to it that nothing of it outlives the attempt: see `keeper.c`.
+/// A program that runs under a keeper process, which ensures that none of its processes outlives the attempt: see
+/// `keeper.c`.
 package struct KeptProgram {
     /// What the program writes to, by the number of its descriptor.
     enum Outlet: Int, CaseIterable {
@@ -72,7 +73,7 @@ package struct KeptProgram {
             if report.program > 1 { kill(-report.program, SIGKILL) }
             throw JobFailure("SIGNAL_9", "the process that watched over the program was killed")
         }
-        // What the pipes still hold, but no more: a writer that could not be killed may go on for ever.
+        // What the pipes still hold, but no more: a writer that could not be killed may continue for ever.
         for outlet in Outlet.allCases { for _ in 0..<32 where !drain(outlet) { break } }
         return (try ending(of: report), Int(report.leftovers))
     }
@@ -125,7 +126,7 @@ package struct KeptProgram {
         _ = withUnsafeBytes(of: message) { send(keeper.control, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
     }
 
-    /// Reads or writes once, and closes a descriptor that has come to its end.
+    /// Reads or writes once, and closes a descriptor that has reached end of file.
     ///
     /// - Returns: nil if no byte was moved.
     package static func transfer(_ entry: inout pollfd, _ call: (Int32) -> Int) -> Int? {

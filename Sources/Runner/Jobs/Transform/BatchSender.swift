@@ -16,7 +16,7 @@ struct BatchSender {
     private let request: JobArguments
     private let context: JobContext
     private let batchSize: Int
-    /// What stands before and after the rows.
+    /// The text before and after the rows.
     private let frame: (start: [UInt8], end: [UInt8])
 
     init(_ to: JobArguments, _ context: JobContext) throws {

@@ -4,7 +4,7 @@ import MailTransport
 
 /// A connection to an IMAP server (RFC 3501) that is logged in: its commands and responses. Every call blocks.
 final class IMAPSession {
-    /// The server's last word on a command.
+    /// The server's tagged response to a command.
     struct Outcome {
         let isOK: Bool
         let text: String
@@ -62,7 +62,7 @@ final class IMAPSession {
         guard outcome.isOK else { throw MailFailure("LOGIN", "\(server) refused the login: \(outcome.text)") }
     }
 
-    /// Says goodbye without waiting for the response.
+    /// Logs out without waiting for the response.
     func logOut() {
         (socket.check, socket.patienceSeconds) = ({}, 0)
         _ = try? begin("LOGOUT")
@@ -71,7 +71,8 @@ final class IMAPSession {
     /// Returns when the server reports a new mail, or after so many seconds.
     func waitForNews(seconds: Int) throws {
         let deadline = MailSocket.deadline(in: seconds)
-        // A connection that a router has dropped is silent. Its end shows when the next response fails to come.
+        // A connection that a router has dropped is silent. The loss is detected when the next response does not
+        // arrive.
         let patience = exchange(&socket.patienceSeconds, with: min(max(seconds, 5), 30))
         defer { socket.patienceSeconds = patience }
         func listen() throws {

@@ -7,7 +7,7 @@ struct MailboxSettings: Sendable {
     let moveTo: String?
     /// Holds the raw mails and their attachments.
     let collection: String
-    /// The time between two looks at a quiet folder. With IDLE, that only detects a dead connection.
+    /// The time between two polls of a quiet folder. With IDLE, that only detects a dead connection.
     let pollSeconds: Int
     /// `deduplicateBy` is `messageId` rather than `content`.
     let deduplicatesByMessageID: Bool

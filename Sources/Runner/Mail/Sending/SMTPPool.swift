@@ -2,8 +2,8 @@ import JobKit
 import MailTransport
 import Waiting
 
-/// A runner's connections to SMTP servers. They are kept by all that a connection says, so only a job with the same
-/// secret gets a session that is logged in.
+/// A runner's connections to SMTP servers. They are keyed by all of a connection's settings and secrets, so only a job
+/// with the same secret gets a session that is logged in.
 ///
 /// Unchecked: `changed` guards all state, and a session belongs to one thread while it is lent.
 final class SMTPPool: JobResource, @unchecked Sendable {

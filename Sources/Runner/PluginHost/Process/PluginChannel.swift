@@ -6,7 +6,7 @@ import Synchronization
 
 /// JSON-RPC with one plug-in process. Callers write to its input themselves, and `PluginProcess` hands over its output.
 final class PluginChannel: Sendable {
-    /// Answers a request that the plug-in makes during a call.
+    /// Serves a request that the plug-in makes during a call.
     typealias Server = (_ method: String, _ parameters: JSONValue) async throws -> JSONValue
 
     private enum Event: Sendable {
@@ -17,7 +17,7 @@ final class PluginChannel: Sendable {
     private struct OpenCall {
         let events: AsyncStream<Event>.Continuation
         let attempt: Attempt
-        /// Once it is cancelled: since when, and who waits for its end.
+        /// Once it is cancelled: the time, and the task that waits for its end.
         var cancellation: (at: Int64, waiter: CheckedContinuation<Void, Never>)?
     }
 
@@ -34,7 +34,7 @@ final class PluginChannel: Sendable {
     }
 
     static let messageBytes = 16 << 20
-    /// What may wait in either direction.
+    /// The limit on queued bytes in either direction.
     private static let backlogBytes = 128 << 20
     /// JSON-RPC's code for an unknown method, and ours in its place.
     private static let unknownMethod: (number: Int64, code: String) = (-32_601, "NOT_SUPPORTED")
@@ -98,7 +98,7 @@ final class PluginChannel: Sendable {
         }
     }
 
-    /// When the call was cancelled that has been ignoring it for longest.
+    /// The cancellation time of the oldest call that has not stopped yet.
     var oldestCancellation: Int64? { state.withLock { $0.calls.values.compactMap(\.cancellation?.at).min() } }
 
     private static func result(of message: JSONValue) throws -> JSONValue {
@@ -189,7 +189,7 @@ final class PluginChannel: Sendable {
     enum Reception {
         /// Part of a call's work.
         case served
-        /// A line for a log, or something else that nobody waits for.
+        /// A log line, or another message that no call waits for.
         case chatter
         /// A response to no call.
         case stray(id: Int64)
@@ -217,7 +217,7 @@ final class PluginChannel: Sendable {
             respond(to: message, .success(JSONValue(members: [:])))
             return .chatter
         }
-        // A parsed message takes more room than its text.
+        // A parsed message takes more memory than its text.
         let bytes = line.count + 1_024
         state.withLock { $0.queuedBytes += bytes }
         if case .terminated = call.events.yield(.request(message, bytes: bytes)) {
@@ -227,7 +227,7 @@ final class PluginChannel: Sendable {
         return message.member("id") == nil ? .chatter : .served
     }
 
-    /// All calls share one pipe, so a log that cannot be stored fast enough must not hold it up.
+    /// All calls share one pipe, so a log that cannot be stored fast enough must not block it.
     private static func note(_ text: String, isProgress: Bool, _ attempt: Attempt) {
         if isProgress { return attempt.progress(text) }
         if attempt.isLogBehind { return attempt.noteOnce("Some lines are left out: the plug-in logs too fast.") }

@@ -37,7 +37,7 @@ struct PluginProcess {
     private var errors: [UInt8] = []
     private var gauge: MemoryGauge
     private var chatter = (bytes: 0, since: Attempt.now)
-    /// Since when an answer is due, or else when the last one came.
+    /// Since when a response is due, or else when the last one arrived.
     private var ping: (id: Int64?, at: Int64) = (nil, Attempt.now)
     private var hasStarted = false
     private var isEnding = false
@@ -95,7 +95,7 @@ struct PluginProcess {
         if isEnding { return "was stopped" }
         if report.is_late || !report.is_over { return "was killed, because its runner was not responding" }
         let (signal, code) = (report.status & 0x7F, report.status >> 8 & 0xFF)
-        // Bubblewrap passes a signal on as a shell does.
+        // Bubblewrap reports a signal as a shell does.
         let number = signal != 0 ? signal : code > 128 && Sandbox.isAvailable ? code - 128 : 0
         let text = secrets.secrets.masked(String(decoding: errors, as: UTF8.self))
         let last = text.split(whereSeparator: \.isNewline).suffix(3).map { $0.drop { $0 == " " } }.joined(

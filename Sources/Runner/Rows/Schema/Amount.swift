@@ -16,7 +16,7 @@ struct Amount {
     private var text: ByteSpan
     private var isNegative = false
 
-    /// Takes off signs and the currency.
+    /// Strips signs and the currency.
     init(_ trimmed: ByteSpan) {
         text = trimmed
         if text.first?.isDigit == true, text.last?.isDigit == true { return }
