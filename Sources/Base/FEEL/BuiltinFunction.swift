@@ -82,7 +82,7 @@ final class BuiltinFunction: Sendable {
         case randomness
     }
 
-    /// Carries the function out; nil when the arguments are not of its types.
+    /// Executes the function; nil when the arguments are not of its types.
     typealias Body = @Sendable (inout Evaluator, BuiltinArguments) throws(FEELEvaluationError) -> FEELValue?
 
     let name: String

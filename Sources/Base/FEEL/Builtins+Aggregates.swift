@@ -69,7 +69,7 @@ extension BuiltinFunction {
         BuiltinFunction.sum(numbers)?.divided(by: Decimal(numbers.count))
     }
 
-    /// The deviation of a sample, so with one less than the count below.
+    /// The sample standard deviation, which divides by the count minus one.
     private static func deviation(_ numbers: [Decimal]) -> Decimal? {
         guard numbers.count > 1, let mean = BuiltinFunction.mean(numbers) else { return nil }
         var squares: [Decimal] = []

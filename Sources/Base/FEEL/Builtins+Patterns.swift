@@ -99,7 +99,7 @@ extension Evaluator {
         return pattern
     }
 
-    /// The first match behind the previous one, its steps counted as the evaluation's own.
+    /// The first match after the previous one, its steps counted as the evaluation's own.
     mutating func match(
         _ pattern: RegularExpression,
         _ scalars: [Unicode.Scalar],
@@ -145,7 +145,7 @@ extension Evaluator {
 }
 
 extension RegularExpression {
-    /// Reads the group behind a `$` of a replacement; nil if none is named there.
+    /// Reads the group after a `$` of a replacement; nil if none is named there.
     fileprivate func group(in template: [Unicode.Scalar], at index: inout Int) -> Int? {
         guard index < template.count else { return nil }
         if template[index] == "{", let end = template[index...].firstIndex(of: "}") {

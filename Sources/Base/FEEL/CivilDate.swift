@@ -85,7 +85,7 @@ struct TemporalScanner {
         return Int(value)
     }
 
-    /// The fraction behind a point, as nanoseconds; more than nine digits are cut off. Zero if there is no point.
+    /// The fraction after a point, as nanoseconds; more than nine digits are cut off. Zero if there is no point.
     mutating func nanoseconds(isEmptyAllowed: Bool = false) -> Int32? {
         guard self.skip(0x2E) else { return 0 }
         var value: Int32 = 0

@@ -1,6 +1,6 @@
 /// Invocations, and functions that an expression defines.
 extension Compiler {
-    /// What an invocation gives, and the parameters' names if it names them.
+    /// The arguments of an invocation, and their names if it has any.
     struct Arguments: Sendable {
         let values: [Operation]
         let names: [String]

@@ -1,6 +1,6 @@
 /// `for`, `some` and `every`.
 extension Compiler {
-    /// One iterator; its value is in the slot behind those of the iterators before it.
+    /// One iterator; its value is in the slot after those of the iterators before it.
     struct Iterator: Sendable {
         let source: Operation
         /// The other end of `first .. last`; nil when `source` is a list.

@@ -30,7 +30,7 @@ extension Compiler {
         }.folded(elements)
     }
 
-    /// Each entry is in a slot of its own, where the entries behind it find it.
+    /// Each entry is in a slot of its own, where later entries find it.
     private mutating func context(_ entries: [ContextEntry]) -> Operation {
         let keys = entries.map(\.key)
         var values: [Operation] = []

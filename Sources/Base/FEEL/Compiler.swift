@@ -1,7 +1,7 @@
 /// Turns a parsed expression into operations. The kinds of nodes are dealt with in groups, as in the parser: its
 /// limit of nesting bounds the recursion here, too.
 struct Compiler {
-    /// The frame of the expression, and those of the functions around the present place.
+    /// The frame of the expression, and those of the functions around the current node.
     private var frames: [NameFrame]
     /// True once something asks for random values.
     var usesRandomness = false
@@ -60,7 +60,7 @@ struct Compiler {
         self.frames[self.frames.count - 1].holders.removeLast(count)
     }
 
-    /// Compiles the body of a function, and says what it takes along.
+    /// Compiles the body of a function, and returns what it captures.
     mutating func frame(_ holders: [NameFrame.Holder], _ body: Node) -> (body: Operation, captured: [Storage]) {
         self.frames.append(NameFrame(holders: holders))
         let body = self.compile(body)

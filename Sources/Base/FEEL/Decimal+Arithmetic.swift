@@ -120,7 +120,7 @@ extension Decimal {
         case ceiling
     }
 
-    /// The number with at most `scale` digits behind the point (negative: in front of it); nil on overflow.
+    /// The number with at most `scale` digits after the point (negative: before it); nil on overflow.
     package func rounded(toScale scale: Int, _ mode: RoundingMode) -> Decimal? {
         let dropped = -scale - self.exponent
         if dropped <= 0 || self.isZero { return self }

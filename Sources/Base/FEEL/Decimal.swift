@@ -79,11 +79,8 @@ package struct Decimal: Sendable, Hashable {
         self.init(isNegative: isNegative, coefficient: coefficient, exponent: exponent + dropped)
     }
 
-    /// True for numbers below zero.
     package var isNegative: Bool { self.high >> 63 == 1 }
-    /// True for zero.
     package var isZero: Bool { self.low == 0 && self.high & (1 << 49 - 1) == 0 }
-    /// True for whole numbers.
     package var isInteger: Bool { self.exponent >= 0 }
 
     var coefficient: UInt128 { UInt128(self.high & (1 << 49 - 1)) << 64 | UInt128(self.low) }

@@ -8,7 +8,7 @@ struct Evaluator {
     var slots: [FEELValue] = []
     /// Where the slots of the function that runs begin.
     var frame = 0
-    /// What the function that runs took along when it was made.
+    /// The captured values of the running function.
     var captures: [FEELValue] = []
     private(set) var warnings: [String] = []
     /// How many results of `uuid()` and `random number()` were handed out.
@@ -24,15 +24,15 @@ struct Evaluator {
         self.environment = environment
     }
 
-    /// Counts one step and one level of nesting; the caller counts the level off by `leave`. After an error nobody
-    /// needs to: it ends the evaluation.
+    /// Counts one step and one level of nesting. The caller must call `leave`, except after an error, which ends the
+    /// evaluation.
     @inline(__always)
     mutating func begin() throws(FEELEvaluationError) {
         try self.step()
         try self.enter()
     }
 
-    /// Counts one level of nesting; the caller counts it off by `leave`.
+    /// Counts one level of nesting. The caller must call `leave`.
     @inline(__always)
     mutating func enter() throws(FEELEvaluationError) {
         guard self.depth < self.environment.depthLimit else {
@@ -69,7 +69,7 @@ struct Evaluator {
         return outer
     }
 
-    /// Goes back to where `open` was called, also after an error: the host may go on.
+    /// Goes back to where `open` was called, also after an error: the host may continue.
     mutating func close(_ outer: Position) {
         self.slots.removeLast(self.slots.count - outer.slotCount)
         (self.scope, self.frame, self.captures, self.depth) = (outer.scope, outer.frame, outer.captures, outer.depth)
@@ -91,7 +91,7 @@ struct Evaluator {
         try self.step()
     }
 
-    /// Counts what a constant would have cost, or says false where a limit would have struck.
+    /// Charges the cost that a constant would have had; false if that would exceed a limit.
     mutating func spend(steps: Int, bytes: Int, depth: Int) -> Bool {
         guard self.stepCount + steps <= self.environment.stepLimit,
             self.producedBytes + bytes <= self.environment.memoryLimitBytes,
@@ -114,13 +114,13 @@ struct Evaluator {
         }
     }
 
-    /// A string result, paid for.
+    /// A string result, charged to the memory budget.
     mutating func produce(_ text: String) throws(FEELEvaluationError) -> FEELValue {
         try self.produce(bytes: text.utf8.count)
         return .string(text)
     }
 
-    /// A list result, paid for.
+    /// A list result, charged to the memory budget.
     mutating func produce(_ list: [FEELValue]) throws(FEELEvaluationError) -> FEELValue {
         try self.produce(bytes: list.count * MemoryLayout<FEELValue>.stride)
         return .list(list)

@@ -2,9 +2,7 @@
 package struct FEELContext: Sendable, Equatable {
     /// One named value.
     package struct Entry: Sendable, Equatable {
-        /// The name.
         package let key: String
-        /// The value.
         package var value: FEELValue
     }
 
@@ -14,7 +12,6 @@ package struct FEELContext: Sendable, Equatable {
     private var index: [[UInt8]: Int] = [:]
     private static let scanLimit = 8
 
-    /// The empty context.
     package init() {}
 
     /// A context of the given pairs; of equal keys the last wins.
@@ -22,7 +19,6 @@ package struct FEELContext: Sendable, Equatable {
         for (key, value) in pairs { self[key] = value }
     }
 
-    /// The number of entries.
     package var count: Int { self.entries.count }
 
     /// The value under a key, nil if there is none. Setting nil removes the entry.
@@ -78,7 +74,7 @@ package struct FEELContext: Sendable, Equatable {
 
 /// Where an expression finds its variables.
 package protocol FEELScope {
-    /// The value of a variable, or nil if there is none; FEEL then goes on with null and a warning.
+    /// The value of a variable, or nil if there is none; FEEL then continues with null and a warning.
     func value(of name: String) -> FEELValue?
 }
 

@@ -1,13 +1,11 @@
 /// A date with a time of day, local or in a zone.
 package struct FEELDateTime: Sendable, Hashable, CustomStringConvertible {
-    /// The day.
     package let date: FEELDate
     /// The time of day and the zone.
     package let time: FEELTime
     /// The offset of a named zone, once it is known. It tells apart the two readings of an hour that the clock repeats.
     private var knownOffset: Int32?
 
-    /// Joins a day and a time of day.
     package init(date: FEELDate, time: FEELTime) {
         self.date = date
         self.time = time
@@ -32,7 +30,7 @@ package struct FEELDateTime: Sendable, Hashable, CustomStringConvertible {
         )
     }
 
-    /// Parses a date, optionally followed by `T` and a time. An offset may have a zone behind it:
+    /// Parses a date, optionally followed by `T` and a time. An offset may be followed by a zone:
     /// `…+01:00[Europe/Berlin]`.
     package init?(_ text: String) { self.init(text, hasEndOfDay: false) }
 
@@ -156,8 +154,8 @@ package struct FEELDateTime: Sendable, Hashable, CustomStringConvertible {
     /// ISO 8601, with `@zone` for named zones.
     package var description: String { "\(self.date.description)T\(self.time.description)" }
 
-    /// The text for variables, JSON and files: a named zone is in brackets behind its offset (RFC 9557). Without a
-    /// known offset it is the `description`.
+    /// The text for variables, JSON and files: a named zone is in brackets after its offset (RFC 9557). Without a known
+    /// offset it is the `description`.
     package var isoText: String {
         guard case .named(let zone) = self.time.zone, self.knownOffset != nil else { return self.description }
         return "\(self.date.description)T\(self.timeWithOffset.description)[\(zone)]"

@@ -40,7 +40,7 @@ package struct FEELEnvironment: Sendable {
     }
 }
 
-/// The value of an expression, and what was lenient about it.
+/// The value of an expression, with its warnings.
 package struct FEELResult: Sendable, Equatable {
     /// The value; null where FEEL has no other.
     package let value: FEELValue
@@ -50,7 +50,7 @@ package struct FEELResult: Sendable, Equatable {
     package let steps: Int
 }
 
-/// Why an evaluation was given up.
+/// Why an evaluation was aborted.
 package enum FEELEvaluationError: Error, Sendable, Equatable, CustomStringConvertible {
     /// More steps were needed than allowed.
     case stepLimitExceeded(Int)

@@ -82,7 +82,7 @@ package struct FEELEvaluation {
         try self.evaluator.checkSize(of: value)
     }
 
-    /// Counts one level of nesting; the caller counts it off by `leave`.
+    /// Counts one level of nesting. The caller must call `leave`.
     package mutating func enter() throws(FEELEvaluationError) { try self.evaluator.enter() }
 
     package mutating func leave() { self.evaluator.leave() }

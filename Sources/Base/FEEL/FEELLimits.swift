@@ -10,7 +10,6 @@ package struct FEELLimits: Sendable {
     /// 2 MiB, 16,384 tokens, and a depth that fits a thread's stack of 512 KiB even in a debug build.
     package static let `default` = FEELLimits()
 
-    /// Limits, by default those of `default`.
     package init(maximalSourceBytes: Int = 2_097_152, maximalDepth: Int = 32, maximalTokenCount: Int = 16_384) {
         self.maximalSourceBytes = maximalSourceBytes
         self.maximalDepth = maximalDepth

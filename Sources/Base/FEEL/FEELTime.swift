@@ -1,4 +1,4 @@
-/// Where a time of day or a date-time is meant.
+/// The zone of a time of day or a date-time.
 package enum FEELZone: Sendable, Hashable {
     /// Seconds east of UTC.
     case offset(Int32)
@@ -91,7 +91,7 @@ package struct FEELTime: Sendable, Hashable, CustomStringConvertible {
         self.zone = zone
     }
 
-    /// Parses `hh:mm[:ss[.fraction]]` with `Z`, an offset, `@zone` or nothing behind it.
+    /// Parses `hh:mm[:ss[.fraction]]` with `Z`, an offset, `@zone` or nothing after it.
     package init?(_ text: String) {
         var scanner = TemporalScanner(text)
         var isNextDay = false

@@ -1,4 +1,4 @@
-/// A type, as written behind `instance of`, for a function's parameter or in a decision model.
+/// A type, as written after `instance of`, for a function's parameter or in a decision model.
 package indirect enum FEELType: Sendable, Equatable {
     case any
     case null
