@@ -6,7 +6,7 @@ struct Operation: Sendable {
     let evaluate: Body
     /// True when neither variables nor the environment have a say in the value.
     let isConstant: Bool
-    /// The value of a literal, which costs one step. Who knows it need not evaluate the operation.
+    /// The value of a literal, which costs one step. A caller that has it need not evaluate the operation.
     let literal: FEELValue?
 
     init(isConstant: Bool = false, _ evaluate: @escaping Body) {
@@ -61,7 +61,7 @@ extension Operation {
         let original = self.evaluate
         return Operation(isConstant: true) { evaluator throws(FEELEvaluationError) in
             if evaluator.spend(steps: steps, bytes: bytes, depth: Operation.foldingDepth) { return value }
-            // Close to a limit: it says itself which one, and where.
+            // Close to a limit, evaluate normally so that the error names the right limit and position.
             return try original(&evaluator)
         }
     }

@@ -104,7 +104,7 @@ extension Parser {
         return type
     }
 
-    /// A `>`, which may be glued to the `=` of a comparison behind it; that case is refused.
+    /// A `>`, which may be glued to the `=` of a comparison after it; that case is refused.
     private mutating func closeAngle() throws(FEELSyntaxError) {
         try self.expect(.greater)
     }

@@ -103,7 +103,7 @@ extension Parser {
         return isNegative ? .negation(operand) : .negation(.negation(operand))
     }
 
-    /// An operand with any number of properties, filters and invocations behind it.
+    /// An operand with any number of properties, filters and invocations after it.
     private mutating func postfix() throws(FEELSyntaxError) -> Node {
         let base = try self.primary()
         var steps: [PostfixStep] = []
@@ -126,7 +126,7 @@ extension Parser {
         let start = self.position
         let name: String
         if case .keyword = self.token.kind {
-            // Behind a point, a keyword is a name like any other.
+            // After a dot, a keyword is a name like any other.
             name = self.longName() ?? self.take(1)
         } else {
             name = try self.name("the name of a property")
@@ -148,7 +148,7 @@ extension Parser {
         return .filter(node)
     }
 
-    /// At `[` behind a range's end point: true if it closes the range, as in `[1..10[`, false if it opens a filter.
+    /// At `[` after a range's end point: true if it closes the range, as in `[1..10[`, false if it opens a filter.
     private func isRangeClosedHere() -> Bool {
         guard self.isInRangeEnd else { return false }
         var level = 0

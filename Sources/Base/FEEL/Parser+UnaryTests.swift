@@ -10,7 +10,7 @@ extension Parser {
             let tests = try self.tests()
             try self.expect(.closeParenthesis)
             if self.token.kind == .end { return (tests, true) }
-            // The expression goes on, as in `not(? = 1) and ? < 5`: this is the function `not`.
+            // The expression continues, as in `not(? = 1) and ? < 5`: this is the function `not`.
             self.position = 0
         }
         let tests = try self.tests()
@@ -24,7 +24,8 @@ extension Parser {
             let start = self.position
             self.advance()
             let tests = try self.tests()
-            // The parenthesis may open a range, and a single expression in parentheses may go on: `x in (a + b) * 2`.
+            // The parenthesis may open a range, and a single expression in parentheses may continue: `x in (a + b) *
+            // 2`.
             if tests.count > 1 || self.token.kind != .symbol(.range) {
                 try self.expect(.closeParenthesis)
                 if tests.count > 1 || !self.isAfterOperandContinued { return tests }

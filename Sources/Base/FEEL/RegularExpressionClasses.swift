@@ -147,7 +147,7 @@ extension RegularExpressionCompiler {
         return self.flags.caseRule.widened(.range(first, last))
     }
 
-    /// One character; nil behind the backslash of an escape for a set.
+    /// One character; nil after the backslash of an escape for a set.
     private mutating func classCharacter() -> Unicode.Scalar? {
         guard let scalar = self.next else { return nil }
         self.position += 1

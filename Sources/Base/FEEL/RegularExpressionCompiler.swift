@@ -134,7 +134,7 @@ struct RegularExpressionCompiler {
         return true
     }
 
-    /// Inserts an instruction and moves the targets behind it.
+    /// Inserts an instruction and moves the targets after it.
     mutating func insert(_ instruction: RegularExpression.Instruction, at index: Int) -> Bool {
         guard self.program.count < RegularExpressionCompiler.programLimit else { return false }
         let moved = RegularExpressionCompiler.shifted(self.program[index...], by: 1)
@@ -208,7 +208,7 @@ struct RegularExpressionCompiler {
 
     // MARK: - Repetitions
 
-    /// `?`, `*`, `+` or `{n,m}` behind an atom, each of them perhaps reluctant or possessive.
+    /// `?`, `*`, `+` or `{n,m}` after an atom, each of them perhaps reluctant or possessive.
     private mutating func quantifiers(from start: Int) -> Bool {
         let lower: Int
         let upper: Int?

@@ -104,7 +104,7 @@ extension RegularExpressionCompiler {
         return length
     }
 
-    /// What follows the first digit behind a backslash. Java lets a group be named before its end.
+    /// What follows the first digit after a backslash. Java lets a group be named before its end.
     mutating func backReference(_ first: Int) -> Bool {
         var group = first
         while let digit = self.next?.digit, self.canRefer(to: group * 10 + digit) {

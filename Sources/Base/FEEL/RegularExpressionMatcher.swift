@@ -26,7 +26,7 @@ struct RegularExpressionMatcher {
         self.marks = Array(repeating: -1, count: expression.markCount)
     }
 
-    /// The first match behind the previous one; nil if there is none or the steps are used up.
+    /// The first match after the previous one; nil if there is none or the steps are used up.
     mutating func firstMatch(after previous: Range<Int>?) -> RegularExpression.Match? {
         self.previousEnd = previous?.upperBound ?? 0
         let start = previous?.isEmpty == true ? self.previousEnd + 1 : self.previousEnd

@@ -13,13 +13,13 @@ enum UnicodeClass {
         .range("\n", "\r"), .range("\u{85}", "\u{85}"), .range("\u{2028}", "\u{2029}"),
     ])
 
-    /// A general category, or a block behind `Is`.
+    /// A general category, or a block after `Is`.
     static func xpath(_ name: String) -> CharacterSet? {
         guard let block = UnicodeClass.blocks[name] else { return UnicodeClass.category(name) }
         return .property { block.contains($0.value) }
     }
 
-    /// A general category, a POSIX class, a block behind `In`, or a script or property behind `Is`.
+    /// A general category, a POSIX class, a block after `In`, or a script or property after `Is`.
     static func java(_ name: String, _ flags: RegularExpression.Flags) -> CharacterSet? {
         let parts = name.split(separator: "=", maxSplits: 1).map(String.init)
         if parts.count == 2 {
