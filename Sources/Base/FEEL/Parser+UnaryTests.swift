@@ -24,8 +24,8 @@ extension Parser {
             let start = self.position
             self.advance()
             let tests = try self.tests()
-            // The parenthesis may open a range, and a single expression in parentheses may continue: `x in (a + b) *
-            // 2`.
+            // The parenthesis may open a range, and a single expression in parentheses may continue:
+            // `x in (a + b) * 2`.
             if tests.count > 1 || self.token.kind != .symbol(.range) {
                 try self.expect(.closeParenthesis)
                 if tests.count > 1 || !self.isAfterOperandContinued { return tests }
