@@ -8,7 +8,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import workload
-from servers import Api, Installation, Json, binary_under_test, installation, wait_for
+from feature_data import stages
+from servers import Api, Installation, Json, binary_under_test, includes, installation, wait_for
 
 FIXTURES = Path(__file__).resolve().parent / "fixtures"
 
@@ -32,15 +33,6 @@ def start(site: Installation, expected: Json, *options: str) -> list[Api]:
     for api in apis:
         api.authorization = expected["authorization"]
     return apis
-
-
-def includes(actual: Json, expected: Json) -> bool:
-    """Whether a value is the expected one, apart from fields that were added."""
-    if isinstance(expected, dict) and isinstance(actual, dict):
-        return all(name in actual and includes(actual[name], value) for name, value in expected.items())
-    if isinstance(expected, list) and isinstance(actual, list):
-        return len(actual) == len(expected) and all(map(includes, actual, expected))
-    return bool(actual == expected)
 
 
 def most_similar(items: list[Json], item: Json) -> Json:
@@ -92,15 +84,23 @@ class FixtureCase(unittest.TestCase):
 
     def check_replicas_agree(self, site: Installation, api: Api) -> None:
         if len(site.nodes) > 1:
-            site.environment["THALWEG_TOKEN"] = (api.authorization or "").removeprefix("Bearer ")
+            site.environment["THALWEG_TOKEN"] = api.token
             site.run("cluster", "compare", "--url", api.url)
 
-    def check_everything(self, site: Installation, expected: Json) -> None:
+    def check_everything(self, site: Installation, expected: Json, is_restored: bool = False) -> None:
         apis = start(site, expected)
+        notes = expected.get("features")
         for api in apis:
+            # At least one comparison, and all that follows, sees the migrations and rules of the newest level.
+            if notes and api is apis[-1]:
+                workload.wait_for_level(api)
             self.check_answers(api, expected)
         self.check_replicas_agree(site, apis[0])
+        if notes:
+            stages.finish(self, site, apis[-1], notes, is_restored)
         workload.finish_untimed(apis[-1], expected["waiting"])
+        if notes:
+            stages.check_streams(self, site, apis[0], notes)
         for kind in ("activate", "back-off"):
             self.assertEqual(workload.activate(apis[0], kind), [], "A lease or a back-off has ended early.")
         site.stop()
@@ -109,4 +109,7 @@ class FixtureCase(unittest.TestCase):
         self.check_instances_ended(apis[-1], expected)
         if not workload.is_first(expected["release"]):
             self.check_accounts_and_schedules(apis[0])
+        if notes:
+            stages.check_expired(self, apis[0])
+            self.check_replicas_agree(site, apis[0])
         site.stop()

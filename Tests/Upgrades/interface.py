@@ -1,4 +1,4 @@
-"""Lists the public interface of a binary: routes, fields, commands, flags, metrics, settings and job arguments.
+"""Lists the public interface of a binary: routes, fields, commands, flags, metrics, settings, events and job arguments.
 
 Record the interface of a new release, after adding it to `RELEASES` in servers.py:
 
@@ -15,16 +15,16 @@ from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 
+import environment
 import workload
-from servers import RELEASES, SECRETS_KEY, Api, Installation, Json, installation
+from feature_data import accounts, cases, streams
+from servers import RELEASES, SECRETS_KEY, Api, Installation, Json, installation, wait_for
 
 FOLDER = Path(__file__).resolve().parent / "interface"
 # Pairs of a subject, such as `flags of thalweg serve`, and a name.
 Entries = set[tuple[str, str]]
-METHODS = ("GET", "POST", "PUT", "PATCH", "DELETE")
 # Only the binary itself uses these, for its child processes.
 INTERNAL_COMMANDS = ("drill-worker", "drill-probe")
-INTERNAL_VARIABLES = re.compile("THALWEG_(BINARY|DRILL_|INHERITED_)")
 GENERAL_READS = [
     *(f"/v2/{name}" for name in ("topology", "license", "authentication/me", "system/configuration")),
     *(f"/thalweg/v1/cluster/{name}" for name in ("status", "members")),
@@ -102,16 +102,6 @@ def described_operations(api: Api) -> Iterator[tuple[str, str]]:
                         )
 
 
-def probed_routes(api: Api, binary: bytes) -> Iterator[tuple[str, str]]:
-    """For a release without OpenAPI: tries the paths that occur in its binary. Its metrics say which were routes."""
-    unsupported = set()
-    for path in set(re.findall(rb"(?<=\0)/(?:v2/|thalweg/v1/|metrics)[\w/{}-]*(?=\0)", binary)):
-        for method in METHODS:
-            if api.send(method, re.sub(r"\{\w*\}", "999", path.decode()))[0] == 501:
-                unsupported.add((f"methods of {route(method, path.decode()).split()[1]}", method))
-    yield from set(used_routes(api)) - unsupported
-
-
 def used_routes(api: Api) -> Iterator[tuple[str, str]]:
     for method, path in re.findall(r'method="([A-Z]+)",route="([^"]+)"', api.call("GET", "/metrics")):
         yield f"methods of {route(method, path).split()[1]}", method
@@ -124,6 +114,17 @@ def metrics(api: Api) -> Iterator[tuple[str, str]]:
         yield from ((f"labels of {name}", label) for label in re.findall(r'(\w+)="[^"]*"', labels))
 
 
+def wait_for_samples(apis: list[Api]) -> None:
+    """Some metrics are missing until one node has measured them for the first time."""
+    names = ("\nthalweg_jobs_waiting{", "\nthalweg_lake_lag_seconds")
+
+    def attempt() -> bool:
+        text = "".join(api.call("GET", "/metrics") for api in apis)
+        return all(name in text for name in names)
+
+    wait_for(f"the metrics {names}", attempt)
+
+
 def alarm_settings(site: Installation, port: int) -> Json:
     """Uses every setting. The server refuses unknown ones, so it starts only if it has them all."""
     url = f"http://127.0.0.1:{port}"
@@ -133,7 +134,7 @@ def alarm_settings(site: Installation, port: int) -> Json:
     channels: dict[str, Json] = {
         "webhook": {"url": url, "secret": f"whsec_{SECRETS_KEY}"} | login | common,
         "mail": mail,
-        "command": {"command": ["/bin/true"]},
+        "command": {"command": environment.ALARM_COMMAND},
         "syslog": {"socket": str(site.root / "syslog")},
         "alertmanager": {"url": url},
         "dead-man": {"url": url},
@@ -162,45 +163,64 @@ def exercise(api: Api, release: str) -> None:
         api.call("GET", path)
 
 
+def of_features(site: Installation, api: Api) -> Iterator[tuple[str, str]]:
+    """The fields of events and the columns of the lake, which no OpenAPI document describes."""
+    cases.set_up(api)
+    cases.start(api, accounts.record(api)["grace"])
+    cases.begin_migration(api)
+    for event in streams.read(api, "earliest"):
+        # Which alarms are raised depends on the machine.
+        if not event["type"].startswith("thalweg.alarm."):
+            yield from ((f"attributes of {event['type']}", name) for name in event)
+            yield from ((f"data of {event['type']}", name) for name in event["data"])
+    api.call("POST", f"{workload.OWN}/lake/flush", {})
+    for log in site.root.glob(f"lake/*/_delta_log/{0:020}.json"):
+        for action in map(json.loads, log.read_text().splitlines()):
+            columns = json.loads(action["metaData"]["schemaString"])["fields"] if "metaData" in action else []
+            yield from ((f"lake table {log.parts[-3]}", f"{column['name']}={column['type']}") for column in columns)
+
+
+def of_bundles(api: Api) -> Iterator[tuple[str, str]]:
+    """The schema of bundles has the arguments of every built-in job."""
+    schema = api.call("GET", f"{workload.OWN}/bundles/schema.json")
+    step = "#/definitions/step"
+    yield from (("bundle", name) for name in schema_fields(schema, schema, open_references=(step,)))
+    for name in schema_fields(schema["definitions"]["step"], schema, open_references=(step,)):
+        kind, _, argument = name.partition(".")
+        yield (f"arguments of step {kind}", argument) if argument else ("bundle step", name)
+
+
 def collect(binary: Path, release: str) -> Entries:
-    """What a binary offers. `release` says which features it can be expected to have."""
+    """What a binary offers, as far as its behaviour shows. `release` says which features to exercise."""
     entries: Entries = set()
-    content = binary.read_bytes()
-    variables = {name.decode() for name in re.findall(rb"THALWEG_[A-Z_]*[A-Z]\b|NO_COLOR", content)}
-    entries |= {("environment variables", name) for name in variables if not INTERNAL_VARIABLES.match(name)}
     with installation(binary, nodes=3) as site, socket.create_server(("127.0.0.1", 0)) as receiver:
         entries.update(commands(json.loads(site.run("--experimental-dump-help"))["command"]))
         site.found_cluster()
         entries.update(
             ("cluster file", name) for name in value_fields(json.loads((site.root / "node1/cluster").read_text()))
         )
-        options = workload.server_options(release)
-        if not workload.is_first(release):
-            settings = alarm_settings(site, receiver.getsockname()[1])
-            (site.root / "alarms.json").write_text(json.dumps(settings))
-            (site.root / "backups").mkdir()
-            options += ["--alarms", "alarms.json", "--backup-dir", "backups", "--backup-every", "never"]
-            entries.update(("alarms file", name) for name in value_fields(settings))
-        apis = site.start(options)
+        settings = alarm_settings(site, receiver.getsockname()[1])
+        (site.root / "alarms.json").write_text(json.dumps(settings))
+        entries.update(("alarms file", name) for name in value_fields(settings))
+        (site.root / "backups").mkdir()
+        options = ["--alarms", "alarms.json", "--backup-dir", "backups", "--backup-every", "never"]
+        apis = site.start(workload.server_options(release) + options)
         api = apis[0]
         exercise(api, release)
         for method, path, body in api.responses:
             entries.update((f"response of {route(method, path)}", name) for name in value_fields(body))
+        workload.wait_for_level(api)
+        entries.update(of_features(site, api))
         for node in apis:
             node.authorization = api.authorization
+        wait_for_samples(apis)
+        for node in apis:
             entries.update(metrics(node))
-        if workload.is_first(release):
-            return entries | set(probed_routes(api, content))
         entries.update(described_operations(api))
         # Routes that no OpenAPI document lists, such as /metrics.
         entries.update(used_routes(api))
-        # The schema of bundles has the arguments of every built-in job.
-        schema = api.call("GET", f"{workload.OWN}/bundles/schema.json")
-        step = "#/definitions/step"
-        entries.update(("bundle", name) for name in schema_fields(schema, schema, open_references=(step,)))
-        for name in schema_fields(schema["definitions"]["step"], schema, open_references=(step,)):
-            kind, _, argument = name.partition(".")
-            entries.add((f"arguments of step {kind}", argument) if argument else ("bundle step", name))
+        entries.update(of_bundles(api))
+        entries.update(environment.variables(site, api))
         files = ["--ca-file", "ca/ca.pem", "--cert-file", "certs1/node.pem", "--key-file", "certs1/node.key"]
         site.run("context", "set", "test", "--url", api.url, "--tenant", "plant", "--user", "ada", *files)
         entries.update(
@@ -223,10 +243,11 @@ def formatted(entries: Entries) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("release", choices=RELEASES)
+    parser.add_argument("release", choices=RELEASES[-1:])
     parser.add_argument("binary", type=Path)
     arguments = parser.parse_args()
-    entries = collect(arguments.binary.resolve(), arguments.release)
+    # What appears only now and then, such as the metrics of an election, cannot be demanded of later builds.
+    entries = set.intersection(*(collect(arguments.binary.resolve(), arguments.release) for _ in range(3)))
     for earlier in RELEASES[: RELEASES.index(arguments.release)]:
         if dropped := recorded(earlier) - entries:
             raise SystemExit(f"This binary lacks what {earlier} offered:\n{formatted(dropped)}")

@@ -11,16 +11,18 @@ import time
 import urllib.error
 import urllib.request
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from functools import partial
 from pathlib import Path
-from typing import Any, BinaryIO, TypeVar
+from typing import Any, TypeVar
 
 Json = Any
 Value = TypeVar("Value")
 
 # In the order of their publication. Everything else that a release supports follows from its place here.
-RELEASES = ("5354b82", "098963cf")
+RELEASES = ("5354b82", "098963cf", "0.2.0")
+# The first two releases are named by their commits.
+COMMITS = {"0.2.0": "d1dcdc2c"}
 TIMEOUT_SECONDS = 120
 CLUSTER_ID = "00000000f1c70000"
 # Members' addresses are part of a cluster's data, so they cannot be free ports. Nothing else uses these hosts.
@@ -44,6 +46,15 @@ def wait_for(subject: str, attempt: Callable[[], Value | None]) -> Value:
     return result
 
 
+def includes(actual: Json, expected: Json) -> bool:
+    """Whether a value is the expected one, apart from fields that were added."""
+    if isinstance(expected, dict) and isinstance(actual, dict):
+        return all(name in actual and includes(actual[name], value) for name, value in expected.items())
+    if isinstance(expected, list) and isinstance(actual, list):
+        return len(actual) == len(expected) and all(map(includes, actual, expected))
+    return bool(actual == expected)
+
+
 class Api:
     """A client of one node."""
 
@@ -54,10 +65,10 @@ class Api:
         self.responses: list[tuple[str, str, Json]] = []
 
     def send(
-        self, method: str, path: str, body: Json = None, content_type: str = "application/json"
+        self, method: str, path: str, body: Json = None, content_type: str = "application/json", headers: Json = None
     ) -> tuple[int, Json]:
         data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
-        request = urllib.request.Request(self.url + path, data, method=method)
+        request = urllib.request.Request(self.url + path, data, headers or {}, method=method)
         if data is not None:
             request.add_header("Content-Type", content_type)
         if self.authorization:
@@ -91,10 +102,21 @@ class Api:
     def search(self, path: str, **conditions: Json) -> list[Json]:
         return list(self.call("POST", f"{path}/search", {"filter": conditions, "page": {"limit": 1000}})["items"])
 
-    def deploy(self, files: dict[str, str]) -> None:
+    def deploy(self, files: dict[str, str], tenant: str | None = None) -> None:
         head = '--part\r\nContent-Disposition: form-data; name="resources"; filename="{}"\r\n\r\n'
-        body = "".join(f"{head.format(name)}{content}\r\n" for name, content in files.items()) + "--part--\r\n"
-        self.call("POST", "/v2/deployments", body.encode(), "multipart/form-data; boundary=part")
+        body = "".join(f"{head.format(name)}{content}\r\n" for name, content in files.items())
+        if tenant:
+            body += f'--part\r\nContent-Disposition: form-data; name="tenantId"\r\n\r\n{tenant}\r\n'
+        self.call("POST", "/v2/deployments", f"{body}--part--\r\n".encode(), "multipart/form-data; boundary=part")
+
+    def as_user(self, token: str) -> "Api":
+        other = Api(self.url)
+        other.authorization = f"Bearer {token}"
+        return other
+
+    @property
+    def token(self) -> str:
+        return (self.authorization or "").removeprefix("Bearer ")
 
 
 class Installation:
@@ -179,16 +201,27 @@ class Installation:
             process.wait()
 
 
-def _lock_file() -> BinaryIO:
-    return open(os.open(Path(tempfile.gettempdir(), "thalweg-upgrade.lock"), os.O_RDONLY | os.O_CREAT, 0o644), "rb")
+@contextmanager
+def exclusive(name: str) -> Iterator[None]:
+    """Waits until no other test on this machine uses the fixed addresses of this name."""
+    # Not in TMPDIR, which may differ between processes that share the loopback interface.
+    path = f"/tmp/thalweg-{name}.lock"
+    try:
+        descriptor = os.open(path, os.O_RDONLY | os.O_CREAT | os.O_EXCL, 0o644)
+        os.fchmod(descriptor, 0o644)
+    except FileExistsError:
+        # Linux refuses O_CREAT for another user's file in /tmp.
+        descriptor = os.open(path, os.O_RDONLY)
+    with open(descriptor, "rb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
 
 
 @contextmanager
 def installation(binary: Path, nodes: int = 1) -> Iterator[Installation]:
     """An empty installation in a temporary folder. Clusters share their addresses, so only one exists at a time."""
-    with tempfile.TemporaryDirectory(prefix="thalweg-upgrade-") as root, _lock_file() as lock:
-        if nodes > 1:
-            fcntl.flock(lock, fcntl.LOCK_EX)
+    addresses = exclusive("upgrade") if nodes > 1 else nullcontext()
+    with addresses, tempfile.TemporaryDirectory(prefix="thalweg-upgrade-") as root:
         site = Installation(binary, Path(root), nodes)
         try:
             yield site

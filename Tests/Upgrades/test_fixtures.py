@@ -1,9 +1,16 @@
 """Opens the folders and backups of every release, compares the answers, and drives every instance to its end."""
 
+import os
 import shutil
+import unittest
 
 from archives import FIXTURES, FixtureCase, unpacked
 from servers import RELEASES
+from workload import has_features
+
+LONG = "THALWEG_LONG" in os.environ
+# A fixture with feature data takes about 12 s of CPU. These two have replicas, a log to replay, groups and a backup.
+ALWAYS = {("folder", "cluster-killed"), ("backup", "groups-stopped")}
 
 
 class FixtureTests(FixtureCase):
@@ -19,13 +26,18 @@ class FixtureTests(FixtureCase):
             shutil.rmtree(site.root / "node1")
             site.run("restore", "--from", "backups", "--data", "node1")
             site.nodes = range(1, 2)
-            self.check_everything(site, expected)
+            self.check_everything(site, expected, is_restored=True)
+
+
+def add_test(kind, check, release, shape):
+    is_due = LONG or not has_features(release) or (kind, shape) in ALWAYS
+    test = unittest.skipUnless(is_due, "long tier")(lambda self: check(self, f"{release}/{shape}"))
+    setattr(FixtureTests, f"test_{kind}_{release}_{shape}".replace("-", "_").replace(".", "_"), test)
 
 
 for file in sorted([*FIXTURES.glob("*/*-stopped.tar.xz"), *FIXTURES.glob("*/*-killed.tar.xz")]):
-    name = f"{file.parent.name}/{file.name.removesuffix('.tar.xz')}"
-    suffix = name.replace("/", "_").replace("-", "_")
-    setattr(FixtureTests, f"test_folder_{suffix}", lambda self, name=name: self.open_folder(name))
+    release, shape = file.parent.name, file.name.removesuffix(".tar.xz")
+    add_test("folder", FixtureTests.open_folder, release, shape)
     # A backup of the first release is a copy of a stopped folder.
-    if name.endswith("stopped") and file.parent.name != RELEASES[0]:
-        setattr(FixtureTests, f"test_backup_{suffix}", lambda self, name=name: self.restore_backup(name))
+    if shape.endswith("stopped") and release != RELEASES[0]:
+        add_test("backup", FixtureTests.restore_backup, release, shape)

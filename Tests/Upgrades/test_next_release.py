@@ -4,10 +4,11 @@ import json
 import random
 import subprocess
 import time
+from itertools import product
 
 import workload
 from archives import FixtureCase, start, unpacked
-from servers import RELEASES, wait_for
+from servers import RELEASES
 
 NEXT = "--act-as-next-release"
 
@@ -27,21 +28,13 @@ def check(site, *options):
     return json.loads(site.run("upgrade", "check", "--data", "node1", "--json", *options))
 
 
-def wait_for_next_level(api):
-    def has_risen():
-        status = api.call("GET", f"{workload.OWN}/cluster/status")
-        return status["featureLevel"] == status["supportedFeatureLevel"]
-
-    wait_for("the feature level", has_risen)
-
-
 class NextReleaseTests(FixtureCase):
     def test_the_check_names_the_steps_and_changes_nothing(self):
-        for name in ("single-stopped", "groups-killed"):
-            with self.subTest(name), unpacked(f"{RELEASES[-1]}/{name}") as (site, _):
+        for release, name in product(RELEASES[1:], ("single-stopped", "groups-killed")):
+            with self.subTest(release, name=name), unpacked(f"{release}/{name}") as (site, _):
                 before = contents(site)
                 report = check(site, NEXT)
-                self.assertEqual(report["writtenBy"], RELEASES[-1])
+                self.assertEqual(report["writtenBy"], release)
                 self.assertIn("add table drill_note", report["atStart"])
                 self.assertIn("add index drill_note_author", report["whenLevelRises"])
                 self.assertGreater(report["neededBytes"], 0)
@@ -63,7 +56,7 @@ class NextReleaseTests(FixtureCase):
     def test_a_release_refuses_a_folder_of_the_next_level_and_changes_nothing(self):
         with unpacked(f"{RELEASES[-1]}/single-stopped") as (site, expected):
             (api,) = start(site, expected, NEXT)
-            wait_for_next_level(api)
+            workload.wait_for_level(api)
             site.stop()
             before = contents(site)
             for command in (["serve", "--port", "0"], ["upgrade", "check"]):

@@ -5,6 +5,7 @@ import time
 from datetime import datetime
 
 import models
+from feature_data import partner
 from servers import RELEASES, Api, Json, wait_for
 
 ADMIN = {"username": "ada", "password": "correct horse battery"}
@@ -30,19 +31,45 @@ SECOND_SEARCHES = [
     *(f"{OWN}/{name}" for name in ("tokens", "schedules", "schedule-runs", "calendars", "connections", "objects")),
     *(f"{OWN}/{name}" for name in ("collections", "timers", "condition-subscriptions")),
 ]
+THIRD_SEARCHES = [
+    *(f"/v2/{name}" for name in ("decision-definitions", "decision-requirements", "decision-instances")),
+    *(f"/v2/{name}" for name in ("tenants", "groups", "batch-operations")),
+    *(f"{OWN}/{name}" for name in ("regions", "variable-locks", "service-bindings", "instance-changes")),
+    *(f"{OWN}/{name}" for name in ("migrations", "authorization-decisions", "secrets", "job-logs")),
+]
 SECOND_READS = [
     f"{OWN}/objects/files/small.json",
     f"{OWN}/objects/files/large.txt",
     "/v2/cluster-variables/global/shop",
 ]
+THIRD_READS = [f"{OWN}/types", f"{OWN}/types/customer@1", f"{OWN}/subscriptions/partner/dead-letters"]
 
 
 def is_first(release: str) -> bool:
     return release == RELEASES[0]
 
 
+def has_features(release: str) -> bool:
+    """Whether the release has what `feature_data` records."""
+    return release not in RELEASES[:2]
+
+
 def server_options(release: str) -> list[str]:
-    return [] if is_first(release) else ["--auth", "--secrets-key-file", "secrets.key"]
+    options = [] if is_first(release) else ["--auth", "--secrets-key-file", "secrets.key"]
+    if has_features(release):
+        options += ["--multi-tenancy", "--camunda-connectors", "--webhook-allow-network", partner.HOST]
+        options += ["--lake", "lake", "--lake-every", "1h"]
+    return options
+
+
+def wait_for_level(api: Api) -> None:
+    """Waits until the cluster has the highest feature level that the binary supports."""
+
+    def has_risen() -> bool:
+        status = api.call("GET", f"{OWN}/cluster/status")
+        return bool(status["featureLevel"] == status["supportedFeatureLevel"])
+
+    wait_for("the feature level", has_risen)
 
 
 def basic_login() -> str:
@@ -147,12 +174,17 @@ def start_instances(api: Api, release: str, label: str) -> list[Json]:
 
 def read_answers(api: Api, release: str) -> dict[str, Json]:
     """The items of every search, by `POST PATH`, and the responses to some reads, by `GET PATH`."""
-    answers = {
-        f"POST {path}": api.search(path) for path in FIRST_SEARCHES + ([] if is_first(release) else SECOND_SEARCHES)
-    }
+    searches = FIRST_SEARCHES + ([] if is_first(release) else SECOND_SEARCHES)
+    answers = {f"POST {path}": api.search(path) for path in searches}
     definition = answers["POST /v2/process-definitions"][0]["processDefinitionKey"]
     reads = [f"/v2/process-definitions/{definition}/xml", *([] if is_first(release) else SECOND_READS)]
     return answers | {f"GET {path}": api.call("GET", path) for path in reads}
+
+
+def read_feature_answers(api: Api) -> dict[str, Json]:
+    """The same for what `feature_data` records."""
+    answers = {f"POST {path}": api.search(path) for path in THIRD_SEARCHES}
+    return answers | {f"GET {path}": api.call("GET", path) for path in THIRD_READS}
 
 
 def work_until(api: Api, kinds: list[str], may_remain: set[str]) -> None:

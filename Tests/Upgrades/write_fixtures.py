@@ -1,8 +1,9 @@
 """Writes the fixtures of a release with that release's own binary.
 
-    python3 Tests/Upgrades/write_fixtures.py 098963cf "$(scripts/build-release 098963cf)"
+    python3 Tests/Upgrades/write_fixtures.py 0.2.0 "$(scripts/build-release 0.2.0)"
 
-Each fixture is an archive of stopped data folders and `expected.json`. Existing fixtures are never replaced.
+Each fixture is an archive of stopped data folders, what jobs and the lake keep elsewhere, and `expected.json`.
+Existing fixtures are never replaced.
 """
 
 import argparse
@@ -15,7 +16,8 @@ from contextlib import closing
 from pathlib import Path
 
 import workload
-from servers import RELEASES, Api, installation, wait_for
+from feature_data import stages
+from servers import RELEASES, Api, Installation, Json, installation, wait_for
 
 FIXTURES = Path(__file__).resolve().parent / "fixtures"
 # Nodes and groups of instances.
@@ -29,10 +31,17 @@ def has_caught_up(apis: list[Api]) -> bool:
 
 def settled_answers(api: Api, release: str) -> dict[str, object]:
     """Messages between groups and audit entries arrive a moment after the response."""
-    readings = [workload.read_answers(api, release)]
+
+    def read() -> dict[str, object]:
+        answers = workload.read_answers(api, release)
+        return (
+            stages.lasting(answers | workload.read_feature_answers(api)) if workload.has_features(release) else answers
+        )
+
+    readings = [read()]
 
     def attempt() -> bool:
-        readings.append(workload.read_answers(api, release))
+        readings.append(read())
         return readings[-1] == readings[-2]
 
     wait_for("the answers to settle", attempt)
@@ -74,6 +83,7 @@ def write(release: str, binary: Path, shape: str, ending: str, target: Path) -> 
         for other in apis:
             other.authorization = api.authorization
         waiting = workload.start_instances(api, release, "first")
+        notes = stages.record(site, api) if workload.has_features(release) else None
         # A restart saves the state, and lets ended instances move to the history.
         site.stop()
         authorization, apis = api.authorization, site.start(options)
@@ -83,10 +93,12 @@ def write(release: str, binary: Path, shape: str, ending: str, target: Path) -> 
         answers = settled_answers(api, release)
         wait_for("the history", lambda: has_archived(site.root))
         if has_backup:
-            site.environment["THALWEG_TOKEN"] = str(authorization).removeprefix("Bearer ")
+            site.environment["THALWEG_TOKEN"] = api.token
             site.run("backup", "create", "--url", api.url)
         # After a kill and in a backup, only the log has these. A search would save the state.
         waiting += workload.start_instances(api, release, "second")
+        if notes:
+            stages.record_more(api, notes)
         if not is_killed:
             answers = settled_answers(api, release)
         if has_backup:
@@ -100,16 +112,17 @@ def write(release: str, binary: Path, shape: str, ending: str, target: Path) -> 
             site.stop()
 
         expected = {"release": release, "nodes": nodes, "authorization": authorization, "waiting": waiting}
-        (site.root / "expected.json").write_text(json.dumps(expected | {"answers": answers}, indent=1))
-        if nodes > 1:
-            site.point_at_certificates(Path("/nonexistent"))
-        target.parent.mkdir(exist_ok=True)
-        with tarfile.open(target, "w:xz", preset=9) as archive:
-            for name in [
-                "expected.json",
-                *(f"node{node}" for node in site.nodes),
-                *(["backups"] if has_backup else []),
-            ]:
+        pack(site, expected | {"answers": answers, "features": notes}, target)
+
+
+def pack(site: Installation, expected: Json, target: Path) -> None:
+    (site.root / "expected.json").write_text(json.dumps(expected, indent=1))
+    if len(site.nodes) > 1:
+        site.point_at_certificates(Path("/nonexistent"))
+    target.parent.mkdir(exist_ok=True)
+    with tarfile.open(target, "w:xz", preset=9) as archive:
+        for name in ["expected.json", *(f"node{node}" for node in site.nodes), "backups", "lake", "files"]:
+            if (site.root / name).exists():
                 archive.add(site.root / name, name, filter=anonymous)
 
 

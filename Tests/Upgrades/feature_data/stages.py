@@ -1,0 +1,69 @@
+"""How a release records the data of its features, and how a later binary finishes it.
+
+Each module's `record` returns notes, such as keys and tokens, which the fixture keeps for that module's `finish`.
+"""
+
+from unittest import TestCase
+
+import workload
+from servers import Api, Installation, Json
+
+from feature_data import accounts, cases, copies, jobs, partner, streams
+
+
+def record(site: Installation, api: Api) -> Json:
+    workload.wait_for_level(api)
+    cases.set_up(api)
+    notes = {"accounts": accounts.record(api)}
+    notes["cases"] = cases.start(api, notes["accounts"]["grace"])
+    notes["migration"] = cases.begin_migration(api)
+    with jobs.runner(site, api, "--lease", "10s"):
+        jobs.record_with_runner(site, api)
+        notes["syncs"] = copies.begin(site, api)
+    copies.settle(site, api, notes["syncs"])
+    notes["jobs"] = jobs.record(site, api)
+    with partner.serving() as receiver:
+        notes["streams"] = streams.record(api, receiver)
+    return notes
+
+
+def record_more(api: Api, notes: Json) -> None:
+    """Adds what only the log has after a kill, and what the lake lacks."""
+    notes["cases"] += cases.start(api, notes["accounts"]["grace"])
+    streams.record_more(api)
+
+
+def lasting(answers: dict[str, Json]) -> dict[str, Json]:
+    """Leaves out what changes by itself: a watched trigger is `BROKEN` after a minute without a runner."""
+    for schedule in answers[f"POST {workload.OWN}/schedules"]:
+        if schedule["name"] in jobs.WATCHED:
+            for name in ("state", "reason"):
+                del schedule[name]
+    return answers
+
+
+def finish(test: TestCase, site: Installation, api: Api, notes: Json, is_restored: bool) -> None:
+    if is_restored:
+        # A restored cluster has a new id, and must take the lake over.
+        api.call("POST", f"{workload.OWN}/lake/resume", {})
+    cases.finish(test, api, notes["cases"], notes["accounts"]["grace"])
+    cases.finish_migration(test, api, notes["migration"])
+    accounts.finish(test, api, notes["accounts"])
+    jobs.check_runner_list(test, api)
+    with partner.serving() as receiver, jobs.runner(site, api):
+        streams.finish_webhook(test, api, receiver)
+        jobs.finish(test, api, receiver, notes["jobs"])
+        copies.finish(test, site, api, notes["syncs"])
+    streams.check_triggers(test, api)
+
+
+def check_streams(test: TestCase, site: Installation, api: Api, notes: Json) -> None:
+    """Needs all instances to be at rest."""
+    events = streams.read(api, "earliest")
+    streams.check_subscriber(test, api, events, notes["streams"])
+    streams.check_lake(test, site, api, events, notes["streams"])
+
+
+def check_expired(test: TestCase, api: Api) -> None:
+    """Needs the clock to be ahead."""
+    accounts.check_lock_expired(test, api)
