@@ -312,7 +312,7 @@ let targets: [Target] = [
     .clang("Runner/CMIME"),
     .clang("Runner/CPDFRenderer", exclude: ["renderer.py"]),
     .library("Runner/ConnectorKit", uses: ["BPMNModel", "FEEL", "JSON", "Rows"]),
-    .library("Runner/Databases", uses: ["CSQLite", "JobKit", "JobSchema", "JSON", "ProcessKit", "Rows"]),
+    .library("Runner/Databases", uses: ["CSQLite", "FEEL", "JobKit", "JobSchema", "JSON", "ProcessKit", "Rows"]),
     .library("Runner/DatabaseSync", uses: ["Databases", "Hashing", "JobKit", "JobSchema", "JSON"]),
     .library(
         "Runner/JobKit",
@@ -373,6 +373,7 @@ let targets: [Target] = [
         ],
         exclude: ["shop.py"]
     ),
+    .tests("Runner/DatabasesTests", uses: ["Databases", "JobKit"]),
 
     // MARK: Features
 

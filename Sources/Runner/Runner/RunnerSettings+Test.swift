@@ -5,6 +5,7 @@ import JSON
 import JobKit
 import PluginHost
 import ProcessKit
+import TimeZones
 
 /// `thalweg connections test`.
 extension RunnerSettings {
@@ -50,7 +51,7 @@ extension RunnerSettings {
         BuiltInJobs.protectProcess()
         let limits = JSONLimits(bytes: 2 * PluginPackage.byteLimit, stringBytes: 2 * PluginPackage.byteLimit)
         let given = try JSONParser.parse(Array((readLine() ?? "").utf8), limits: limits)
-        let (works, detail) = try await BuiltInJobs.with(self.allowances) { jobs in
+        let (works, detail) = try await BuiltInJobs.with(self.allowances, zones: SystemTimeZones()) { jobs in
             guard let plugin = given.member("plugin") else { return await jobs.test(Connection(given)) }
             guard self.runsPlugins else { return (false, "this node runs no plug-ins; start it with --runner") }
             return await jobs.test(Connection(given)) { context in

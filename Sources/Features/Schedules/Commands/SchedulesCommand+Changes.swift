@@ -175,11 +175,19 @@ extension SchedulesCommand {
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            try await self.common.perform {
-                try await $0.change(
-                    $0.request(.delete, .schedule, self.name),
-                    saying: "schedule \(self.name) is deleted"
-                )
+            try await self.common.perform { session in
+                let item = try? await session.connection.send(session.request(.get, .schedule, self.name))
+                _ = try await session.connection.send(session.request(.delete, .schedule, self.name))
+                // Only runners reach the database, and none acts for a schedule that is gone.
+                let note = item?.member("definition")?.member("database").map {
+                    "Its triggers on \($0.text("table")) still record changes in a table named thalweg_SCHEDULE_HASH. "
+                        + "Drop that table after its function (PostgreSQL, with CASCADE), or else after its triggers "
+                        + "with the endings _insert, _update and _delete."
+                }
+                let result = "schedule \(self.name) is deleted"
+                try session.show(JSONFields(texts: ["result": result, "note": note]).value) {
+                    [result, note].compactMap { $0 }.map(TerminalText.sanitized)
+                }
             }
         }
     }

@@ -15,11 +15,16 @@ struct ChangeLog {
         /// Set by `mark`.
         let batch: String?
         let key: Key
+        /// The key could not be recorded, because its columns have been altered.
+        let isGap: Bool
     }
+
+    /// The operation of such an entry.
+    static let gap = "lost"
 
     /// The triggers, their function and the notification channel are named after it.
     let table: TableName
-    private let dialect: Dialect
+    let dialect: Dialect
 
     init(of watched: TableName, for owner: String, in session: any DatabaseSession) throws {
         dialect = session.dialect
@@ -39,15 +44,20 @@ struct ChangeLog {
     // MARK: Entries
 
     func entries(where condition: SQL, limit: Int, key: [Column], in session: any DatabaseSession) throws -> [Entry] {
+        let names = ["thalweg_sequence", "thalweg_operation", "thalweg_batch"] + key.names
         let rows = try session.rows(
-            """
-            select thalweg_sequence, thalweg_operation, thalweg_batch, \(names: key.names) from \(table) \
-            where \(condition) order by thalweg_sequence \(dialect.limit(limit))
-            """
+            "select \(names: names) from \(table) where \(condition) order by thalweg_sequence \(dialect.limit(limit))"
         )
         return rows.map {
             let operation = Operation(rawValue: $0[1].text ?? "") ?? .update
-            return Entry(sequence: $0[0], operation: operation, batch: $0[2].text, key: key.key($0.dropFirst(3)))
+            let (batch, isGap) = ($0[2].text, $0[1].text == Self.gap)
+            return Entry(
+                sequence: $0[0],
+                operation: operation,
+                batch: batch,
+                key: key.key($0.dropFirst(3)),
+                isGap: isGap
+            )
         }
     }
 
@@ -68,6 +78,26 @@ struct ChangeLog {
         }
     }
 
+    func hasGaps(in session: any DatabaseSession) throws -> Bool { try !gaps(limit: 1, session).isEmpty }
+
+    /// Call it before a comparison of all rows.
+    func forgetGaps(in session: any DatabaseSession) throws {
+        while true {
+            let found = try gaps(limit: 10_000, session)
+            try delete(found, in: session)
+            if found.count < 10_000 { return }
+        }
+    }
+
+    private func gaps(limit: Int, _ session: any DatabaseSession) throws -> [Entry] {
+        try entries(where: "thalweg_operation = \(.text(Self.gap))", limit: limit, key: [], in: session)
+    }
+
+    /// The columns in which it records keys; nil if it does not exist.
+    func keyColumns(in session: any DatabaseSession) throws -> [Column]? {
+        try session.describe(table)?.columns.filter { !$0.name.hasPrefix("thalweg_") }.map { Column($0, dialect) }
+    }
+
     /// Marks entries that have no mark yet.
     func mark(_ entries: [Entry], as batch: String, in session: any DatabaseSession) throws {
         try session.execute(
@@ -85,7 +115,7 @@ struct ChangeLog {
 
     /// False also if the watched table has been created again, or has another key.
     func isInstalled(on watched: TableDescription, key: [Column], in session: any DatabaseSession) throws -> Bool {
-        guard let log = try session.describe(table), fits(log, key) else { return false }
+        guard try fits(key, session) else { return false }
         let names: SQL = "(\(values: Operation.allCases.map { .text(trigger($0.rawValue).name) }))"
         let name = SQLValue.text(watched.name.name)
         let query: SQL =
@@ -110,12 +140,12 @@ struct ChangeLog {
         do {
             try exclusively(session) {
                 guard try !isInstalled(on: watched, key: key, in: session) else { return }
-                let keepsEntries = try session.describe(table).map { fits($0, key) } ?? false
                 var statements = dropTriggers
-                if !keepsEntries { statements += ["drop table if exists \(table)", createTable(watched.name, key)] }
-                statements +=
-                    dialect == .postgres
-                    ? postgresTriggers(watched.name, key.names, notifies: notifies) : triggers(watched.name, key.names)
+                if try !fits(key, session) {
+                    statements += ["drop table if exists \(table)", createTable(watched.name, key)]
+                    if try count(in: session) > 0 { statements.append(recordGap) }
+                }
+                statements += createTriggers(on: watched.name, key.names, notifies: notifies)
                 for statement in statements { try session.execute(statement) }
             }
         } catch let error as DatabaseError where error.kind == .statement {
@@ -126,16 +156,40 @@ struct ChangeLog {
         session.attempt.note("Changes of \(quoted(watched.name.description)) are now recorded in \(table).")
     }
 
+    /// Replaces the triggers of release 0.2.0, which fail the table's writes once its key has been altered.
+    func upgrade(on watched: TableDescription, key: [Column], notifies: Bool, in session: any DatabaseSession) throws {
+        // MySQL cannot replace a trigger without missing changes.
+        guard dialect == .postgres || session.product.hasPrefix("MariaDB") else { return }
+        let (name, current) = (SQLValue.text(table.name), SQLValue.text("%'\(Self.gap)'%"))
+        let outdated: SQL =
+            dialect == .postgres
+            ? "pg_proc where proname = \(name) and pg_function_is_visible(oid) and prosrc not like \(current)"
+            : """
+            information_schema.triggers where event_object_schema = \(.text(watched.name.schema ?? "")) \
+            and event_object_table = \(.text(watched.name.name)) and trigger_name like concat(\(name), '%') \
+            and action_statement not like \(current)
+            """
+        guard try !session.rows("select 1 from \(outdated)").isEmpty else { return }
+        do {
+            try exclusively(session) {
+                for statement in replaceTriggers(on: watched.name, key.names, notifies: notifies) {
+                    try session.execute(statement)
+                }
+            }
+        } catch let error as DatabaseError where error.kind == .statement || error.kind == .login {
+            session.attempt.noteOnce("The triggers of \(table) still work, but cannot be updated: \(error)")
+        }
+    }
+
     func remove(in session: any DatabaseSession) throws {
         try exclusively(session) {
             for statement in dropTriggers + ["drop table if exists \(table)"] { try session.execute(statement) }
         }
     }
 
-    private func fits(_ log: TableDescription, _ key: [Column]) -> Bool {
-        let columns = log.columns.filter { !$0.name.hasPrefix("thalweg_") }
-        return columns.map(\.name) == key.names
-            && (dialect == .sqlite || zip(columns, key).allSatisfy { $0.type == $1.description.type })
+    private func fits(_ key: [Column], _ session: any DatabaseSession) throws -> Bool {
+        guard let columns = try keyColumns(in: session), columns.names == key.names else { return false }
+        return dialect == .sqlite || zip(columns, key).allSatisfy { $0.description.type == $1.description.type }
     }
 
     /// Keeps other jobs from changing the same triggers. MariaDB commits each such statement at once.
@@ -152,96 +206,5 @@ struct ChangeLog {
         }
         defer { _ = try? session.rows("select release_lock(\(name))") }
         try session.altering(body)
-    }
-
-    // MARK: Generated statements
-
-    private func trigger(_ event: String) -> TableName {
-        TableName(schema: dialect == .postgres ? nil : table.schema, name: "\(table.name)_\(event)")
-    }
-
-    private var dropTriggers: [SQL] {
-        guard dialect != .postgres else { return ["drop function if exists \(table)() cascade"] }
-        return Operation.allCases.map { "drop trigger if exists \(trigger($0.rawValue))" }
-    }
-
-    private func createTable(_ watched: TableName, _ key: [Column]) -> SQL {
-        let common: SQL = "thalweg_operation varchar(6), thalweg_batch varchar(40)"
-        switch dialect {
-        case .postgres:
-            let columns = key.map { column -> SQL in "\(name: column.name) \(raw: column.description.type)" }
-            return "create table \(table) (thalweg_sequence bigserial primary key, \(common), \(SQL(joining: columns)))"
-        case .mysql:
-            return """
-                create table \(table) (thalweg_sequence bigint auto_increment primary key, \(common)) engine = InnoDB \
-                select \(names: key.names) from \(watched) where false
-                """
-        default:
-            let sequence: SQL = "thalweg_sequence integer primary key autoincrement"
-            return "create table \(table) (\(sequence), \(common), \(names: key.names))"
-        }
-    }
-
-    /// - Parameters:
-    ///   - row: `old` or `new`, or the alias of a table in `source`.
-    ///   - source: the rest of a query. In MariaDB, any query would lock the log's counter for the whole statement.
-    private func record(_ operation: SQL, _ row: String, _ key: [String], _ source: SQL? = nil) -> SQL {
-        // SQLite allows no schema inside a trigger.
-        let log = dialect == .sqlite ? TableName(name: table.name) : table
-        let values = SQL(joining: [operation] + key.map { "\(raw: row).\(name: $0)" })
-        let rows: SQL = source.map { "select \(values) \($0)" } ?? "values (\(values))"
-        return "insert into \(log) (thalweg_operation, \(names: key)) \(rows);"
-    }
-
-    /// The statements of a row trigger. A changed key is a delete and an insert.
-    private func body(_ operation: Operation, _ key: [String]) -> SQL {
-        guard operation == .update else {
-            return record("'\(raw: operation.rawValue)'", operation == .insert ? "new" : "old", key)
-        }
-        let comparisons = key.map { column -> SQL in
-            switch dialect {
-            case .postgres: "old.\(name: column)::text is distinct from new.\(name: column)::text"
-            case .mysql: "not (cast(old.\(name: column) as binary) <=> cast(new.\(name: column) as binary))"
-            default: "old.\(name: column) is not new.\(name: column) collate binary"
-            }
-        }
-        let isMoved = SQL(joining: comparisons, with: " or ")
-        let delete: SQL =
-            dialect == .sqlite
-            ? record("'delete'", "old", key, "where \(isMoved)")
-            : "if \(isMoved) then \(record("'delete'", "old", key)) end if;"
-        return "\(delete) \(record("case when \(isMoved) then 'insert' else 'update' end", "new", key))"
-    }
-
-    private func triggers(_ watched: TableName, _ key: [String]) -> [SQL] {
-        Operation.allCases.map {
-            """
-            create trigger \(trigger($0.rawValue)) after \(raw: $0.rawValue) on \(watched) \
-            for each row begin \(body($0, key)) end
-            """
-        }
-    }
-
-    /// The function runs as its owner, so the table's writers need no privilege on the log.
-    private func postgresTriggers(_ watched: TableName, _ key: [String], notifies: Bool) -> [SQL] {
-        // No name can contain a quote that is chosen at random.
-        let quote = SQL(raw: "$q\(UInt64.random(in: 0 ... .max))$")
-        let branches = Operation.allCases.map { operation -> SQL in
-            "when '\(raw: operation.rawValue.uppercased())' then \(body(operation, key))"
-        }
-        let notify: SQL = notifies ? "notify \(name: table.name);" : ""
-        let function: SQL = """
-            create function \(table)() returns trigger language plpgsql security definer \
-            set search_path = pg_catalog, pg_temp as \(quote) begin case tg_op \(SQL(joining: branches, with: " ")) \
-            else \(record("'delete'", "t", key, "from \(watched) t")) end case; \(notify) return null; end \(quote)
-            """
-        let events = Operation.allCases.map { ($0.rawValue, "after", "row") } + [("truncate", "before", "statement")]
-        let triggers = events.map { event, time, unit -> SQL in
-            """
-            create trigger \(trigger(event)) \(raw: time) \(raw: event) on \(watched) \
-            for each \(raw: unit) execute function \(table)()
-            """
-        }
-        return [function, "revoke all on function \(table)() from public"] + triggers
     }
 }

@@ -24,7 +24,7 @@ package struct DatabaseWatcher: TriggerWatcher {
     }
 
     package static func watch(_ watch: Watch) async throws {
-        try await onDatabaseThread {
+        try await onDatabaseThread(watch.context.attempt) {
             var watcher = try DatabaseWatcher(watch)
             try watcher.run()
         }
@@ -35,7 +35,7 @@ package struct DatabaseWatcher: TriggerWatcher {
             throw JobFailure.invalid("'trigger.connection' is required")
         }
         (self.watch, name) = (watch, try watch.arguments.required("table"))
-        session = try Database(connection, watch.context).open()
+        session = try Database(connection, watch.context).copyingRows.open()
         log = try ChangeLog(of: TableName(name), for: "\(watch.schedule)\n\(watch.tenantID)", in: session)
     }
 
@@ -50,15 +50,29 @@ package struct DatabaseWatcher: TriggerWatcher {
             }
             let batch = try nextBatch()
             watch.markHealthy()
-            if let batch { try deliver(batch) } else { _ = try session.waitForNotification(atMost: pause) }
+            guard let batch else {
+                _ = try session.waitForNotification(atMost: pause)
+                continue
+            }
+            if try deliver(batch).contains(where: \.isGap) { nextCheck = .min }
         }
     }
 
     private mutating func install() throws {
         let table = try session.existingTable(TableName(name))
-        key = try table.keyColumns(watch.arguments.texts("key")).map { [session] in Column($0, session.dialect) }
-        guard try !log.isInstalled(on: table, key: key, in: session) else { return }
-        try log.install(on: table, key: key, notifies: true, in: session)
+        let wanted = try table.keyColumns(watch.arguments.texts("key")).map { [session] in Column($0, session.dialect) }
+        if try !log.isInstalled(on: table, key: wanted, in: session) {
+            // A change table for another key is replaced, so what it holds is delivered first.
+            if let recorded = try log.keyColumns(in: session) {
+                key = recorded
+                for _ in 0...(try log.count(in: session) / Self.batchLimit) {
+                    if let batch = try nextBatch() { try deliver(batch) }
+                }
+            }
+            try log.install(on: table, key: wanted, notifies: true, in: session)
+        }
+        key = wanted
+        try log.upgrade(on: table, key: key, notifies: true, in: session)
     }
 
     /// An id is the batch's last sequence number and a random part, because a restored database repeats the numbers.
@@ -76,20 +90,22 @@ package struct DatabaseWatcher: TriggerWatcher {
         return batch
     }
 
-    private func deliver(_ batch: String) throws {
+    @discardableResult
+    private func deliver(_ batch: String) throws -> [ChangeLog.Entry] {
         let last = SQLValue.integer(Int64(batch.prefix { $0 != "-" }) ?? .max)
         let condition: SQL = "thalweg_sequence <= \(last) and thalweg_batch = \(.text(batch))"
         let entries = try log.entries(where: condition, limit: Self.batchLimit, key: key, in: session)
-        guard !entries.isEmpty else { return }
+        guard !entries.isEmpty else { return [] }
         let trigger = JSONValue(members: ["table": .string(name), "changes": .array(entries.map(change))])
         _ = try session.attempt.wait { [watch] in try await watch.deliver(id: batch, trigger: trigger) }
         try session.transaction { try log.delete(entries, in: session) }
+        return entries
     }
 
     /// A key that no event could hold is left out, or it would hold up all later changes.
     private func change(_ entry: ChangeLog.Entry) -> JSONValue {
         let json = entry.key.json(key)
-        let isTooLarge = json.serialized().count > Watch.payloadLimit / 4
-        return JSONValue(members: ["operation": .string(entry.operation.rawValue), "key": isTooLarge ? .null : json])
+        let isUnknown = entry.isGap || json.serialized().count > Watch.payloadLimit / 4
+        return JSONValue(members: ["operation": .string(entry.operation.rawValue), "key": isUnknown ? .null : json])
     }
 }

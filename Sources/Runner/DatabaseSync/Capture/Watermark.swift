@@ -73,11 +73,11 @@ struct Watermark: Codable, Equatable {
 
     private static func newest(_ end: Endpoint, _ column: Column, _ session: any DatabaseSession) throws -> Newest? {
         // One row with a date in the future would hide all changes until then.
-        let now = Clock.text(Clock.now + 1_000)
+        let now = column.description.localized(.timestamp(Clock.text(Clock.now + 1_000)), from: .utc)
         let condition: SQL =
             switch column.kind {
-            case .timestamp, .zonedTimestamp: "<= \(column.parameter(.timestamp(now)))"
-            case .date: "<= \(column.parameter(.date(String(now.prefix(10)))))"
+            case .timestamp, .zonedTimestamp: "<= \(column.parameter(now))"
+            case .date: "<= \(column.parameter(.date(String((now.text ?? "").prefix(10)))))"
             default: "is not null"
             }
         let rows = try session.rows(

@@ -18,7 +18,8 @@ final class Ledger {
             var after: Key?
         }
 
-        var plan: Plan?
+        /// Release 0.2.0 stored a `plan` with other passes. Neither release must continue the other's.
+        var comparison: Plan?
         var isPrepared = false
         var tally = Tally()
     }

@@ -4,41 +4,110 @@ import JobKit
 /// Finds the counterpart of each row.
 extension Reconciler {
     func paired(_ seeds: ArraySlice<Row>) throws -> [Item] {
-        let (near, far) = (pass.side, pass.side.other)
-        let own = try read(seeds.filter { $0.values == nil }.map(\.key), near)
-        let known = try table.isLinked ? find(seeds.map(\.key), near) : [:]
-        let farKey = table.ends[far].key
-        var items = seeds.map { seed in
-            var item = Item()
-            (item.keys[near], item.rows[near]) = (seed.key, seed.values ?? own[seed.key])
-            item.link = known.isEmpty ? nil : known[seed.key]
-            item.keys[far] = item.link?.keys[far] ?? (table.hasOwnKeys ? nil : farKey.key(seed.key.values))
-            if seed.key.values.contains(where: \.isNull), item.rows[near] != nil {
-                item.decision = .refuse("Its key is empty")
-            }
-            return item
-        }
+        let far = pass.side.other
+        var items = try located(seeds)
+        try addFarKeys(&items)
         if table.isLinked, !table.hasOwnKeys { try refuseTakenKeys(&items) }
         let others = try read(items.compactMap { $0.keys[far] }, far)
         for index in items.indices where !others.isEmpty {
             items[index].rows[far] = items[index].keys[far].flatMap { others[$0] }
         }
-        try translate(&items, from: near)
+        try pairOtherSpellings(&items, among: others)
+        try translate(&items, from: pass.side)
         if !table.match.isEmpty { try match(&items) }
         if definition.isTwoWay { try translate(&items, from: far) }
         return items
     }
 
-    func read(_ keys: [Key], _ side: Side) throws -> [Key: [SQLValue]] {
-        try table.ends[side].rows(keys, reading, in: sessions[side])
+    /// With the rows of the pass's own side, if they meet `where`.
+    func located(_ seeds: ArraySlice<Row>) throws -> [Item] {
+        let near = pass.side
+        let own = try read(seeds.filter { $0.values == nil }.map(\.key), near)
+        return try seeds.map { seed in
+            var item = Item()
+            (item.keys[near], item.rows[near]) = (seed.key, seed.values ?? own[seed.key])
+            guard let row = item.rows[near] else { return item }
+            do {
+                if try !meetsFilter(seed.key, row) {
+                    (item.rows[near], item.isExcluded) = (nil, true)
+                } else if seed.key.values.contains(where: \.isNull) {
+                    item.decision = .refuse("Its key is empty")
+                }
+            } catch let error as DatabaseError where error.kind == .data {
+                item.decision = .refuse(error.description)
+            }
+            return item
+        }
     }
 
-    private func find(_ keys: [Key], _ side: Side) throws -> [Key: Link] {
+    private func meetsFilter(_ key: Key, _ row: [SQLValue]) throws -> Bool {
+        guard let (expression, places) = table.filter else { return true }
+        let end = table.ends.source
+        let inputs = places.map { place in
+            let rest = place - end.key.count
+            let (column, value) = rest < 0 ? (end.key[place], key.values[place]) : (end.columns[rest], row[rest])
+            return definition.zeroDatesAsNull && column.isZeroDate(value) ? .null : value
+        }
+        switch try expression.value(for: inputs) {
+        case .boolean(let flag): return flag
+        case .null: return false
+        // Otherwise every row would leave the target.
+        default: throw JobFailure.invalid("'where' must be true or false. Correct \(quoted(expression.source))")
+        }
+    }
+
+    func read(_ keys: [Key], _ side: Side, _ reading: Endpoint.Reading? = nil) throws -> [Key: [SQLValue]] {
+        // Without links, the source is also asked for keys that only the target has.
+        let isLenient = side == .source && !table.isLinked
+        return try table.ends[side].rows(keys, reading ?? self.reading, isLenient: isLenient, in: sessions[side])
+    }
+
+    private func addFarKeys(_ items: inout [Item]) throws {
+        let (near, far) = (pass.side, pass.side.other)
+        let known = try table.isLinked ? find(items.compactMap { $0.keys[near] }, near) : [:]
+        let translation = table.translations[near].key
+        var values = [[SQLValue]?](repeating: nil, count: items.count)
+        func refuse(_ index: Int, _ reason: String) {
+            if items[index].rows[near] != nil, items[index].decision == .inStep {
+                items[index].decision = .refuse(reason)
+            }
+        }
+        for index in items.indices {
+            guard let key = items[index].keys[near] else { continue }
+            items[index].link = known.isEmpty ? nil : known[key]
+            items[index].keys[far] = items[index].link?.keys[far]
+            guard items[index].link == nil, !table.hasOwnKeys else { continue }
+            let translated = try translation.apply(to: key)
+            if let problem = translated.problem { refuse(index, problem) } else { values[index] = translated.values }
+        }
+        try translation.respell(&values, in: sessions[far])
+        for (index, translated) in values.enumerated() {
+            guard let key = translated.map({ table.ends[far].key.key($0) }) else { continue }
+            if key.values.contains(where: \.isNull) {
+                refuse(index, "Its key would be empty in the \(far)")
+            } else if !table.isLinked, key != items[index].keys[near] {
+                // The row could not be recognised again.
+                refuse(index, "The \(far) would change its key to \(quoted(key.text))")
+            } else {
+                items[index].keys[far] = key
+            }
+        }
+    }
+
+    func find(_ keys: [Key], _ side: Side) throws -> [Key: Link] {
         try links.find(keys, of: side, table: table.id, in: sessions.target)
     }
 
     private func translate(_ items: inout [Item], from side: Side) throws {
-        for index in items.indices { items[index].translated[side] = items[index].rows[side] }
+        let (translation, translatedLater) = (table.translations[side].row, table.references.map(\.place))
+        var rows = [[SQLValue]?](repeating: nil, count: items.count)
+        for index in items.indices {
+            guard let key = items[index].keys[side], let row = items[index].rows[side] else { continue }
+            let translated = try translation.apply(to: key, row, except: translatedLater)
+            (rows[index], items[index].problems[side]) = (translated.values, translated.problem)
+        }
+        try translation.respell(&rows, except: translatedLater, in: sessions[side.other])
+        for index in items.indices { items[index].translated[side] = rows[index] }
         for reference in table.references {
             let keys = items.map { item in
                 item.rows[side].map { $0[reference.place] }.flatMap {
@@ -52,20 +121,20 @@ extension Reconciler {
                 if let value = parents[key]?.keys[side.other].values.first {
                     items[index].translated[side]?[reference.place] = value
                 } else {
-                    items[index].translated[side] = nil
+                    items[index].unresolved[side].append(reference.place)
                 }
             }
         }
     }
 
     /// The rows that these rows of the far side are linked to. A row whose partner is gone is free again.
-    private func partners(of keys: [Key]) throws -> [Key: Key] {
+    func partners(of keys: [Key]) throws -> [Key: Key] {
         let linked = try find(keys, pass.side.other).mapValues { $0.keys[pass.side] }
         let present = try table.ends[pass.side].rows(Array(linked.values), .keys, in: sessions[pass.side])
         return linked.filter { present[$0.value] != nil }
     }
 
-    private func taken(_ what: String, by partner: Key) -> Decision {
+    func taken(_ what: String, by partner: Key) -> Decision {
         .refuse("The row in the \(pass.side.other) with the same \(what) belongs to the row \(quoted(partner.text))")
     }
 
@@ -88,7 +157,10 @@ extension Reconciler {
             guard let row, table.match.allSatisfy({ !row[$0].isNull }) else { return nil }
             return columns.key(table.match.map { row[$0] })
         }
-        let wanted = items.map { $0.link == nil ? naturalKey($0.translated[near]) : nil }
+        let wanted = items.map {
+            $0.link == nil && !$0.unresolved[near].contains(where: table.match.contains)
+                ? naturalKey($0.translated[near]) : nil
+        }
         let distinct = Array(Set(wanted.compactMap { $0 }))
         let found = try table.ends[far].rows(where: columns, isOneOf: distinct, reading, in: sessions[far])
         let candidates = Dictionary(grouping: found) { naturalKey($0.values) }

@@ -3,6 +3,7 @@ import Databases
 /// Carries out the decisions.
 extension Reconciler {
     func apply(_ items: [Item]) throws -> Outcome {
+        guard isDry || pass.stage != .unlinking else { return try unlink(items) }
         var outcome = Outcome()
         for item in items { account(for: item, in: &outcome) }
         guard !isDry else { return outcome }
@@ -10,6 +11,13 @@ extension Reconciler {
         for item in items where table.isLinked && item.decision == .inStep {
             if let link = link(item), link != item.link { new.append(link) }
             if let link = item.link, item.rows.source == nil, item.rows.target == nil { gone.append(link) }
+        }
+        for item in items {
+            guard case .write = item.decision, let old = item.formerKey, let key = item.keys[pass.side.other] else {
+                continue
+            }
+            try table.ends[pass.side.other].respell(old, as: key, in: sessions[pass.side.other])
+            if let link = item.link { gone.append(link) }
         }
         for side in Side.allCases {
             let changed = items.filter { $0.decision == .write(side) }
@@ -47,7 +55,10 @@ extension Reconciler {
         }
         guard table.isLinked else { return [] }
         // The database may have rounded or completed the rows, which must not look like a change later.
-        let stored = try definition.isTwoWay ? read(items.compactMap { $0.keys[side] }, side) : nil
+        // And a row whose key it has spelled in an unexpected way could never be updated or deleted.
+        let isRead = definition.isTwoWay || !table.hasOwnKeys
+        let keys = items.compactMap { $0.keys[side] }
+        let stored = try isRead ? read(keys, side, definition.isTwoWay ? nil : .keys) : nil
         return try items.compactMap { item in
             var item = item
             item.rows[side] = stored == nil ? [] : item.keys[side].flatMap { stored?[$0] }
@@ -63,7 +74,9 @@ extension Reconciler {
         guard let sourceKey = item.keys.source, let targetKey = item.keys.target, let source = item.rows.source,
             let target = item.rows.target
         else { return nil }
-        let hashes = Sides(source: hash(source, .source), target: hash(target, .target))
+        var hashes = Sides(source: hash(source, .source), target: hash(target, .target))
+        // The rest of the change is still to be copied.
+        if let side = item.incomplete { hashes[side.other] = "" }
         return Link(table: table.id, keys: Sides(source: sourceKey, target: targetKey), hashes: hashes)
     }
 
@@ -73,9 +86,14 @@ extension Reconciler {
         let isInSource = item.link != nil || item.rows.source != nil
         guard let main = place(isInSource ? .source : pass.side) else { return }
         var remains = false
+        if item.incomplete != nil || item.isExcluded && item.decision == .skip, let key = item.keys[pass.side] {
+            outcome.postponed.insert(key)
+        }
         switch item.decision {
         case .skip: return
-        case .inStep: if item.rows.source != nil, item.rows.target != nil { outcome.tally.unchanged += 1 }
+        case .inStep:
+            let isCounted = item.incomplete == nil && pass.stage == .first
+            if isCounted, item.rows.source != nil, item.rows.target != nil { outcome.tally.unchanged += 1 }
         case .refuse(let reason):
             report(reason, at: main, in: &outcome)
             remains = true
@@ -93,9 +111,11 @@ extension Reconciler {
                 outcome.tally.writes[side].deleted += 1
             default: outcome.tally.writes[side].updated += 1
             }
+            if item.incomplete != nil { outcome.partlyWritten += 1 }
+            if let former = item.formerKey { outcome.respelled.insert(former) }
             if isDry { note("\(change) in \(side)", at: main, detail: difference(item), in: &outcome) }
         }
-        guard !held.isEmpty else { return }
+        guard !held.isEmpty, item.incomplete == nil else { return }
         for place in Side.allCases.compactMap(place) where held[place] != nil && !(remains && place == main) {
             outcome.released.insert(place)
         }

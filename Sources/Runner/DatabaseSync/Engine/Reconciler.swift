@@ -11,6 +11,11 @@ struct Outcome {
     var released = Set<Quarantine.Place>()
     /// The links of the rows that were written to the source.
     var journal: [Link] = []
+    /// The keys of rows that a later pass must see again, and how many of these have been written in part.
+    var postponed = Set<Key>()
+    var partlyWritten = 0
+    /// The former keys of rows that have a new spelling.
+    var respelled = Set<Key>()
     /// Only in a dry run. The list has the first of them.
     var differenceCount = 0
     var differences: [JSONValue] = []
@@ -20,8 +25,20 @@ struct Outcome {
         problems += other.problems
         released.formUnion(other.released)
         journal += other.journal
+        postponed.formUnion(other.postponed)
+        partlyWritten += other.partlyWritten
+        respelled.formUnion(other.respelled)
         differenceCount += other.differenceCount
         differences += other.differences.prefix(Quarantine.listLimit - differences.count)
+    }
+
+    /// Takes updates out of the tally that complete rows which it has counted when they were partly written.
+    mutating func discount(upTo limit: Int) {
+        for side in Side.allCases {
+            let count = min(limit + partlyWritten, tally.writes[side].updated)
+            tally.writes[side].updated -= count
+            partlyWritten -= count
+        }
     }
 }
 
@@ -31,8 +48,18 @@ struct Reconciler {
     struct Item {
         var keys = Sides<Key?>(source: nil, target: nil)
         var rows = Sides<[SQLValue]?>(source: nil, target: nil)
-        /// The same rows with the other side's keys in their references; nil while a parent is missing there.
+        /// The same rows as the other side would store them.
         var translated = Sides<[SQLValue]?>(source: nil, target: nil)
+        /// Why the other side cannot take them.
+        var problems = Sides<String?>(source: nil, target: nil)
+        /// The places of their references to rows that the other side lacks.
+        var unresolved = Sides<[Int]>(source: [], target: [])
+        /// The source has the row, but it does not meet `where`.
+        var isExcluded = false
+        /// The far side's key, if that side takes it for the same as the one in `keys`.
+        var formerKey: Key?
+        /// The side on which its late references stay as they are for now.
+        var incomplete: Side?
         var link: Link?
         var decision = Decision.inStep
     }
@@ -56,6 +83,8 @@ struct Reconciler {
     var held: [Quarantine.Place: Quarantine.Entry] = [:]
     /// How many more rows the quarantine takes.
     var room = Int.max
+    /// In a dry run: keys of the target that would have been respelled.
+    var spared = Set<Key>()
 
     var table: TablePair { pass.table }
     var reading: Endpoint.Reading { definition.isTwoWay && !isDry ? .lockedRows : .rows }
@@ -65,8 +94,7 @@ struct Reconciler {
         var (outcome, added) = (Outcome(), 0)
         var rest = rows.isEmpty ? [] : [rows[...]]
         // A constraint that is checked only by the commit could not be traced to its row.
-        for side in definition.isTwoWay ? Side.allCases : [.target] where !isDry && sessions[side].dialect == .postgres
-        {
+        for side in definition.writtenSides where !isDry && sessions[side].dialect == .postgres {
             try sessions[side].execute("set constraints all immediate")
         }
         while let part = rest.popLast() {
@@ -77,8 +105,7 @@ struct Reconciler {
                     rest += [part[middle...], part[..<middle]]
                     continue
                 }
-                result = Outcome()
-                report(error.description, at: Quarantine.Place(side: pass.side, key: row.key), in: &result)
+                result = try self.outcome(of: row, refusedWith: error)
             }
             added += result.problems.count { held[$0.place] == nil }
             if added > max(room, 0), let last = result.problems.last {
@@ -91,6 +118,22 @@ struct Reconciler {
                 )
             }
             outcome.add(result)
+        }
+        return outcome
+    }
+
+    private func outcome(of row: Row, refusedWith error: DatabaseError) throws -> Outcome {
+        var (outcome, isGone) = (Outcome(), false)
+        let place = Quarantine.Place(side: pass.side, key: row.key)
+        // The pass that deletes or writes the row will report it.
+        guard isDry || pass.stage != .unlinking else { return Outcome(postponed: [row.key]) }
+        _ = try refusal { isGone = try located([row]).allSatisfy { $0.rows[pass.side] == nil } }
+        // The far side cannot even look for this key, so it has no such row either.
+        if isGone, try refusal(of: { _ = try paired([row]) }) != nil {
+            if held[place] != nil { outcome.released.insert(place) }
+        } else if isGone || !pass.isPruning {
+            let isZeroDate = error.message.firstRange(of: "0000-00-00") != nil
+            report(error.description + (isZeroDate ? ". Set 'zeroDatesAsNull'" : ""), at: place, in: &outcome)
         }
         return outcome
     }
@@ -140,23 +183,28 @@ struct Reconciler {
     private func decided(_ items: [Item]) throws -> [Item] {
         var items = items
         for index in items.indices where items[index].decision == .inStep {
-            var decision = definition.isTwoWay ? try twoWay(items[index]) : oneWay(items[index])
-            // In a dry run, the parent has not been inserted.
-            if case .write(let side) = decision, !isDry, items[index].rows[side.other] != nil,
-                items[index].translated[side.other] == nil
-            {
-                decision = .refuse("It refers to a row that is not in the \(side) yet")
+            items[index].decision = definition.isTwoWay ? try twoWay(items[index]) : oneWay(items[index])
+        }
+        if pass.isPruning { items.removeAll { !$0.isExcluded } }
+        try spareRespelled(&items)
+        if !isDry, pass.stage == .first { try postponeLateReferences(&items) }
+        for (index, item) in items.enumerated() {
+            guard case .write(let side) = item.decision, item.rows[side.other] != nil else { continue }
+            if let problem = item.problems[side.other] {
+                items[index].decision = .refuse(problem)
+            } else if !isDry, !item.unresolved[side.other].isEmpty {
+                // In a dry run, the parent has not been inserted.
+                items[index].decision = .refuse("It refers to a row that is not in the \(side) yet")
             }
-            items[index].decision = decision
         }
         return items
     }
 
     private func oneWay(_ item: Item) -> Decision {
         switch (item.rows.source, item.rows.target) {
-        case (_?, _?): isEqual(item) ? .inStep : .write(.target)
+        case (_?, _?): isEqual(item) && item.formerKey == nil ? .inStep : .write(.target)
         case (_?, nil): .write(.target)
-        case (nil, _?): !definition.deletes ? .inStep : pass.mayDelete ? .write(.target) : .skip
+        case (nil, _?): !definition.deletes && !item.isExcluded ? .inStep : pass.mayDelete ? .write(.target) : .skip
         case (nil, nil): .inStep
         }
     }
@@ -168,7 +216,7 @@ struct Reconciler {
         if case .rows = pass.feed, pass.side == .target, present.contains(.source) { return .skip }
         let changed = present.filter { hash(item.rows[$0] ?? [], $0) != item.link?.hashes[$0] }
         guard present.count == 1, let side = present.first else {
-            if changed.isEmpty || isEqual(item) { return .inStep }
+            if changed.isEmpty || isEqual(item) { return item.formerKey == nil ? .inStep : .write(pass.side.other) }
             return changed.count == 1 ? .write(changed[0].other) : try resolved(item)
         }
         guard item.link != nil else { return .write(side.other) }
@@ -184,10 +232,14 @@ struct Reconciler {
         case .target: return .write(.source)
         case .newer:
             // A deleted row has no time, so the change wins.
-            guard let source = item.rows.source else { return .write(.source) }
-            guard let target = item.rows.target, let column = table.watermark else { return .write(.target) }
+            guard item.rows.source != nil else { return .write(.source) }
+            guard item.rows.target != nil, let column = table.watermark else { return .write(.target) }
             let place = try table.place(of: column.name)
-            let texts = [source, target].map { column.comparable($0[place]).text ?? "" }
+            let texts = Side.allCases.map { side in
+                let (own, value) = (table.ends[side].columns[place], item.rows[side]?[place] ?? .null)
+                let instant = value.text.flatMap(Timestamp.init).map(own.description.zone.instant)
+                return instant?.inUTC ?? column.comparable(value).text ?? ""
+            }
             let (left, right) = (texts[0], texts[1])
             let numbers = Double(left).flatMap { first in Double(right).map { (first, $0) } }
             return .write(numbers.map { $0.0 < $0.1 } ?? (left < right) ? .source : .target)
@@ -196,10 +248,14 @@ struct Reconciler {
 
     private func isEqual(_ item: Item) -> Bool {
         guard let source = item.translated.source, let target = item.rows.target else { return false }
+        // The problem of a value that both sides have does not matter, but an expression that fails gives no value.
+        guard item.unresolved.source.isEmpty, item.problems.source == nil || table.definition.map.isEmpty else {
+            return false
+        }
         return source.indices.allSatisfy { isEqual(source[$0], target[$0], at: $0) }
     }
 
-    private func isEqual(_ source: SQLValue, _ target: SQLValue, at place: Int) -> Bool {
+    func isEqual(_ source: SQLValue, _ target: SQLValue, at place: Int) -> Bool {
         func isSame(to side: Side) -> Bool {
             let column = table.ends[side].columns[place]
             return column.comparable(source) == column.comparable(target)
@@ -211,19 +267,22 @@ struct Reconciler {
     func hash(_ row: [SQLValue], _ side: Side) -> String {
         guard definition.isTwoWay else { return "" }
         let parts = zip(table.ends[side].columns, row).compactMap { column, value in
-            column.comparable(value).text.map { "\(column.name.utf8.count):\(column.name)\($0.utf8.count):\($0)" }
+            column.hashText(value).map { "\(column.name.utf8.count):\(column.name)\($0.utf8.count):\($0)" }
         }
         return String(Digest.hexadecimal(Digest.of(Array(parts.sorted().joined().utf8))).prefix(32))
     }
 
     /// How the two rows differ, for a person.
     func difference(_ item: Item) -> String {
-        guard let source = item.translated.source ?? item.rows.source else { return "The source has no such row" }
+        guard let source = item.translated.source else {
+            return item.isExcluded ? "The source's row does not meet 'where'" : "The source has no such row"
+        }
         guard let target = item.rows.target else { return "The target has no such row" }
         func shown(_ value: SQLValue) -> String { value.text.map { quoted($0.prefix(60)) } ?? "null" }
         let places = source.indices.filter { !isEqual(source[$0], target[$0], at: $0) }
+        if places.isEmpty, let former = item.formerKey { return "The \(pass.side.other) spells its key \(former.text)" }
         return places.prefix(8).map { place in
-            let name = table.ends.source.columns[place].name
+            let name = table.ends[table.definition.map.isEmpty ? .source : .target].columns[place].name
             return "\(name) is \(shown(source[place])) in the source and \(shown(target[place])) in the target"
         }.joined(separator: "; ")
     }

@@ -10,20 +10,24 @@ final class SyncRun {
     private let definition: Definition
     private let ledger: Ledger
     private let quarantine: Quarantine
-    private var tables: [TablePair] = []
-    private var logs: [Capture: ChangeLog] = [:]
+    private let tables: [TablePair]
+    private let logs: [Capture: ChangeLog]
+    private let start: Ledger.Batch
     /// How many rows have entered and left the quarantine in this attempt.
     private var moves = (added: 0, released: 0)
     private var writtenBack = 0
+    /// By table: how many rows wait for a later pass, and how many of them have already been counted as written.
+    private var waiting: [String: (rows: Int, counted: Int)] = [:]
 
     init(_ definition: Definition) throws {
         (self.definition, quarantine, ledger) = (definition, Quarantine(definition), try Ledger(definition))
+        let preparation = try Preparation(definition, ledger)
+        (tables, logs, start) = (preparation.tables, preparation.logs, try preparation.commit())
     }
 
     func run() throws -> JSONValue {
-        let start = try prepare()
         if definition.only == nil {
-            if definition.mode != .changes || start.state.compared < start.state.generation { try compare(from: start) }
+            if definition.mode != .changes || start.state.compared < start.state.generation { try compare() }
             if definition.mode == .changes { try readLogs() }
         }
         try retryQuarantine()
@@ -41,84 +45,14 @@ final class SyncRun {
         return .object(result)
     }
 
-    // MARK: Preparing
-
-    /// Creates what is missing, and finds out whether all rows must be compared.
-    private func prepare() throws -> Ledger.Batch {
-        let sessions = try ledger.sessions
-        tables = try TablePair.all(of: definition, in: sessions)
-        if definition.drift == .add, tables.contains(where: { !$0.unmapped.isEmpty }) {
-            for table in tables { try SchemaDrift.addColumns(of: table, in: sessions.target) }
-            tables = try TablePair.all(of: definition, in: sessions)
-        }
-        for side in definition.isTwoWay ? Side.allCases : [.target] {
-            for table in tables { try sessions[side].requireTransactions(for: table.ends[side].table.name) }
-        }
-        try Quarantine.create(in: sessions.target)
-        try SyncState.create(definition.name, sessions.target)
-        if tables.contains(where: \.isLinked) { try Links.create(in: sessions.target) }
-        var missing: [(log: ChangeLog, side: Side, end: Endpoint)] = []
-        for side in definition.capturedSides {
-            for table in tables {
-                let (capture, end) = (Capture(side: side, table: table.definition.names[side]), table.ends[side])
-                let log = try capture.log(of: definition, in: sessions)
-                logs[capture] = log
-                if try !log.isInstalled(on: end.table, key: end.key, in: sessions[side]) {
-                    missing.append((log, side, end))
-                }
-            }
-        }
-        if definition.mode == .changes { try SourceState.create(definition.owner, sessions.source) }
-        // The need to compare is stored before the triggers exist, so that a crash cannot lose it.
-        let start = try ledger.commit(acceptsRestore: definition.action == .repair) { sessions, batch in
-            try adopt(into: &batch.state, sessions)
-            if !missing.isEmpty || definition.action == .repair && !batch.progress.isPrepared {
-                batch.state.generation += 1
-            }
-            batch.progress.isPrepared = true
-        }
-        for (log, side, end) in missing {
-            try log.install(on: end.table, key: end.key, notifies: false, in: ledger.sessions[side])
-        }
-        let obsolete = start.state.captures.filter { logs[$0] == nil }
-        guard !obsolete.isEmpty else { return start }
-        for capture in obsolete {
-            try capture.log(of: definition, in: ledger.sessions).remove(in: ledger.sessions[capture.side])
-        }
-        return try ledger.commit { _, batch in batch.state.captures.removeAll(where: obsolete.contains) }
-    }
-
-    /// Checks the tables and the arguments against those of the last run, and stores them.
-    private func adopt(into state: inout SyncState, _ sessions: Sessions) throws {
-        try SchemaDrift.check(tables, stored: definition.action == .repair ? nil : state.schemas, definition)
-        let schemas = Dictionary(uniqueKeysWithValues: tables.map { ($0.id, SchemaDrift.Schema($0)) })
-        for table in tables where table.isLinked {
-            guard let old = state.schemas[table.id], old.keys != schemas[table.id]?.keys else { continue }
-            throw JobFailure.invalid(
-                "The key of \(quoted(table.id)) has changed, so the stored pairs of rows are void. "
-                    + "Change it back, or start again after 'thalweg sync remove'"
-            )
-        }
-        let words = tables.map { "\($0.id) \($0.watermark?.name ?? "") \($0.references.map(\.place))" }.sorted()
-        let settings = "\(definition.mode) \(definition.deletes) \(definition.isTwoWay) " + words.joined(separator: " ")
-        if settings != state.settings || schemas != state.schemas {
-            // The comparison finds the problems that remain.
-            if state.schemas.contains(where: { schemas[$0.key]?.keys != $0.value.keys }) {
-                try quarantine.clear(in: sessions.target)
-            }
-            (state.settings, state.schemas) = (settings, schemas)
-            state.generation += 1
-        }
-        state.captures += Capture.all(of: definition).filter { [known = state.captures] in !known.contains($0) }
-    }
-
     // MARK: Finding rows
 
     /// Reads the tables, whole or from their watermarks on.
-    private func compare(from start: Ledger.Batch) throws {
+    private func compare() throws {
         let state = start.state
         var plan = Ledger.Progress.Plan(generation: state.generation)
-        if let earlier = start.progress.plan, earlier.generation == state.generation {
+        let earlier = start.progress.comparison.flatMap { $0.generation == state.generation ? $0 : nil }
+        if let earlier {
             plan = earlier
         } else {
             let source = try ledger.sessions.source
@@ -132,14 +66,17 @@ final class SyncRun {
         }
         let passes = Pass.comparing(tables, definition, starts: plan.starts)
         for (index, pass) in passes.enumerated().dropFirst(plan.pass) {
+            let isFollowUp = pass.stage == .completing || pass.isPruning
+            guard !isFollowUp || earlier != nil || waiting[pass.table.id]?.rows ?? 0 > 0 else { continue }
             try run(pass, from: index == plan.pass ? plan.after : nil) { [plan] next, progress in
-                progress.plan = plan
-                progress.plan?.pass = next == nil ? index + 1 : index
-                progress.plan?.after = next
+                progress.comparison = plan
+                progress.comparison?.pass = next == nil ? index + 1 : index
+                progress.comparison?.after = next
             }
         }
         try ledger.commit { _, batch in
             guard batch.state.generation == plan.generation else { return }
+            if batch.state.compared < plan.generation { batch.state.comparedAt = Clock.now }
             (batch.state.compared, batch.state.watermarks) = (plan.generation, plan.watermarks)
         }
     }
@@ -157,7 +94,8 @@ final class SyncRun {
         // A further round fetches parents that were committed during the first, and clears the echo of writes.
         for _ in 1...3 {
             let before = (moves.added, writtenBack)
-            for pass in passes(tables, mayDelete: false) + passes(tables.reversed(), mayDelete: true) {
+            let deleting = passes(tables.reversed(), mayDelete: true)
+            for pass in Pass.staged(writing: passes(tables, mayDelete: false), deleting: deleting) {
                 guard try !pass.page(after: nil, size: 1, for: reconciler(pass, ledger.sessions)).rows.isEmpty else {
                     continue
                 }
@@ -175,14 +113,13 @@ final class SyncRun {
             if let only = definition.only { entries.removeAll { !$0.matches(only) } }
             guard isDue || entries.contains(where: { $0.retryAt <= Clock.now }) else { return }
             let before = moves.released
-            for table in tables {
-                for side in Side.allCases {
+            let passes = tables.flatMap { table in
+                Side.allCases.compactMap { side -> Pass? in
                     let keys = entries.filter { $0.table == table.id && $0.place.side == side }.map(\.place.key)
-                    if !keys.isEmpty {
-                        try run(Pass(table: table, side: side, feed: .quarantine(keys), mayDelete: true))
-                    }
+                    return keys.isEmpty ? nil : Pass(table: table, side: side, feed: .quarantine(keys), mayDelete: true)
                 }
             }
+            for pass in Pass.staged(writing: passes) { try run(pass) }
             guard moves.released > before else { return }
             isDue = true
         }
@@ -200,42 +137,50 @@ final class SyncRun {
     {
         var isRetry = false
         if case .quarantine = pass.feed { isRetry = true }
-        var (deleted, allowed) = (0, Int.max)
-        if pass.mayDelete, definition.deletes, !isRetry, definition.maxDeletePercent < 100 {
+        var (deleted, allowed, visited) = (0, Int.max, 0)
+        if pass.mayDelete, definition.deletes || pass.table.filter != nil, !isRetry, definition.maxDeletePercent < 100 {
             let survey = try pass.survey(definition, ledger.sessions, links: Links(definition))
             if survey.differenceCount == 0, case .orphans = pass.feed { return }
             allowed = try deleteLimit(of: pass.table, for: survey.tally.deleted, areGone: false)
         }
         try pass.walk(from: start, limit: definition.batchSize) { last, size in
-            var (next, outcome, added) = (Key?.none, Outcome(), 0)
+            var (page, outcome, added) = (Pass.Page(rows: []), Outcome(), 0)
             let batch = try ledger.commit { sessions, batch in
                 var reconciler = reconciler(pass, sessions)
                 let entries = try quarantine.entries(in: sessions.target)
                 for entry in entries where entry.table == pass.table.id { reconciler.held[entry.place] = entry }
                 reconciler.room = definition.maxQuarantined - entries.count
-                let page = try pass.page(after: last, size: size, for: reconciler)
-                (next, outcome) = (page.next, try reconciler.reconcile(page.rows))
+                page = try pass.page(after: last, size: size, for: reconciler)
+                outcome = try reconciler.reconcile(page.rows)
                 // More may have been deleted since they were counted.
                 let total = deleted + outcome.tally.deleted
                 if total > allowed { allowed = try deleteLimit(of: pass.table, for: total, areGone: true) }
                 added = outcome.problems.count { reconciler.held[$0.place] == nil }
                 try quarantine.record(outcome, held: reconciler.held, isRetry: isRetry, in: sessions.target)
                 if case .log(let log) = pass.feed {
-                    if pass.side == .target { try log.delete(page.entries, in: sessions.target) }
-                    if pass.side == .source { batch.handled = (log, page.entries) }
+                    let handled = page.entries.filter { !outcome.postponed.contains($0.key) }
+                    if pass.side == .target { try log.delete(handled, in: sessions.target) }
+                    if pass.side == .source { batch.handled = (log, handled) }
                 }
-                if outcome.tally.written > 0 || !page.entries.isEmpty { batch.hasEffect = true }
+                if outcome.tally.written > 0 || !page.entries.isEmpty || !outcome.journal.isEmpty {
+                    batch.hasEffect = true
+                }
                 batch.journal += outcome.journal
+                if pass.stage == .completing { outcome.discount(upTo: waiting[pass.table.id]?.counted ?? 0) }
                 batch.progress.tally.add(outcome.tally)
-                note(next, &batch.progress)
+                note(page.next, &batch.progress)
             }
-            deleted += outcome.tally.deleted
+            (deleted, visited) = (deleted + outcome.tally.deleted, visited + page.visited)
             moves = (moves.added + added, moves.released + outcome.released.count)
             writtenBack += outcome.tally.writes.source.total
+            let (rows, counted) = waiting[pass.table.id] ?? (0, 0)
+            waiting[pass.table.id] = (rows + outcome.postponed.count, counted + outcome.partlyWritten)
             let tally = batch.progress.tally
             definition.attempt.progress("\(pass.table.id): \(tally.written) rows written, \(tally.unchanged) unchanged")
-            return next
+            return page.next
         }
+        guard pass.stage == .first, !pass.isPruning else { return }
+        try pass.check(visited: visited - (pass.mayDelete ? deleted : 0), definition, ledger.sessions)
     }
 
     /// - Throws: `TOO_MANY_DELETES` if `count` exceeds it.
@@ -243,8 +188,7 @@ final class SyncRun {
         // Counting a large table is slow.
         guard count > Self.harmlessDeletes else { return Self.harmlessDeletes }
         let sessions = try ledger.sessions
-        let sides: [Side] = definition.isTwoWay ? Side.allCases : [.target]
-        let present = try sides.map { try table.ends[$0].count(in: sessions[$0]) }.max() ?? 0
+        let present = try definition.writtenSides.map { try table.ends[$0].count(in: sessions[$0]) }.max() ?? 0
         let rows = present + (areGone ? count : 0)
         let limit = max(Self.harmlessDeletes, rows * definition.maxDeletePercent / 100)
         guard count > limit else { return limit }

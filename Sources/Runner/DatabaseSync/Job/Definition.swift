@@ -15,6 +15,9 @@ struct Definition: Sendable {
         let key: [String]?
         /// Empty for all columns.
         let columns: [Sides<String>]
+        let filter: String?
+        /// Target columns and their expressions.
+        let map: [(name: String, value: String)]
         let generatedKey: String?
         let match: [String]
         let references: [(name: String, value: String)]
@@ -38,6 +41,8 @@ struct Definition: Sendable {
     let action: Action
     let mode: Mode
     let lag: Duration
+    let compareEvery: Duration?
+    let zeroDatesAsNull: Bool
     let deletes: Bool
     let maxDeletePercent: Int
     let maxQuarantined: Int
@@ -50,6 +55,7 @@ struct Definition: Sendable {
     var attempt: Attempt { databases.target.attempt }
     /// One session then serves both sides, because SQLite has a single writer.
     var isOneDatabase: Bool { databases.source.connection == databases.target.connection }
+    var writtenSides: [Side] { isTwoWay ? Side.allCases : [.target] }
     /// The sides whose changes are recorded by triggers.
     var capturedSides: [Side] { isTwoWay ? Side.allCases : mode == .changes ? [.source] : [] }
 
@@ -59,8 +65,8 @@ struct Definition: Sendable {
             throw JobFailure.invalid("'with.from' and 'with.to' are required")
         }
         databases = Sides(
-            source: try Database(in: from, context).readingCommitted,
-            target: try Database(in: to, context).readingCommitted
+            source: try Database(in: from, context).copyingRows,
+            target: try Database(in: to, context).copyingRows
         )
         if let list = try with.objects("tables") {
             guard from["table"] == nil, to["table"] == nil, SyncJob.perTable.allSatisfy({ with[$0.name] == nil }) else {
@@ -81,6 +87,8 @@ struct Definition: Sendable {
         self.isTwoWay = isTwoWay
         mode = try with.text("mode").flatMap(Mode.init) ?? (isTwoWay ? .changes : .full)
         lag = try with.duration("lag") ?? .zero
+        compareEvery = try with.duration("compareEvery")
+        zeroDatesAsNull = try with.flag("zeroDatesAsNull")
         deletes = try with.flag("deletes")
         maxDeletePercent = try with.requiredInteger("maxDeletePercent")
         maxQuarantined = try with.requiredInteger("maxQuarantined")
@@ -114,6 +122,9 @@ struct Definition: Sendable {
                 return "Set 'watermark' to a column of \(quoted(table.names.source)) that grows with every change"
             }
             if table.watermark != nil, mode != .watermark, !isTwoWay { return "'watermark' needs 'mode: watermark'" }
+            if isTwoWay, table.filter != nil || !table.map.isEmpty {
+                return "A two-way sync cannot have 'where' or 'map', because they have no way back"
+            }
             if table.generatedKey == nil, !table.match.isEmpty { return "'match' needs 'generatedKey'" }
         }
         return nil
@@ -125,6 +136,7 @@ extension Definition.Table {
         names = Sides(source: from, target: to ?? from)
         key = try with.texts("key")
         columns = try with.pairs("columns").map { Sides(source: $0.value, target: $0.name) }
+        (filter, map) = (try with.text("where"), try with.pairs("map"))
         generatedKey = try with.text("generatedKey")
         match = try with.texts("match") ?? []
         references = try with.pairs("references")

@@ -43,8 +43,12 @@ struct Inspection {
         for table in tables { try table.checkKeys(in: sessions.source) }
         let hasLinks = try sessions.target.describe(Links.table) != nil
         var total = Outcome()
-        for pass in Pass.comparing(tables, definition) {
-            total.add(try pass.survey(definition, sessions, links: Links(definition, exist: hasLinks)))
+        var respelled: [String: Set<Key>] = [:]
+        for pass in Pass.comparing(tables, definition) where pass.stage != .completing && pass.stage != .unlinking {
+            let links = Links(definition, exist: hasLinks)
+            let outcome = try pass.survey(definition, sessions, links: links, sparing: respelled[pass.table.id] ?? [])
+            respelled[pass.table.id, default: []].formUnion(outcome.respelled)
+            total.add(outcome)
         }
         var result = total.tally.json
         result.set("name", .string(definition.name))

@@ -31,6 +31,8 @@ extension SyncJob {
     static let perTable: [JobArgument] = [
         JobArgument("key", .list(.text), "The source's columns that identify a row. Default: its primary key."),
         JobArgument("columns", .map(.text), "The source column for each target column. Default: all, by name."),
+        JobArgument("where", .expression, "The source rows to copy. A row that no longer meets it leaves the target."),
+        JobArgument("map", .map(.expression), "For a target column, an expression on the source row."),
         JobArgument("generatedKey", .text, "The target's key column, if the target numbers its rows itself."),
         JobArgument("match", .list(.text), "With `generatedKey`: source columns that recognise an existing row."),
         JobArgument(
@@ -52,6 +54,12 @@ extension SyncJob {
             "Up to 100 tables, each with `from`, `to` and the arguments from `key` to `watermark`."
         ),
         JobArgument("lag", .duration, "How late a watermark may be committed.", default: .string("PT5M")),
+        JobArgument(
+            "compareEvery",
+            .duration,
+            "With `changes` or `watermark`: a run compares all rows if the last comparison is so old."
+        ),
+        JobArgument("zeroDatesAsNull", .boolean, "Whether dates like 0000-00-00 become null.", default: .bool(false)),
         JobArgument("deletes", .boolean, "Whether rows are deleted.", default: .bool(false)),
         JobArgument(
             "maxDeletePercent",

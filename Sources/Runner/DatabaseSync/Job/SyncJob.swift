@@ -10,7 +10,7 @@ package import JobKit
 package enum SyncJob: BuiltInJob {
     package static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
         let definition = try await Definition(with, job: context.cluster.checkpoint().jobName, context)
-        return try await onDatabaseThread {
+        return try await onDatabaseThread(context.attempt) {
             switch definition.action {
             case .status: try Inspection(definition).status()
             case .verify: try Inspection(definition).verify()

@@ -17,6 +17,10 @@ struct SyncState: Codable, Equatable {
     var schemas: [String: SchemaDrift.Schema] = [:]
     var watermarks: [String: Watermark] = [:]
     var captures: [Capture] = []
+    /// By `Clock`: when `compared` last caught up.
+    var comparedAt: Int64?
+    /// What `ChangeLog.layout` has last said of each table.
+    var layouts: [String: String]?
     var lastRun: Int64?
     var lastTally: Tally?
 

@@ -4,7 +4,7 @@ import JSON
 /// A column, and when two values are the same to it. Databases spell the same value differently.
 struct Column {
     let description: ColumnDescription
-    private let dialect: Dialect
+    let dialect: Dialect
     private let isPadded: Bool
     private let isUUID: Bool
 
@@ -24,7 +24,43 @@ struct Column {
     func parameter(_ value: SQLValue) -> SQL {
         // PostgreSQL would refuse a number that is too large for the column, instead of finding nothing.
         if case .integer = value, kind == .integer, dialect == .postgres { return "cast(\(value) as bigint)" }
+        if description.isSingle(in: dialect) {
+            // As a double, 0.1 is not equal to the 0.1 of such a column.
+            guard dialect == .mysql else { return "cast(\(value) as real)" }
+            return "\((try? description.stored(value, in: dialect)) ?? value)"
+        }
+        // The same holds for the 300ths of a second that this type has.
+        if dialect == .sqlServer, description.baseType == "datetime" { return "cast(\(fitted(value)) as datetime)" }
         return "\(fitted(value))"
+    }
+
+    /// MySQL sorts these by the positions of their labels, but compares them with a text by the alphabet.
+    private var isSortedByPosition: Bool { dialect == .mysql && ["enum", "set"].contains(description.baseType) }
+
+    /// An expression whose values are in the order that `order by` gives the column.
+    var position: SQL { isSortedByPosition ? "cast(\(name: name) as unsigned)" : "\(name: name)" }
+
+    /// A parameter for a value that `position` has given.
+    func positionParameter(_ value: SQLValue) -> SQL {
+        // A column of SQLite can hold values of any type, which must not be converted.
+        isSortedByPosition || dialect == .sqlite && kind != .float ? "\(value)" : parameter(value)
+    }
+
+    /// The rows at such a position, and those after it.
+    func conditions(around value: SQLValue) -> (at: SQL, after: SQL) {
+        guard isSortedByPosition, description.baseType == "enum", let place = value.integer, place > 0 else {
+            return ("\(position) = \(positionParameter(value))", "\(position) > \(positionParameter(value))")
+        }
+        // An index serves only for equality with the column itself.
+        let later = stride(from: Int(place) + 1, through: description.type.ranges(of: "','").count + 1, by: 1)
+        let list = later.map { String($0) }.joined(separator: ", ")
+        return ("\(name: name) = \(raw: String(place))", list.isEmpty ? "1 = 0" : "\(name: name) in (\(raw: list))")
+    }
+
+    /// Whether it is a date of MySQL without a day or a month.
+    func isZeroDate(_ value: SQLValue) -> Bool {
+        guard [.date, .timestamp, .zonedTimestamp].contains(kind), let text = value.text else { return false }
+        return text.dropFirst(4).hasPrefix("-00-") || text.dropFirst(7).hasPrefix("-00")
     }
 
     /// The value as this column would hold it, in one spelling. The database still finds its row by it.
@@ -32,11 +68,15 @@ struct Column {
         if case .integer = value, kind == .integer { return value }
         switch fitted(value) {
         case .boolean(let flag): return .integer(flag ? 1 : 0)
+        case .number(let text) where description.isSingle(in: dialect):
+            return Self.number(Float(text).flatMap { $0.isFinite ? String($0) : nil } ?? text)
         case .number(let text): return Self.number(text)
         case .text(let text) where [.integer, .decimal, .float].contains(kind) && JSONNumber(text: text) != nil:
             return Self.number(text)
         case .text(let text) where isPadded: return .text(Self.trimmed(text, " "))
         case .text(let text) where isUUID: return .text(text.lowercased())
+        // MySQL pads the times that are negative or longer than a day.
+        case .time(let text) where dialect != .sqlite: return .text(Self.withoutTrailingZeros(text))
         case .date(let text), .time(let text), .timestamp(let text), .json(let text): return .text(text)
         case let other: return other
         }
@@ -58,9 +98,19 @@ struct Column {
         }
     }
 
+    /// What the hashes of a two-way sync are made of. The stored ones have MySQL's bits as bytes.
+    func hashText(_ value: SQLValue) -> String? {
+        guard kind == .integer, description.baseType == "bit", let number = value.text.flatMap({ UInt64($0) }) else {
+            return comparable(value).text
+        }
+        let size = ((Int(description.type.filter(\.isNumber)) ?? 64) + 7) / 8
+        return SQLValue.blob(withUnsafeBytes(of: number.bigEndian) { Array($0.suffix(size)) }).text
+    }
+
     /// Whether a key that is copied to the other column can be found here again by what that column holds.
     func survivesCopy(to other: Column) -> Bool {
         guard kind == other.kind, isPadded == other.isPadded, isUUID == other.isUUID else { return false }
+        if kind == .timestamp, description.zone != other.description.zone { return false }
         if dialect == other.dialect, description.type == other.description.type { return true }
         return [.integer, .text, .blob].contains(kind)
     }

@@ -23,25 +23,48 @@ struct Endpoint {
     let table: TableDescription
     let dialect: Dialect
     let key: [Column]
-    /// Without the key, in the same order on both sides.
+    /// Without the key. The paired ones come first, in the same order on both sides; then the source has those that
+    /// only expressions read, and the target those that they fill.
     let columns: [Column]
 
     // MARK: Reading
 
+    /// The key's columns in the order of their index.
+    private var order: [Column] {
+        let index = table.uniqueKeys.first { Set($0) == Set(key.names) } ?? key.names
+        return index.compactMap { name in key.first { $0.name == name } }
+    }
+
     /// The next rows in the order of their keys.
+    ///
+    /// - Returns: also the position to continue after; nil at the end.
     func scan(after last: Key?, where filter: SQL?, limit: Int, _ reading: Reading, in session: any DatabaseSession)
-        throws -> [Row]
+        throws -> (rows: [Row], next: Key?)
     {
         let conditions = [filter, last.map(isAfter)].compactMap { $0 }.map { condition -> SQL in "(\(condition))" }
         let clause: SQL = conditions.isEmpty ? "" : "where \(SQL(joining: conditions, with: " and "))"
+        let clauses: SQL = "\(clause) order by \(names: order.names) \(dialect.limit(limit))"
         var bytes = 0
-        return try select("\(clause) order by \(names: key.names) \(dialect.limit(limit))", reading, &bytes, session)
+        let (rows, end) = try select(clauses, reading, also: order.map(\.position), &bytes, session)
+        return (rows, rows.count < limit ? nil : Key(end))
     }
 
     /// The rows with these keys.
-    func rows(_ keys: [Key], _ reading: Reading, in session: any DatabaseSession) throws -> [Key: [SQLValue]] {
-        let found = try rows(where: key, isOneOf: keys, reading, in: session)
-        return Dictionary(found.lazy.map { ($0.key, $0.values ?? []) }) { first, _ in first }
+    ///
+    /// - Parameter isLenient: whether a key that this table could not hold is simply not found. In PostgreSQL that
+    ///   works only outside a transaction.
+    func rows(_ keys: [Key], _ reading: Reading, isLenient: Bool = false, in session: any DatabaseSession) throws
+        -> [Key: [SQLValue]]
+    {
+        do {
+            let found = try rows(where: key, isOneOf: keys, reading, in: session)
+            return Dictionary(found.lazy.map { ($0.key, $0.values ?? []) }) { first, _ in first }
+        } catch let error as DatabaseError where error.kind == .data && isLenient {
+            guard keys.count > 1 else { return [:] }
+            return try keys.chunks(of: (keys.count + 1) / 2).reduce(into: [:]) { all, half in
+                try all.merge(rows(half, reading, isLenient: true, in: session)) { first, _ in first }
+            }
+        }
     }
 
     /// It may return more, such as rows that differ in case only.
@@ -50,36 +73,49 @@ struct Endpoint {
     {
         var bytes = 0
         let conditions = Self.range(of: keys, columns).map { [$0] } ?? Self.conditions(for: keys, columns)
-        return try conditions.flatMap { try select("where \($0)", reading, &bytes, session) }
+        return try conditions.flatMap { try select("where \($0)", reading, &bytes, session).rows }
     }
 
-    func count(in session: any DatabaseSession) throws -> Int {
-        Int(try session.value("select count(*) from \(table.name)").integer ?? 0)
+    func count(where filter: SQL? = nil, in session: any DatabaseSession) throws -> Int {
+        let clause: SQL = filter.map { "where \($0)" } ?? ""
+        return Int(try session.value("select count(*) from \(table.name) \(clause)").integer ?? 0)
     }
 
-    private func select(_ clauses: SQL, _ reading: Reading, _ bytes: inout Int, _ session: any DatabaseSession) throws
-        -> [Row]
-    {
+    /// - Returns: also the values of `extras` in the last row.
+    private func select(
+        _ clauses: SQL,
+        _ reading: Reading,
+        also extras: [SQL] = [],
+        _ bytes: inout Int,
+        _ session: any DatabaseSession
+    ) throws -> (rows: [Row], extras: [SQLValue]) {
         let names = reading == .keys ? key.names : key.names + columns.names
+        let labelled = extras.enumerated().map { place, extra -> SQL in "\(extra) as \(name: "thalweg_\(place)")" }
+        let list = SQL(joining: ["\(names: names)"] + labelled)
         let lock: SQL = dialect == .postgres ? "for no key update" : dialect == .mysql ? "for update" : ""
-        let ending: SQL = reading == .lockedRows ? lock : ""
-        let cursor = try session.query("select \(names: names) from \(table.name) \(clauses) \(ending)")
-        var rows: [Row] = []
+        let cursor = try session.query(
+            "select \(list) from \(table.name) \(clauses) \(reading == .lockedRows ? lock : "")"
+        )
+        var (rows, last) = ([Row](), [SQLValue]())
         while let values = try cursor.next() {
             guard bytes <= BatchTooLarge.bytes else { throw BatchTooLarge() }
             for value in values { bytes += value.size }
-            rows.append(Row(key: key.key(values), values: reading == .keys ? nil : Array(values[key.count...])))
+            let others = reading == .keys ? nil : Array(values[key.count..<names.count])
+            rows.append(Row(key: key.key(values), values: others))
+            last = values
         }
-        return rows
+        return (rows, last.suffix(extras.count))
     }
 
     private func isAfter(_ last: Key) -> SQL {
-        let values = zip(key, last.values).map { $0.parameter($1) }
-        if dialect == .postgres || dialect == .sqlite { return "(\(names: key.names)) > (\(SQL(joining: values)))" }
+        if dialect == .postgres || dialect == .sqlite {
+            return
+                "(\(names: order.names)) > (\(SQL(joining: zip(order, last.values).map { $0.positionParameter($1) })))"
+        }
         // Other databases cannot compare rows, or use no index for it.
-        let alternatives = values.indices.map { place -> SQL in
-            let equal = (0..<place).map { earlier -> SQL in "\(name: key[earlier].name) = \(values[earlier]) and " }
-            return "(\(SQL(joining: equal, with: ""))\(name: key[place].name) > \(values[place]))"
+        let parts = zip(order, last.values).map { $0.conditions(around: $1) }
+        let alternatives = parts.indices.map { place -> SQL in
+            "(\(SQL(joining: parts[..<place].map(\.at) + [parts[place].after], with: " and ")))"
         }
         return SQL(joining: alternatives, with: " or ")
     }
@@ -127,24 +163,38 @@ struct Endpoint {
     ///
     /// - Returns: the key that the database has given it.
     func insertNumbered(_ values: [SQLValue], in session: any DatabaseSession) throws -> Key {
-        let fitted = try zip(columns, values).map { try $0.description.fit($1, in: dialect) }
-        let (insert, row): (SQL, SQL) = (
-            "insert into \(table.name) (\(names: columns.names))", "values (\(values: fitted))"
-        )
-        let query: SQL
-        if session.product.hasPrefix("MySQL") {
-            try session.execute("\(insert) \(row)")
-            query = "select nullif(last_insert_id(), 0)"
-        } else if dialect == .sqlServer {
-            query = "\(insert) output inserted.\(name: key[0].name) \(row)"
-        } else {
-            query = "\(insert) \(row) returning \(name: key[0].name)"
-        }
-        let value = try session.value(query)
+        let writer = try TableWriter(table, columns: columns.names, key: [])
+        let value = try writer.insert(values, returning: key[0].description, in: session)
         guard !value.isNull else {
             throw JobFailure.invalid("The database has not generated a value for the key \(quoted(key[0].name))")
         }
         return key.key([value])
+    }
+
+    /// Gives a row another key, which the database takes for the same.
+    func respell(_ old: Key, as new: Key, in session: any DatabaseSession) throws {
+        let changed = key.indices.filter { old.values[$0] != new.values[$0] }
+        let changes = changed.map { place -> SQL in
+            "\(name: key[place].name) = \(key[place].parameter(new.values[place]))"
+        }
+        let update: SQL = "update \(table.name) set \(SQL(joining: changes)) where \(Self.condition(for: old, key))"
+        do {
+            try session.execute(update)
+        } catch let error as DatabaseError where error.kind == .data && dialect == .mysql {
+            // InnoDB refuses this for a row with children, although they refer to it just as well afterwards.
+            try session.execute("set foreign_key_checks = 0")
+            let result = Result { try session.execute(update) }
+            try session.execute("set foreign_key_checks = 1")
+            _ = try result.get()
+        }
+    }
+
+    /// Sets some columns of these rows to null.
+    func clear(_ columns: [Column], of keys: [Key], in session: any DatabaseSession) throws {
+        let changes = SQL(joining: columns.map { "\(name: $0.name) = null" })
+        for condition in Self.conditions(for: keys, key) {
+            try session.execute("update \(table.name) set \(changes) where \(condition)")
+        }
     }
 
     func delete(_ keys: [Key], in session: any DatabaseSession) throws {

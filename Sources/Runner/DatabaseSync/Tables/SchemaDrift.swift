@@ -14,7 +14,12 @@ enum SchemaDrift {
         init(_ table: TablePair) {
             let ends = table.ends
             for column in ends.source.key + ends.source.columns { types[column.name] = column.description.type }
-            keys = Sides(source: ends.source.key.names, target: ends.target.key.names)
+            // With another expression it is another key.
+            let targetKey = ends.target.key.map { column in
+                let mapped = table.definition.map.first { ends.target.table.column($0.name) == column.description }
+                return column.name + (mapped.map { " = " + $0.value } ?? "")
+            }
+            keys = Sides(source: ends.source.key.names, target: targetKey)
             columns = Sides(source: ends.source.columns.names, target: ends.target.columns.names)
         }
     }

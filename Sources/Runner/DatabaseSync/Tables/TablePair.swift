@@ -16,6 +16,14 @@ struct TablePair {
     let unmapped: [ColumnDescription]
     /// Whether `Links` says which rows belong together. Otherwise those with equal keys do.
     let isLinked: Bool
+    /// From each side to the other. Only a two-way sync uses those from the target.
+    let translations: Sides<(key: Translation, row: Translation)>
+    /// The argument `where`, and the places of its inputs.
+    let filter: (expression: RowExpression, places: [Int])?
+    /// How many of `Endpoint.columns` are paired.
+    private let pairedCount: Int
+    /// The foreign keys of each side that may refer to rows which are written later.
+    var late = Sides<[LateReference]>(source: [], target: [])
     /// Places in `Endpoint.columns`.
     private(set) var match: [Int] = []
     private(set) var references: [Reference] = []
@@ -24,54 +32,34 @@ struct TablePair {
     var id: String { definition.id }
     var hasOwnKeys: Bool { definition.generatedKey != nil }
 
-    /// Parents come before their children, and otherwise the definition's order holds.
+    var hasLateReferences: Bool { !late.source.isEmpty || !late.target.isEmpty }
+
+    /// In the order in which they are written.
     static func all(of definition: Definition, in sessions: Sessions) throws -> [TablePair] {
-        let pairs = try definition.tables.map { try TablePair($0, isTwoWay: definition.isTwoWay, sessions) }
-        var rest = try pairs.map { try $0.withReferences(among: pairs) }
-        var ordered: [TablePair] = []
-        while !rest.isEmpty {
-            let next = rest.firstIndex { child in !rest.contains { $0.id != child.id && child.depends(on: $0) } }
-            ordered.append(rest.remove(at: next ?? 0))
-        }
-        return ordered
+        let pairs = try definition.tables.map { try TablePair($0, of: definition, sessions) }
+        return try TableOrder(pairs.map { try $0.withReferences(among: pairs) }, writing: definition.writtenSides)
+            .tables
     }
 
-    private init(_ definition: Definition.Table, isTwoWay: Bool, _ sessions: Sessions) throws {
-        let source = try sessions.source.existingTable(TableName(definition.names.source))
-        let target = try sessions.target.existingTable(TableName(definition.names.target))
-        let sourceKey = try source.keyColumns(definition.key)
-        let generated = try definition.generatedKey.map(target.existingColumn)
-        var mapping = try definition.columns.map {
-            Sides(source: try source.existingColumn($0.source), target: try target.existingColumn($0.target))
-        }
-        var unmapped: [ColumnDescription] = []
-        for column in source.columns where definition.columns.isEmpty {
-            if let other = target.column(column.name) {
-                let isComputed = other.isComputed || isTwoWay && column.isComputed
-                if !isComputed { mapping.append(Sides(source: column, target: other)) }
-            } else if !sourceKey.contains(column) {
-                unmapped.append(column)
-            }
-        }
-        let targetKey =
-            try generated.map { [$0] }
-            ?? sourceKey.map { column in
-                try mapping.first { $0.source == column }?.target ?? target.existingColumn(column.name)
-            }
-        mapping.removeAll { targetKey.contains($0.target) }
-        func end(_ side: Side, _ table: TableDescription, _ key: [ColumnDescription]) -> Endpoint {
-            let dialect = sessions[side].dialect
-            let columns = mapping.map { Column($0[side], dialect) }
-            return Endpoint(table: table, dialect: dialect, key: key.map { Column($0, dialect) }, columns: columns)
-        }
-        let ends = Sides(source: end(.source, source, sourceKey), target: end(.target, target, targetKey))
-        (self.definition, self.ends, self.unmapped) = (definition, ends, unmapped)
+    private init(_ definition: Definition.Table, of sync: Definition, _ sessions: Sessions) throws {
+        let pairing = try ColumnPairing(definition, of: sync, sessions)
+        let (ends, isTwoWay) = (pairing.ends, sync.isTwoWay)
+        (self.definition, self.ends, unmapped) = (definition, ends, pairing.unmapped)
+        (translations, pairedCount) = (pairing.translations(zeroDatesAsNull: sync.zeroDatesAsNull), pairing.pairs.count)
+        filter = pairing.filter.map { ($0, pairing.places(of: $0)) }
         let keysSurvive = zip(ends.source.key, ends.target.key).allSatisfy { $0.survivesCopy(to: $1) }
-        isLinked = isTwoWay || generated != nil || !keysSurvive
-        match = try definition.match.map { try place(of: $0) }
+        isLinked = isTwoWay || definition.generatedKey != nil || !keysSurvive || pairing.hasComputedKey
+        let source = ends.source.table
+        match = try definition.match.map { name in
+            // A column that `map` fills has only the target's name.
+            let mapped = ends.target.columns[pairedCount...].firstIndex {
+                $0.name == ends.target.table.column(name)?.name
+            }
+            return try mapped ?? place(of: name)
+        }
         watermark = try definition.watermark.map { Column(try source.existingColumn($0), sessions.source.dialect) }
         if isTwoWay, let watermark { _ = try place(of: watermark.name) }
-        guard generated != nil else { return }
+        guard hasOwnKeys else { return }
         for side in isTwoWay ? Side.allCases : [.target] {
             let end = ends[side]
             guard end.key.count == 1, end.key[0].description.hasDefault, !end.columns.isEmpty else {
@@ -86,7 +74,7 @@ struct TablePair {
     /// Where a source column is among those that are copied.
     func place(of name: String) throws -> Int {
         let column = try ends.source.table.existingColumn(name)
-        guard let place = ends.source.columns.firstIndex(where: { $0.name == column.name }) else {
+        guard let place = ends.source.columns[..<pairedCount].firstIndex(where: { $0.name == column.name }) else {
             throw JobFailure.invalid("The column \(quoted(name)) must be one of those that are copied, and not the key")
         }
         return place
@@ -109,7 +97,7 @@ struct TablePair {
             guard let parent = pairs.first(where: { $0.hasOwnKeys && $0.ends.source.table.isParent(in: foreign) }),
                 parent.ends.source.key.names
                     == foreign.parentColumns.map({ parent.ends.source.table.column($0)?.name }),
-                (ends.source.columns.names + (hasOwnKeys ? [] : ends.source.key.names)).contains(column)
+                (ends.source.columns.names[..<pairedCount] + (hasOwnKeys ? [] : ends.source.key.names)).contains(column)
             else { continue }
             parents.append((column, parent))
         }
@@ -129,11 +117,16 @@ struct TablePair {
         return pair
     }
 
-    private func depends(on parent: TablePair) -> Bool {
-        references.contains { $0.parentID == parent.id }
-            || Side.allCases.contains { side in
-                ends[side].table.foreignKeys.contains(where: parent.ends[side].table.isParent)
+    /// The target's columns that keep fewer digits than the source's.
+    var roundingColumns: [String] {
+        zip(ends.source.columns[..<pairedCount], ends.target.columns).filter { source, target in
+            guard source.kind != .integer, source.kind != .boolean, source.kind != .date else { return false }
+            if target.description.isSingle(in: target.dialect) {
+                return !source.description.isSingle(in: source.dialect)
             }
+            if target.kind == .date { return source.kind == .timestamp || source.kind == .zonedTimestamp }
+            return target.description.scale.map { $0 < source.description.scale ?? 7 } ?? false
+        }.map(\.1.name)
     }
 
     /// Reading in the order of a key that is empty or repeated would skip rows.
@@ -169,7 +162,7 @@ extension TableDescription {
         return key
     }
 
-    fileprivate func isParent(in foreign: ForeignKey) -> Bool {
+    func isParent(in foreign: ForeignKey) -> Bool {
         let schemas = [name.schema, foreign.parent.schema].compactMap { $0 }
         return name.name.lowercased() == foreign.parent.name.lowercased() && schemas.first == schemas.last
     }

@@ -7,17 +7,17 @@ package struct Database: Sendable {
     ]
 
     package let connection: Connection
-    private let context: JobContext
+    package let context: JobContext
     private let driver: any DatabaseType.Type
-    private var readsCommitted = false
+    private var options: SessionOptions
 
     package var attempt: Attempt { context.attempt }
+    package var zone: ConnectionZone { options.zone }
 
-    /// The same database, where each statement sees all earlier commits. Under MariaDB's default, it would not see
-    /// those that its transaction has waited for.
-    package var readingCommitted: Database {
+    /// The same database, for sessions that run only Thalweg's own statements.
+    package var copyingRows: Database {
         var copy = self
-        copy.readsCommitted = true
+        copy.options.copiesRows = true
         return copy
     }
 
@@ -27,6 +27,7 @@ package struct Database: Sendable {
             throw JobFailure("CONNECTION", text, isFinal: true)
         }
         (self.connection, self.context, self.driver) = (connection, context, driver)
+        options = SessionOptions(zone: try ConnectionZone(of: connection, context))
     }
 
     /// The database of the argument `connection`.
@@ -41,10 +42,12 @@ package struct Database: Sendable {
     /// Blocks. It checks `--allow-host` and `--allow-folder`.
     package func open() throws -> any DatabaseSession {
         try attempt.check()
-        let session = try driver.open(connection, context)
-        if readsCommitted, session.dialect == .mysql {
-            try session.execute("set session transaction isolation level read committed")
-        }
-        return session
+        return try driver.open(connection, options, context)
     }
+}
+
+struct SessionOptions: Sendable {
+    let zone: ConnectionZone
+    /// Server settings that would change or hide a value are then turned off. A user's statements may rely on them.
+    var copiesRows = false
 }

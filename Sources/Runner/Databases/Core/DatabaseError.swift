@@ -28,9 +28,9 @@ package struct DatabaseError: Error, Sendable, CustomStringConvertible {
     init(state: String, _ message: String) {
         let kind: Kind =
             switch (state.prefix(2), state) {
-            case ("21", "21000"), ("22", _), ("23", _), ("44", _), (_, "P0001"), (_, "45000"): .data
-            // A placeholder without a value.
-            case (_, "08P01") where message.hasPrefix("bind message"): .statement
+            case ("21", "21000"), ("22", _), ("23", _), ("44", _), ("P0", _), (_, "45000"): .data
+            // A row that is too large for an index.
+            case (_, "54000"): .data
             case ("08", _), (_, "57P01"), (_, "57P02"), (_, "57P03"), (_, "25P03"): .connectionLost
             case ("40", _), ("53", _), ("58", _), (_, "55P03"), (_, "57014"), (_, "HYT00"), (_, "HYT01"): .retryable
             case ("28", _): .login

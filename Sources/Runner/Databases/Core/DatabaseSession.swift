@@ -17,11 +17,12 @@ package enum TransactionMode: Sendable {
 /// One open connection to a database. It closes, and rolls back, when it is released.
 ///
 /// Every call blocks, so a session belongs in `onDatabaseThread`. Calls throw `DatabaseError`, or `JobFailure.stopped`
-/// once the attempt is stopped or its lease is over, also in the middle of a statement. The session's time zone is UTC.
+/// once the attempt is stopped or its lease is over, also in the middle of a statement.
 package protocol DatabaseSession: AnyObject {
     var dialect: Dialect { get }
     /// Like `PostgreSQL 15.4`.
     var product: String { get }
+    var zone: ConnectionZone { get }
 
     /// Runs one statement.
     ///
@@ -164,10 +165,28 @@ extension Attempt {
 }
 
 /// Runs blocking database work on a thread of its own. A `DatabaseError` becomes the job's failure.
-package func onDatabaseThread<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
-    do {
-        return try await onOwnThread(work)
-    } catch let error as DatabaseError {
-        throw error.failure
+///
+/// A driver can wait for a silent server without end. So a thread that outlives its attempt is left behind; it can
+/// start no further statement, and ends when its connection does.
+package func onDatabaseThread<Value: Sendable>(_ attempt: Attempt, _ work: @escaping @Sendable () throws -> Value)
+    async throws -> Value
+{
+    let (results, sink) = AsyncStream<Result<Value, any Error>>.makeStream()
+    Task.detached {
+        do {
+            sink.yield(.success(try await onOwnThread(work)))
+        } catch {
+            sink.yield(.failure((error as? DatabaseError)?.failure ?? error))
+        }
     }
+    let guardian = Task.detached {
+        while (try? attempt.check()) != nil { try await Task.sleep(for: .milliseconds(500)) }
+        // Time to cancel the statement, and to clean up.
+        try await Task.sleep(for: .seconds(5))
+        sink.yield(.failure(JobFailure.stopped))
+    }
+    defer { guardian.cancel() }
+    // In a task of its own, because the cancellation of this one would end the wait at once.
+    let result = await Task.detached { await results.first { _ in true } }.value
+    return try (result ?? .failure(JobFailure.stopped)).get()
 }

@@ -86,6 +86,12 @@ package enum SQLValue: Sendable {
         self = .blob(Array(data))
     }
 
+    /// The number that up to eight bytes spell, the highest first.
+    init(bits: [UInt8]) {
+        let number = bits.reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
+        self = Int64(exactly: number).map { .integer($0) } ?? .number(String(number))
+    }
+
     /// A number as a driver prints it, which may lack the zero before the point, or be padded with zeros.
     init(numeral text: String) {
         let isNegative = text.utf8.first == UInt8(ascii: "-")

@@ -11,7 +11,7 @@ package struct TableWriter: Sendable {
     package let columns: [ColumnDescription]
     /// Empty for plain inserts.
     package let key: [String]
-    private let keyPlaces: [Int]
+    let keyPlaces: [Int]
 
     /// Fewer rows than this are not worth a temporary table.
     private static let bulkRows = 100
@@ -38,7 +38,8 @@ package struct TableWriter: Sendable {
     }
 
     var names: [String] { columns.map(\.name) }
-    private var others: [String] { names.filter { !key.contains($0) } }
+    /// The columns that an update sets. SQL Server cannot change an identity.
+    private var others: [String] { columns.filter { !key.contains($0.name) && !$0.isIdentity }.map(\.name) }
 
     /// Writes all rows or throws; call it in a transaction. Of several rows with one key, the last counts.
     package func write(_ rows: [[SQLValue]], in session: any DatabaseSession) throws {
@@ -59,6 +60,11 @@ package struct TableWriter: Sendable {
     }
 
     private func send(_ prepared: Prepared, in session: any DatabaseSession) throws {
+        try transmit(prepared, in: session)
+        try advanceSequences(past: prepared.rows, in: session)
+    }
+
+    private func transmit(_ prepared: Prepared, in session: any DatabaseSession) throws {
         let (rows, dialect) = (prepared.rows, session.dialect)
         if let text = prepared.copyText, try session.copy(text, with: self) { return }
         guard canWriteSets(in: dialect) else {
@@ -72,9 +78,10 @@ package struct TableWriter: Sendable {
             while list.count < most, let row = rest.first {
                 bytes += row.reduce(0) { $0 + $1.size }
                 guard list.isEmpty || bytes <= Self.statementLimit.bytes else { break }
-                list.append("(\(values: rest.removeFirst()))")
+                list.append("(\(values(rest.removeFirst(), in: dialect)))")
             }
-            try session.execute(statement(from: "values \(SQL(joining: list, with: ","))", in: dialect))
+            let statement = statement(from: "values \(SQL(joining: list, with: ","))", in: dialect)
+            try session.execute(columns.contains(where: \.isIdentity) ? allowingIdentity(statement) : statement)
         }
     }
 
@@ -83,17 +90,20 @@ package struct TableWriter: Sendable {
     /// - Parameters:
     ///   - prepared: what `prepare` has made of the rows, if it has.
     ///   - refused: gets the index of each other row, in order. It may throw to end the search.
+    /// - Returns: how many rows were merged with another; see `mergedCount`.
     func write(
         _ rows: [[SQLValue]],
         prepared: Prepared?,
         in session: any DatabaseSession,
         refused: (Int, DatabaseError) throws -> Void
-    ) throws {
-        var ranges = rows.isEmpty ? [] : [rows.indices]
+    ) throws -> Int {
+        var (ranges, merged) = (rows.isEmpty ? [] : [rows.indices], 0)
         while let range = ranges.popLast() {
             let ready = range == rows.indices ? prepared : nil
             let error = try session.refusal {
-                try send(ready ?? prepare(Array(rows[range]), in: session.dialect), in: session)
+                let part = try ready ?? prepare(Array(rows[range]), in: session.dialect)
+                try send(part, in: session)
+                merged += try range.count - part.rows.count + mergedCount(part.rows, in: session)
             }
             guard let error else { continue }
             if range.count == 1 {
@@ -103,6 +113,7 @@ package struct TableWriter: Sendable {
                 ranges += [middle..<range.upperBound, range.lowerBound..<middle]
             }
         }
+        return merged
     }
 
     private func lastOfEachKey(_ rows: [[SQLValue]]) throws -> [[SQLValue]] {
@@ -141,6 +152,23 @@ package struct TableWriter: Sendable {
         SQL(joining: names.map(piece), with: separator)
     }
 
+    /// SQL Server gives each column of `values` one type, and cannot convert a null of another type to it.
+    private func values(_ row: [SQLValue], in dialect: Dialect) -> SQL {
+        guard dialect == .sqlServer else { return "\(values: row)" }
+        let cells = zip(row, columns).map { value, column -> SQL in
+            guard value.isNull else { return "\(value)" }
+            // The 18 digits of a plain decimal could push others out of the common type.
+            return column.kind == .decimal ? "cast(null as decimal(1))" : "cast(null as \(name: column.baseType))"
+        }
+        return SQL(joining: cells)
+    }
+
+    /// In one batch, because the setting ends with the scope of a statement that has parameters.
+    private func allowingIdentity(_ statement: SQL) -> SQL {
+        let end: SQL = key.isEmpty ? ";" : ""
+        return "set identity_insert \(table.name) on; \(statement)\(end) set identity_insert \(table.name) off"
+    }
+
     private func insert(in dialect: Dialect) -> SQL {
         guard dialect == .postgres else { return "insert into \(table.name) (\(names: names))" }
         return "insert into \(table.name) as t (\(names: names)) overriding system value"
@@ -152,7 +180,8 @@ package struct TableWriter: Sendable {
         guard !key.isEmpty else { return insert }
         switch dialect {
         case .mysql:
-            let changes = each(others.isEmpty ? key : others) { "\(name: $0) = values(\(name: $0))" }
+            let nothing = each(key) { "\(name: $0) = \(name: $0)" }
+            let changes = others.isEmpty ? nothing : each(others) { "\(name: $0) = values(\(name: $0))" }
             return "\(insert) on duplicate key update \(changes)"
         case .sqlServer, .standard:
             let changes = each(others) { "\(name: $0) = s.\(name: $0)" }
@@ -186,7 +215,7 @@ package struct TableWriter: Sendable {
         if try key.isEmpty || session.rows("select 1 from \(table.name) where \(match)").isEmpty {
             try session.execute("\(insert(in: session.dialect)) values (\(values: row))")
         } else if !others.isEmpty {
-            let values = row.indices.filter { !keyPlaces.contains($0) }.map { row[$0] }
+            let values = others.compactMap(names.firstIndex).map { row[$0] }
             try session.execute("update \(table.name) set \(SQL.pairs(others, values, with: ", ")) where \(match)")
         }
     }

@@ -7,7 +7,7 @@ package struct Timestamp {
     /// With its point and without trailing zeros.
     private var fraction: ArraySlice<UInt8> = []
     /// In seconds east of UTC.
-    private var offset: Int?
+    var offset: Int?
 
     package init?(_ text: String) {
         var bytes = Array(text.utf8)
@@ -49,9 +49,37 @@ package struct Timestamp {
     package var text: String { inUTC + (offset == nil ? "" : "Z") }
 
     /// Without a zone. A time without an offset is taken to be in UTC.
-    package var inUTC: String {
-        let seconds = offset ?? 0
-        return String(decoding: (seconds == 0 ? local : shifted(by: -seconds)) + fraction, as: UTF8.self)
+    package var inUTC: String { reading(at: 0) }
+
+    /// What a clock shows that is so many seconds ahead of UTC.
+    func reading(at other: Int) -> String {
+        let seconds = other - (offset ?? 0)
+        return String(decoding: (seconds == 0 ? local : shifted(by: seconds)) + fraction, as: UTF8.self)
+    }
+
+    /// Like `text`, with at most so many digits after the point.
+    func text(scale: Int, truncates: Bool) -> String {
+        guard fraction.count > scale + 1 else { return text }
+        var digits = Array(fraction.dropFirst().prefix(scale))
+        let carries = !truncates && fraction[fraction.startIndex + scale + 1] >= 53 && Numeral.increment(&digits)
+        while digits.last == 48 { digits.removeLast() }
+        var rounded = self
+        rounded.fraction = digits.isEmpty ? [] : [UInt8(ascii: ".")] + digits[...]
+        return rounded.reading(at: carries ? 1 : 0) + (offset == nil ? "" : "Z")
+    }
+
+    /// Seconds since 1970, as if the offset were zero.
+    var localSeconds: Int {
+        var parts = tm()
+        (parts.tm_year, parts.tm_mon, parts.tm_mday) = (field(0, 4) - 1_900, field(5) - 1, field(8))
+        (parts.tm_hour, parts.tm_min, parts.tm_sec) = (field(11), field(14), field(17))
+        return timegm(&parts)
+    }
+
+    /// The numbers from the year to the second, and the nanoseconds.
+    var parts: (fields: [Int32], nanoseconds: Int) {
+        let digits = (fraction.dropFirst() + [UInt8](repeating: 48, count: 9)).prefix(9)
+        return ([field(0, 4)] + [5, 8, 11, 14, 17].map { field($0) }, Self.number(digits))
     }
 
     private static func number(_ digits: ArraySlice<UInt8>) -> Int { digits.reduce(0) { $0 * 10 + Int($1 - 48) } }
@@ -72,11 +100,10 @@ package struct Timestamp {
     }
 
     private func shifted(by seconds: Int) -> [UInt8] {
-        func padded(_ number: Int32, _ count: Int = 2) -> Substring { ("000" + String(number)).suffix(count) }
-        var parts = tm()
-        (parts.tm_year, parts.tm_mon, parts.tm_mday) = (field(0, 4) - 1_900, field(5) - 1, field(8))
-        (parts.tm_hour, parts.tm_min, parts.tm_sec) = (field(11), field(14), field(17))
-        var moment = timegm(&parts) + seconds
+        func padded(_ number: Int32, _ count: Int = 2) -> String {
+            String(repeating: "0", count: max(0, count - String(number).count)) + String(number)
+        }
+        var (parts, moment) = (tm(), localSeconds + seconds)
         gmtime_r(&moment, &parts)
         let date = "\(padded(parts.tm_year + 1_900, 4))-\(padded(parts.tm_mon + 1))-\(padded(parts.tm_mday))"
         return Array("\(date)T\(padded(parts.tm_hour)):\(padded(parts.tm_min)):\(padded(parts.tm_sec))".utf8)

@@ -6,19 +6,25 @@ import ProcessKit
 /// A type of connection that leads to a database.
 protocol DatabaseType: ConnectionType {
     /// Blocks. It must check what the runner allows.
-    static func open(_ connection: Connection, _ context: JobContext) throws -> any DatabaseSession
+    static func open(_ connection: Connection, _ options: SessionOptions, _ context: JobContext) throws
+        -> any DatabaseSession
 }
 
 extension DatabaseType {
     static func testByOpening(_ context: JobContext) async throws -> (works: Bool, detail: String) {
         guard let connection = context.attempt.connection else { return (false, "there is no connection") }
-        return (true, try await onDatabaseThread { "connected to \(try open(connection, context).product)" })
+        return try await onDatabaseThread(context.attempt) {
+            let session = try Database(connection, context).open()
+            let warning = try? session.zoneWarning()
+            return (true, "connected to \(session.product)" + (warning.map { ". Warning: \($0)" } ?? ""))
+        }
     }
 
     /// What the settings of all database servers have in common.
     static func serverProblem(_ settings: JSONObject, _ secrets: JSONObject, known: [String], modes: [String])
         -> String?
     {
+        let known = known + ["timeZone"]
         if let other = settings.keys.first(where: { !known.contains($0) }) {
             return "The setting '\(other)' is unknown. Use only \(known.joined(separator: ", "))"
         }
@@ -35,7 +41,7 @@ extension DatabaseType {
         if settings["ca"] != nil, settings["sslmode"]?.stringValue?.hasPrefix("verify") != true {
             return "The setting 'ca' has no effect with this 'sslmode'. Set sslmode=verify-full"
         }
-        return nil
+        return ConnectionZone.problem(in: settings)
     }
 }
 

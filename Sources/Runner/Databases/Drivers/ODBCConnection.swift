@@ -9,7 +9,7 @@ package enum ODBCConnection: ConnectionType, DatabaseType {
     package static let name = "odbc"
     package static let summary = """
         the settings driver (a name from odbcinst.ini), host, port, sslmode (prefer, require or verify-full) and ca, \
-        or else dsn (a name from odbc.ini); database and user; and the secret password.
+        or else dsn (a name from odbc.ini); database, user and timeZone; and the secret password.
         """
 
     /// The drivers whose keywords for the server's address are known, by a part of their library's name.
@@ -52,7 +52,9 @@ package enum ODBCConnection: ConnectionType, DatabaseType {
         try await testByOpening(context)
     }
 
-    static func open(_ connection: Connection, _ context: JobContext) throws -> any DatabaseSession {
+    static func open(_ connection: Connection, _ options: SessionOptions, _ context: JobContext) throws
+        -> any DatabaseSession
+    {
         let (odbc, settings) = (try ODBCLibrary(), connection.settings)
         let authorities = try AuthorityFile(for: connection, context.allowances)
         defer { withExtendedLifetime(authorities) {} }
@@ -72,7 +74,7 @@ package enum ODBCConnection: ConnectionType, DatabaseType {
             let escaped: [UInt8] = password.utf8.flatMap { $0 == UInt8(ascii: "}") ? [$0, $0] : [$0] }
             text += "PWD={\(String(decoding: escaped, as: UTF8.self))};"
         }
-        let session = try ODBCSession(text, odbc, speaksUTF8: family == .mariaDB, context.attempt)
+        let session = try ODBCSession(text, odbc, speaksUTF8: family == .mariaDB, options, context.attempt)
         // This driver goes on without TLS if the server has none.
         if family == .mariaDB, settings["sslmode"] ?? "prefer" != "prefer",
             try session.rows("show session status like 'Ssl_version'").first?.last?.text?.isEmpty ?? true

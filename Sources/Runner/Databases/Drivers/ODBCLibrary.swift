@@ -22,6 +22,7 @@ struct ODBCLibrary {
     let rowCount: @convention(c) (Handle, Out<Int>) -> Int16
     let numResultCols: @convention(c) (Handle, Out<Int16>) -> Int16
     let describeCol: @convention(c) (Handle, UInt16, Buffer, Int16, Buffer, Out<Int16>, Buffer, Buffer, Buffer) -> Int16
+    let colAttribute: @convention(c) (Handle, UInt16, UInt16, Buffer, Int16, Buffer, Buffer) -> Int16
     let getData: @convention(c) (Handle, UInt16, Int16, Buffer, Int, Out<Int>) -> Int16
     let disconnect, fetch, moreResults, cancel: @convention(c) (Handle) -> Int16
     let columns: @convention(c) (Handle, Text, Int16, Text, Int16, Text, Int16, Text, Int16) -> Int16
@@ -47,6 +48,7 @@ struct ODBCLibrary {
         rowCount = try library.function("SQLRowCount")
         numResultCols = try library.function("SQLNumResultCols")
         describeCol = try library.function("SQLDescribeColW")
+        colAttribute = try library.function("SQLColAttributeW")
         getData = try library.function("SQLGetData")
         disconnect = try library.function("SQLDisconnect")
         fetch = try library.function("SQLFetch")

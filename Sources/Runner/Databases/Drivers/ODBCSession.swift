@@ -21,43 +21,12 @@ final class ODBCSession: DatabaseSession {
         }
     }
 
-    /// Reads a temporary table of MySQL, whose first column numbers the rows.
-    private final class Pages: RowCursor {
-        private(set) var columns: [String] = []
-        private let session: ODBCSession
-        private var page: any RowCursor
-        private var (start, last): (Int64, Int64) = (0, 0)
-
-        init(_ session: ODBCSession) throws {
-            (self.session, page) = (session, try Self.page(after: 0, session))
-            columns = Array(page.columns.dropFirst())
-        }
-
-        private static func page(after last: Int64, _ session: ODBCSession) throws -> any RowCursor {
-            try session.query("select * from thalweg_rows where thalweg_row > \(.integer(last)) order by 1 limit 1000")
-        }
-
-        func next() throws -> [SQLValue]? {
-            if let row = try page.next() {
-                last = row[0].integer ?? last
-                return Array(row.dropFirst())
-            }
-            guard last > start else { return nil }
-            (start, page) = (last, try Self.page(after: last, session))
-            return try next()
-        }
-    }
-
-    /// MySQL's errors whose SQLSTATE says too little.
-    private static let mysqlKinds: [(kind: DatabaseError.Kind, codes: [Int32])] = [
-        (.data, [1_264, 1_265, 1_292, 1_364, 1_366, 3_819]), (.retryable, [1_021, 1_114, 1_205, 1_317]),
-        (.connectionLost, [1_040, 1_053, 1_927, 2_002, 2_003, 2_005, 2_006, 2_013, 2_026]), (.login, [1_044, 1_049]),
-    ]
     private static let dialects: KeyValuePairs<String, Dialect> = [
         "MariaDB": .mysql, "MySQL": .mysql, "Microsoft SQL Server": .sqlServer, "PostgreSQL": .postgres,
     ]
 
     let attempt: Attempt
+    let options: SessionOptions
     let odbc: ODBCLibrary
     /// MariaDB's driver cuts a text in UTF-16 off at the first NUL, so it gets UTF-8.
     let speaksUTF8: Bool
@@ -67,12 +36,17 @@ final class ODBCSession: DatabaseSession {
     private var connection: ODBCLibrary.Handle?
     private var isInTransaction = false
     /// MySQL drops the connection when a statement is larger.
-    private var packetLimit = Int.max
+    var packetLimit = Int.max
+    /// The offset that a MySQL session has in place of its zone; nil if it has the zone.
+    var fixedOffset: Int?
     private weak var statement: ODBCStatement?
     private let watchdog = Watchdog()
 
-    init(_ connectionString: String, _ odbc: ODBCLibrary, speaksUTF8: Bool, _ attempt: Attempt) throws {
-        (self.odbc, self.speaksUTF8, self.attempt) = (odbc, speaksUTF8, attempt)
+    var zone: ConnectionZone { options.zone }
+
+    init(_ address: String, _ odbc: ODBCLibrary, speaksUTF8: Bool, _ options: SessionOptions, _ attempt: Attempt) throws
+    {
+        (self.odbc, self.speaksUTF8, self.options, self.attempt) = (odbc, speaksUTF8, options, attempt)
         dialect = speaksUTF8 ? .mysql : .standard
         _ = odbc.allocHandle(1, nil, &environment)
         // The version of ODBC, and the time limit for logging in.
@@ -80,18 +54,14 @@ final class ODBCSession: DatabaseSession {
         _ = odbc.allocHandle(2, environment, &connection)
         guard let connection else { throw JobFailure.unsupported("unixODBC cannot be initialised") }
         _ = odbc.setConnectAttr(connection, 103, 10, 0)
-        let text = ODBCLibrary.wide(connectionString)
+        let text = ODBCLibrary.wide(address)
         try check(odbc.driverConnect(connection, nil, text, ODBCLibrary.terminated, nil, 0, nil, 0))
         let name = ODBCLibrary.text { odbc.getInfo(connection, 17, $0, 2_048, nil) }
         product = name + " " + ODBCLibrary.text { odbc.getInfo(connection, 18, $0, 2_048, nil) }
         dialect = Self.dialects.first { name.hasPrefix($0.key) }?.value ?? dialect
         ThreadGroup().start("odbc-watchdog") { [watchdog] in watchdog.watch(attempt) }
-        if dialect == .postgres { _ = try execute("set timezone = 'UTC'") }
-        // Outside strict mode, MySQL changes values that do not fit.
-        if dialect == .mysql {
-            _ = try execute("set time_zone = '+00:00', sql_mode = concat(@@sql_mode, ',STRICT_ALL_TABLES')")
-            packetLimit = try value("select @@max_allowed_packet").integer.map { Int($0) } ?? .max
-        }
+        if dialect == .postgres { _ = try execute(SQL(raw: "set timezone = '\(zone.name)'")) }
+        if dialect == .mysql { try configureMySQL() }
     }
 
     deinit {
@@ -113,7 +83,7 @@ final class ODBCSession: DatabaseSession {
         // MariaDB's driver reports a statement that has failed with this error as a success with a warning.
         guard code < 0 || found.code == 1_265 else { return }
         try attempt.check()
-        if dialect == .mysql, let kind = Self.mysqlKinds.first(where: { $0.codes.contains(found.code) })?.kind {
+        if dialect == .mysql, let kind = kind(ofMySQLError: found.code) {
             throw DatabaseError(kind, found.message, state: found.state)
         }
         throw DatabaseError(state: found.state, found.message)
@@ -142,7 +112,7 @@ final class ODBCSession: DatabaseSession {
     // MARK: Statements
 
     private func start(_ sql: SQL) throws -> ODBCStatement {
-        let (text, values) = try (dialect == .mysql ? sql.castingDecimals : sql).rendered(in: dialect)
+        let (text, values) = try sql.adapted(to: dialect).rendered(in: dialect)
         guard values.count <= Int(Int16.max) else {
             throw DatabaseError(.statement, "A statement can have at most \(Int16.max) parameters")
         }
@@ -167,20 +137,16 @@ final class ODBCSession: DatabaseSession {
     }
 
     func execute(_ sql: SQL) throws -> Int { try start(sql).finish() }
-    func query(_ sql: SQL) throws -> any RowCursor { try start(sql) }
+
+    func query(_ sql: SQL) throws -> any RowCursor {
+        let started = try start(sql)
+        // MySQL has no results after one without columns.
+        if dialect != .mysql { try started.skipCounts() }
+        return started
+    }
 
     func stream(_ sql: SQL) throws -> any RowCursor {
-        // MariaDB's driver would fetch the whole result at once.
-        if dialect == .mysql {
-            do {
-                // At a higher level the copy would lock the rows that it reads.
-                _ = try execute("set session transaction isolation level read committed")
-                _ = try execute("create temporary table thalweg_rows (thalweg_row serial) \(sql)")
-                return try Pages(self)
-            } catch let error as DatabaseError where error.kind == .statement || error.kind == .login {
-                attempt.note("The driver holds all rows in memory, as they cannot go into a temporary table: \(error)")
-            }
-        }
+        if dialect == .mysql, let pages = try temporaryCopy(of: sql) { return pages }
         try begin(.snapshot)
         return try query(sql)
     }
@@ -211,14 +177,18 @@ final class ODBCSession: DatabaseSession {
 }
 
 extension SQL {
-    /// MySQL would calculate with a bound decimal as a double.
-    fileprivate var castingDecimals: SQL {
+    /// Works around what a server makes of ODBC's parameters.
+    func adapted(to dialect: Dialect) -> SQL {
         var result: SQL = ""
         for part in parts {
-            if case .value(.number(let text)) = part, let (digits, scale) = SQLValue.precision(of: text), digits <= 65,
-                scale <= 30
+            // MySQL would calculate with a bound decimal as a double.
+            if dialect == .mysql, case .value(.number(let text)) = part,
+                let (digits, scale) = SQLValue.precision(of: text), digits <= 65, scale <= 30
             {
                 result += "cast(\(.number(text)) as decimal(65,\(raw: String(scale))))"
+            } else if dialect == .sqlServer, case .value(.null) = part {
+                // A bound null has a type, and SQL Server cannot convert each type to every other.
+                result += "null"
             } else {
                 result.parts.append(part)
             }

@@ -7,6 +7,8 @@ final class ODBCStatement: RowCursor {
         static let bytes: Int16 = -2
         static let int64: Int16 = -25
         static let double: Int16 = 8
+        static let date: Int16 = 91
+        static let timestamp: Int16 = 93
     }
 
     private struct Parameter {
@@ -19,6 +21,8 @@ final class ODBCStatement: RowCursor {
 
     private(set) var columns: [String] = []
     private var types: [Int16] = []
+    /// MySQL's own names, for the types that ODBC's codes do not tell apart.
+    private var typeNames: [String] = []
     private let session: ODBCSession
     /// Nil once it is closed.
     private var handle: ODBCLibrary.Handle?
@@ -76,6 +80,19 @@ final class ODBCStatement: RowCursor {
             }
             columns.append(name)
             types.append(type)
+            let isUnclear = session.dialect == .mysql && [.blob, .timestamp].contains(ODBCLibrary.kind(of: type))
+            let lookUp = {
+                ODBCLibrary.text { self.session.odbc.colAttribute(handle, place + 1, 14, $0, 2_048, nil, nil) }
+            }
+            typeNames.append(isUnclear ? lookUp().lowercased() : "")
+        }
+    }
+
+    /// Moves on to the first result that has columns. Triggers and earlier statements report their row counts first.
+    func skipCounts() throws {
+        guard let handle else { return }
+        while columns.isEmpty, try session.run(handle, { session.odbc.moreResults(handle) }) != ODBCLibrary.noData {
+            try describeColumns(handle)
         }
     }
 
@@ -106,15 +123,34 @@ final class ODBCStatement: RowCursor {
                 return Parameter(form: Form.utf8, type: 8, bytes: Array(text.utf8), size: 15)
             }
             return Parameter(form: Form.utf8, type: 3, bytes: Array(text.utf8), size: digits, scale: scale)
-        default:
-            let text = value.text ?? ""
-            guard !session.speaksUTF8 else {
-                return Parameter(form: Form.utf8, type: 12, bytes: Array(text.utf8), size: text.utf8.count)
-            }
-            let units = Array(text.utf16)
-            let bytes = units.withUnsafeBytes { Array($0) }
-            return Parameter(form: Form.utf16, type: units.count > 4_000 ? -10 : -9, bytes: bytes, size: units.count)
+        case .timestamp(let text) where session.dialect == .mysql && text.hasSuffix("Z"):
+            return parameter(text: Timestamp(text).map(session.shown) ?? text)
+        // SQL Server would read a text by the language of the login, and may swap the day and the month.
+        case .date(let text) where session.dialect != .mysql:
+            guard let day = Timestamp(text + "T00:00") else { return parameter(text: text) }
+            return Parameter(form: Form.date, type: Form.date, bytes: Array(Self.structure(day)[..<6]), size: 10)
+        case .timestamp(let text) where session.dialect != .mysql:
+            guard let time = Timestamp(text), time.offset == nil else { return parameter(text: text) }
+            let bytes = Self.structure(time)
+            return Parameter(form: Form.timestamp, type: Form.timestamp, bytes: bytes, size: 27, scale: 7)
+        default: return parameter(text: value.text ?? "")
         }
+    }
+
+    private func parameter(text: String) -> Parameter {
+        guard !session.speaksUTF8 else {
+            return Parameter(form: Form.utf8, type: 12, bytes: Array(text.utf8), size: text.utf8.count)
+        }
+        let units = Array(text.utf16)
+        let bytes = units.withUnsafeBytes { Array($0) }
+        return Parameter(form: Form.utf16, type: units.count > 4_000 ? -10 : -9, bytes: bytes, size: units.count)
+    }
+
+    /// ODBC's `SQL_TIMESTAMP_STRUCT`, with the seven digits that SQL Server has.
+    private static func structure(_ time: Timestamp) -> [UInt8] {
+        let (fields, nanoseconds) = time.parts
+        let start: [UInt8] = fields.map { Int16($0) }.withUnsafeBytes { Array($0) }
+        return start + withUnsafeBytes(of: UInt32(nanoseconds / 100 * 100)) { Array($0) }
     }
 
     // MARK: Rows
@@ -143,7 +179,7 @@ final class ODBCStatement: RowCursor {
             return bytes.withUnsafeBytes { String(decoding: $0.bindMemory(to: UInt16.self), as: UTF16.self) }
         }
         switch kind {
-        case .blob: return .blob(bytes)
+        case .blob: return typeNames[place] == "bit" ? SQLValue(bits: bytes) : .blob(bytes)
         case .boolean: return .boolean(bytes.contains { $0 != 0 })
         case .integer: return Int64(text).map { .integer($0) } ?? SQLValue(numeral: text)
         case .decimal: return SQLValue(numeral: text)
@@ -152,6 +188,8 @@ final class ODBCStatement: RowCursor {
             return SQLValue(numeral: types[place] == 7 ? String(Float(number)) : String(number))
         case .date: return .date(text)
         case .time: return .time(Timestamp("2000-01-01 " + text).map { String($0.text.dropFirst(11)) } ?? text)
+        case .timestamp where typeNames[place] == "timestamp" && !session.zone.isUTC:
+            return Timestamp(text).map { .timestamp(session.instant($0).text) } ?? .text(text)
         case .timestamp, .zonedTimestamp: return Timestamp(text).map { .timestamp($0.text) } ?? .text(text)
         default: return .text(text)
         }

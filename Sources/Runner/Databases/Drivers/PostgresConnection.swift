@@ -6,8 +6,8 @@ package import JobKit
 package enum PostgresConnection: ConnectionType, DatabaseType {
     package static let name = "postgres"
     package static let summary = """
-        the settings host, port, database, user, sslmode (disable, prefer, require, verify-ca or verify-full) and ca \
-        (in PEM), and the secret password.
+        the settings host, port, database, user, sslmode (disable, prefer, require, verify-ca or verify-full), ca \
+        (in PEM) and timeZone, and the secret password.
         """
 
     package static func problem(settings: JSONObject, secrets: JSONObject) -> String? {
@@ -22,7 +22,9 @@ package enum PostgresConnection: ConnectionType, DatabaseType {
         try await testByOpening(context)
     }
 
-    static func open(_ connection: Connection, _ context: JobContext) throws -> any DatabaseSession {
+    static func open(_ connection: Connection, _ options: SessionOptions, _ context: JobContext) throws
+        -> any DatabaseSession
+    {
         let settings = connection.settings
         let (host, port) = (settings["host"] ?? "", Int(settings["port"] ?? "") ?? 5_432)
         try AllowedHosts(context.allowances.hosts).check(host: host, port: port)
@@ -37,10 +39,10 @@ package enum PostgresConnection: ConnectionType, DatabaseType {
             "password": password.isEmpty ? nothing : password, "passfile": nothing, "sslcert": nothing,
             "sslmode": settings["sslmode"] ?? "prefer", "sslrootcert": authorities?.path ?? nothing,
             "gssencmode": "disable", "application_name": "Thalweg", "client_encoding": "UTF8",
-            "connect_timeout": "10", "keepalives_idle": "30", "keepalives_interval": "10", "keepalives_count": "3",
+            "keepalives_idle": "30", "keepalives_interval": "10", "keepalives_count": "3",
             "tcp_user_timeout": "60000",
         ]
-        return try PostgresSession(parameters, context.attempt)
+        return try PostgresSession(parameters, options.zone, context.attempt)
     }
 }
 
@@ -53,9 +55,9 @@ struct PostgresLibrary {
     typealias Release = @convention(c) (Handle) -> Void
     typealias NoticeHandler = @convention(c) (UnsafeMutableRawPointer?, Text?) -> Void
 
-    let connectdbParams: @convention(c) (Texts, Texts, Int32) -> Handle?
+    let connectStartParams: @convention(c) (Texts, Texts, Int32) -> Handle?
     let setNoticeProcessor: @convention(c) (Handle, NoticeHandler, UnsafeMutableRawPointer?) -> Void
-    let setnonblocking: @convention(c) (Handle, Int32) -> Int32
+    let setnonblocking, setErrorVerbosity: @convention(c) (Handle, Int32) -> Int32
     let parameterStatus: @convention(c) (Handle, Text) -> Text?
     let sendQuery: @convention(c) (Handle, Text) -> Int32
     let sendQueryParams:
@@ -72,12 +74,16 @@ struct PostgresLibrary {
     let errorMessage, cmdTuples: @convention(c) (Handle) -> Text?
     let getResult, getCancel, notifies: @convention(c) (Handle) -> Handle?
     let status, transactionStatus, socket, flush, isBusy, consumeInput, setSingleRowMode, resultStatus, nfields: Query
+    let connectPoll, backendPID: Query
     let finish, clear, freeCancel, freemem: Release
 
     init() throws {
         let library = try DynamicLibrary("libpq.so.5", package: "libpq5")
         func find<Function>(_ name: String) throws -> Function { try library.function("PQ" + name) }
-        connectdbParams = try find("connectdbParams")
+        connectStartParams = try find("connectStartParams")
+        connectPoll = try find("connectPoll")
+        backendPID = try find("backendPID")
+        setErrorVerbosity = try find("setErrorVerbosity")
         setNoticeProcessor = try find("setNoticeProcessor")
         setnonblocking = try find("setnonblocking")
         parameterStatus = try find("parameterStatus")

@@ -51,17 +51,25 @@ final class PostgresSession: DatabaseSession {
         }
     }
 
-    private static let settings = """
-        set timezone = 'UTC'; set datestyle = 'ISO'; set intervalstyle = 'iso_8601'; set extra_float_digits = 3; \
-        set bytea_output = 'hex'; set standard_conforming_strings = on
-        """
+    /// PgBouncer keeps these, and the time zone, apart for each client.
+    private static let trackedSettings = ["datestyle = 'ISO'", "standard_conforming_strings = on"]
+    /// Behind a pooler these would reach other clients, so there they are set for each transaction.
+    private static let otherSettings = [
+        "intervalstyle = 'iso_8601'", "extra_float_digits = 3", "bytea_output = 'hex'", "array_nulls = on",
+    ]
+    private static let loginMilliseconds: Int64 = 10_000
 
     let dialect = Dialect.postgres
+    let zone: ConnectionZone
     let attempt: Attempt
     private(set) var product = "PostgreSQL"
     private let pq: PostgresLibrary
     /// Nil once it is unusable.
     private var openHandle: OpaquePointer?
+    /// Whether each transaction may run on another connection to the server.
+    private var isPooled = false
+    /// Whether the open transaction exists only to hold the settings for one query.
+    private var isImplicit = false
 
     private var handle: OpaquePointer {
         get throws {
@@ -70,26 +78,52 @@ final class PostgresSession: DatabaseSession {
         }
     }
 
-    init(_ parameters: KeyValuePairs<String, String>, _ attempt: Attempt) throws {
+    init(_ parameters: KeyValuePairs<String, String>, _ zone: ConnectionZone, _ attempt: Attempt) throws {
         let pq = try PostgresLibrary()
         let keys: [String?] = parameters.map { $0.key } + [nil]
         let values: [String?] = parameters.map { $0.value } + [nil]
-        (self.pq, self.attempt) = (pq, attempt)
-        openHandle = keys.withCStrings { keys in values.withCStrings { pq.connectdbParams(keys, $0, 0) } }
+        (self.pq, self.zone, self.attempt) = (pq, zone, attempt)
+        openHandle = keys.withCStrings { keys in values.withCStrings { pq.connectStartParams(keys, $0, 0) } }
         let handle = try self.handle
-        guard pq.status(handle) == 0 else {
-            // libpq reports no SQLSTATE here.
-            let message = lost().message
-            let isRefused = ["authentication failed", "pg_hba.conf", "does not exist"]
-                .contains { message.firstRange(of: $0) != nil }
-            throw DatabaseError(isRefused ? .login : .connectionLost, message)
-        }
+        try logIn(handle)
         pq.setNoticeProcessor(handle, { _, _ in }, nil)
         _ = pq.setnonblocking(handle, 1)
         product += " " + (pq.parameterStatus(handle, "server_version").map { String(cString: $0) } ?? "")
-        guard pq.sendQuery(handle, Self.settings) == 1 else { throw lost() }
-        try flush()
-        try finish()
+        // A pooler makes up the process id that it announces.
+        isPooled = try value("select pg_backend_pid()").integer != Int64(pq.backendPID(handle))
+        let settings = ["timezone = '\(zone.name)'"] + Self.trackedSettings + (isPooled ? [] : Self.otherSettings)
+        try run(settings.map { "set " + $0 })
+    }
+
+    private func logIn(_ handle: OpaquePointer) throws {
+        let (failed, reading, writing, ready): (Int32, Int32, Int32, Int32) = (0, 1, 2, 3)
+        // Only verbose messages have the SQLSTATE, and the words depend on the server's language.
+        let verbosity = pq.setErrorVerbosity(handle, 2)
+        let end = Attempt.now + Self.loginMilliseconds
+        var step = pq.status(handle) == 1 ? failed : writing
+        while step != ready {
+            guard step != failed else { throw Self.loginFailure(lost().message) }
+            try attempt.check()
+            guard Attempt.now < end else { throw DatabaseError(.connectionLost, "The server does not answer") }
+            var source = pollfd(fd: pq.socket(handle), events: Int16(step == reading ? POLLIN : POLLOUT), revents: 0)
+            if poll(&source, 1, 100) > 0 { step = pq.connectPoll(handle) }
+        }
+        _ = pq.setErrorVerbosity(handle, verbosity)
+    }
+
+    private static func loginFailure(_ verbose: String) -> DatabaseError {
+        func isState(_ word: Substring) -> Bool {
+            word.count == 6 && word.last == ":" && word.first?.isNumber == true
+                && word.dropLast().allSatisfy { $0.isNumber || $0.isUppercase }
+        }
+        let words = verbose.split(separator: " ").prefix { $0 != "LOCATION:" }
+        let state = words.last(where: isState).map { String($0.dropLast()) } ?? ""
+        let message = words.filter { !isState($0) }.joined(separator: " ")
+        // PgBouncer has one state for all its errors, and only English words.
+        let isRefused =
+            state.hasPrefix("28") || state == "3D000" || state == "42501"
+            || state == "08P01" && ["authentication failed", "no such"].contains { message.firstRange(of: $0) != nil }
+        return DatabaseError(isRefused ? .login : .connectionLost, message, state: state)
     }
 
     deinit { close() }
@@ -111,6 +145,18 @@ final class PostgresSession: DatabaseSession {
     }
 
     func query(_ sql: SQL) throws -> any RowCursor {
+        try finish()
+        if isPooled, pq.transactionStatus(try handle) == 0 {
+            try begin(.write)
+            do {
+                try send(sql)
+            } catch {
+                rollback()
+                throw error
+            }
+            isImplicit = true
+            return try Cursor(self)
+        }
         try send(sql)
         return try Cursor(self)
     }
@@ -121,7 +167,8 @@ final class PostgresSession: DatabaseSession {
     }
 
     func begin(_ mode: TransactionMode) throws {
-        _ = try execute(mode == .write ? "begin" : "begin isolation level repeatable read read only")
+        let begin = mode == .write ? "begin" : "begin isolation level repeatable read read only"
+        try run([begin] + (isPooled ? Self.otherSettings.map { "set local " + $0 } : []))
     }
 
     func commit() throws {
@@ -134,6 +181,15 @@ final class PostgresSession: DatabaseSession {
     }
 
     func rollback() { if (try? execute("rollback")) == nil { close() } }
+
+    /// Runs statements without parameters in one round trip.
+    private func run(_ statements: [String]) throws {
+        try attempt.check()
+        try finish()
+        guard pq.sendQuery(try handle, statements.joined(separator: "; ")) == 1 else { throw lost() }
+        try flush()
+        try finish()
+    }
 
     private func send(_ sql: SQL) throws {
         try attempt.check()
@@ -160,6 +216,7 @@ final class PostgresSession: DatabaseSession {
             count = pq.cmdTuples(result).flatMap { Int(String(cString: $0)) } ?? count
             pq.clear(result)
         }
+        if exchange(&isImplicit, with: false) { try run(["end"]) }
         return count
     }
 
@@ -176,11 +233,14 @@ final class PostgresSession: DatabaseSession {
             throw DatabaseError(.statement, "COPY to or from the client is not supported. Use a transform step")
         }
         guard Status.failures.contains(status) else { return result }
-        let fields = "CMD".utf8.map { code in pq.resultErrorField(result, Int32(code)).map { String(cString: $0) } }
+        let fields = "CMDR".utf8.map { code in pq.resultErrorField(result, Int32(code)).map { String(cString: $0) } }
         pq.clear(result)
         guard let state = fields[0] else { throw lost() }
         try finish()
-        throw DatabaseError(state: state, fields[1...].compactMap { $0 }.joined(separator: ". "))
+        let message = fields[1...2].compactMap { $0 }.joined(separator: ". ")
+        // A placeholder without a value has the state of a broken connection.
+        if state == "08P01", fields[3] == "exec_bind_message" { throw DatabaseError(.statement, message, state: state) }
+        throw DatabaseError(state: state, message)
     }
 
     private func flush() throws {
@@ -260,6 +320,7 @@ final class PostgresSession: DatabaseSession {
     // MARK: Notifications
 
     func listen(to channel: String) throws -> Bool {
+        guard !isPooled else { return false }
         _ = try execute("listen \(name: channel)")
         return true
     }

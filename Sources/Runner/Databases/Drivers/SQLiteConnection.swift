@@ -5,23 +5,28 @@ package import JobKit
 /// An SQLite file in an allowed folder.
 package enum SQLiteConnection: ConnectionType, DatabaseType {
     package static let name = "sqlite"
-    package static let summary = "the setting path: a file in an allowed folder, which is created if it is missing."
+    package static let summary = """
+        the settings path (a file in an allowed folder, which is created if it is missing) and timeZone.
+        """
 
     package static func problem(settings: JSONObject, secrets: JSONObject) -> String? {
-        guard settings.keys == ["path"], settings["path"] != .string(""), secrets.isEmpty else {
-            return "An SQLite connection needs the setting 'path', and has no other settings or secrets"
+        guard settings.keys.filter({ $0 != "timeZone" }) == ["path"], settings["path"] != .string(""), secrets.isEmpty
+        else {
+            return "An SQLite connection needs the setting 'path', and takes only 'timeZone' beside it"
         }
-        return nil
+        return ConnectionZone.problem(in: settings)
     }
 
     package static func test(_ context: JobContext) async throws -> (works: Bool, detail: String) {
         let path = context.attempt.connection?.settings["path"] ?? ""
-        let exists = try await onDatabaseThread { try context.folders.locate(path).facts != nil }
+        let exists = try await onDatabaseThread(context.attempt) { try context.folders.locate(path).facts != nil }
         guard exists else { return (true, "the file does not exist yet; the first job creates it") }
         return try await testByOpening(context)
     }
 
-    static func open(_ connection: Connection, _ context: JobContext) throws -> any DatabaseSession {
+    static func open(_ connection: Connection, _ options: SessionOptions, _ context: JobContext) throws
+        -> any DatabaseSession
+    {
         let place = try context.folders.locate(connection.settings["path"] ?? "", isTarget: true)
         if let kind = place.facts?.kind, kind != S_IFREG {
             throw JobFailure.file("open", place.path, kind == S_IFLNK ? ELOOP : kind == S_IFDIR ? EISDIR : EINVAL)
@@ -31,7 +36,7 @@ package enum SQLiteConnection: ConnectionType, DatabaseType {
             throw JobFailure.file("open", place.path)
         }
         defer { free(folder) }
-        return try SQLiteSession(path: String(cString: folder) + "/" + place.name, context.attempt)
+        return try SQLiteSession(path: String(cString: folder) + "/" + place.name, options.zone, context.attempt)
     }
 }
 
@@ -49,19 +54,23 @@ extension SQLiteSession {
             "select name, type, `notnull`, dflt_value, pk, hidden from pragma_table_xinfo(\(name)) where hidden <> 1"
         )
         let keyed = found.filter { $0[4].integer != 0 }.sorted { ($0[4].integer ?? 0) < ($1[4].integer ?? 0) }
+        let loose = try rows(
+            "select c.name from pragma_index_list(\(name)) i, pragma_index_xinfo(i.name) c where c.coll <> 'BINARY'"
+        )
         let columns = found.map { row -> ColumnDescription in
             let (type, isComputed) = (row[1].text ?? "", row[5].integer != 0)
             let isRowID = keyed.count == 1 && row[4].integer == 1 && type.lowercased() == "integer"
-            return ColumnDescription(
+            var column = ColumnDescription(
                 name: row[0].text ?? "",
                 kind: Self.kind(of: type),
                 type: type,
                 isNullable: row[2].integer == 0 && !isRowID,
-                hasDefault: !row[3].isNull || isRowID || isComputed,
-                isComputed: isComputed
+                hasDefault: !row[3].isNull || isRowID || isComputed
             )
+            (column.isComputed, column.comparesLoosely) = (isComputed, loose.contains([row[0]]))
+            return column
         }
-        var result = TableDescription(name: TableName(name: spelling), columns: columns)
+        var result = TableDescription(name: TableName(name: spelling), columns: columns, zone: zone)
         result.primaryKey = keyed.compactMap { $0[0].text }
         result.uniqueKeys = keyed.isEmpty ? [] : [result.primaryKey]
         let keys = try rows(

@@ -63,12 +63,13 @@ final class SQLiteSession: DatabaseSession {
 
     let dialect = Dialect.sqlite
     let product = "SQLite " + String(cString: sqlite3_libversion())
+    let zone: ConnectionZone
     let attempt: Attempt
     private var handle: OpaquePointer?
     private weak var cursor: Cursor?
 
-    init(path: String, _ attempt: Attempt) throws {
-        self.attempt = attempt
+    init(path: String, _ zone: ConnectionZone, _ attempt: Attempt) throws {
+        (self.zone, self.attempt) = (zone, attempt)
         let flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOFOLLOW | SQLITE_OPEN_NOMUTEX
         guard sqlite3_open_v2(path, &handle, flags, nil) == SQLITE_OK else { throw failure() }
         sqlite3_limit(handle, SQLITE_LIMIT_LENGTH, Int32(SQLValue.sizeLimit))
@@ -198,6 +199,9 @@ final class SQLiteSession: DatabaseSession {
             return csqlite_bind_blob_copy(statement, place, bytes, sqlite3_uint64(bytes.count))
         case .number(let text):
             if let whole = Int64(text) { return sqlite3_bind_int64(statement, place, whole) }
+            if text.hasSuffix("9e999"), let infinity = Double(text) {
+                return sqlite3_bind_double(statement, place, infinity)
+            }
             if let number = SQLValue.exactDouble(text) { return sqlite3_bind_double(statement, place, number) }
         default: break
         }

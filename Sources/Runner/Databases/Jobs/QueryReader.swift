@@ -5,6 +5,8 @@ package import Rows
 /// The rows of a query, as the source of `transform`.
 package final class QueryReader: RowReader {
     package let columns: [String]
+    /// Of the times that have no offset.
+    let zone: ConnectionZone
     private let cursor: any RowCursor
     private let layout: Layout
 
@@ -13,14 +15,14 @@ package final class QueryReader: RowReader {
     /// - Parameter from: has `connection`, `query` and `parameters`.
     package init(_ from: JobArguments, _ context: JobContext) throws {
         let session = try Database(in: from, context).open()
-        let query = SQLText(try from.required("query"), in: session.dialect)
+        let query = SQLText(try from.required("query"), in: session)
         do {
             cursor = try session.stream(query.bound(to: from["parameters"]))
         } catch let error as DatabaseError {
             throw error.failure
         }
         columns = try cursor.distinctColumns()
-        layout = Layout(columns)
+        (layout, zone) = (Layout(columns), session.zone)
     }
 
     package func read(into row: Row) throws -> Bool {
@@ -40,7 +42,7 @@ package final class QueryReader: RowReader {
 }
 
 extension Row {
-    fileprivate func add(_ value: SQLValue) {
+    func add(_ value: SQLValue) {
         switch value {
         case .null: endCell(.null)
         case .boolean: add(.boolean, value.text ?? "")

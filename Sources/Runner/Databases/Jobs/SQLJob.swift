@@ -34,7 +34,7 @@ package enum SQLJob: BuiltInJob {
         }
         let database = try Database(in: with, context)
         let name = try with.flag("once") ? try await context.cluster.checkpoint().jobName : nil
-        return try await onDatabaseThread {
+        return try await onDatabaseThread(context.attempt) {
             guard let name else {
                 let session = try database.open()
                 // Some statements, such as VACUUM, cannot run in a transaction.
@@ -51,7 +51,7 @@ package enum SQLJob: BuiltInJob {
 
     private static func perform(_ with: JobArguments, in session: any DatabaseSession) throws -> JSONValue {
         func bound(_ text: String) throws -> SQL {
-            try SQLText(text, in: session.dialect).bound(to: with["parameters"])
+            try SQLText(text, in: session).bound(to: with["parameters"])
         }
         if let query = try with.text("query") { return try result(of: session.query(bound(query))) }
         guard let statements = try with.texts("statements") else {

@@ -5,8 +5,11 @@ import JobKit
 struct SQLText {
     private let bytes: [UInt8]
     private let dialect: Dialect
+    private let zone: ConnectionZone
 
-    init(_ text: String, in dialect: Dialect) { (bytes, self.dialect) = (Array(text.utf8), dialect) }
+    init(_ text: String, in session: any DatabaseSession) {
+        (bytes, dialect, zone) = (Array(text.utf8), session.dialect, session.zone)
+    }
 
     func bound(to parameters: JSONValue?) throws -> SQL {
         var result: SQL = ""
@@ -59,14 +62,19 @@ struct SQLText {
         return (range, "cast(\(bound) as text)")
     }
 
-    /// `{"timestamp": "…"}` is bound in UTC. Given a string, MySQL refuses an offset, and PostgreSQL may ignore it.
+    /// `{"timestamp": "…"}` is bound in the connection's zone. In a string, MySQL refuses an offset, and PostgreSQL
+    /// may ignore it.
     private func parameter(_ value: JSONValue) throws -> SQLValue {
+        if dialect == .sqlServer, let day = value.stringValue, day.utf8.count == 10, Timestamp(day + "T00:00") != nil {
+            return .date(day)
+        }
         guard value.objectValue?.count == 1, let given = value.objectValue?["timestamp"] else { return SQLValue(value) }
         guard let text = given.stringValue else { return given.isNull ? .null : SQLValue(value) }
         guard let moment = Timestamp(text) else {
             throw JobFailure.invalid("\(quoted(text)) is not a timestamp. Write it like 2027-01-31T08:30:00+01:00")
         }
-        return .timestamp(dialect == .mysql ? moment.inUTC : moment.text)
+        let isLocal = dialect == .mysql || dialect == .sqlite && !zone.isUTC
+        return .timestamp(isLocal ? zone.reading(moment) : zone.readingWithOffset(moment))
     }
 
     /// Where a token begins, if it is the last one before a position.

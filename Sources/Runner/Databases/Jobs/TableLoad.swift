@@ -33,6 +33,7 @@ package final class TableLoad {
     private let target: FencedTarget
     /// The reading thread must not touch the target's session.
     private let dialect: Dialect
+    private let zone: ConnectionZone
     private let table: TableDescription
     private let key: [String]
     private let batchSize: Int
@@ -41,13 +42,18 @@ package final class TableLoad {
     /// For rows of the last layout: the writer, and the cell of each of its columns.
     private var mapping: (layout: Layout, writer: TableWriter, cells: [Int])?
     private var recorded: [JSONValue] = []
+    /// How many rows have no row of their own in the table, because another has the same key.
+    private var merged = 0
+
+    /// After `run`.
+    package var mergedCount: Int { Int(target.progress.objectValue?["merged"]?.int64Value ?? 0) }
 
     /// Blocks.
     ///
     /// - Parameter name: is the same in all attempts at the job.
     package init(_ to: JobArguments, _ context: JobContext, name: String) throws {
         let tableName = TableName(try to.required("table"))
-        let target = try FencedTarget(Database(in: to, context), name: name)
+        let target = try FencedTarget(Database(in: to, context).copyingRows, name: name)
         let table = try target.session.existingTable(tableName)
         let key = try (to.texts("key") ?? []).map { try table.existingColumn($0).name }
         guard key.isEmpty || table.isUnique(key) || Set(key) == Set(table.primaryKey) else {
@@ -58,7 +64,7 @@ package final class TableLoad {
         }
         try target.session.requireTransactions(for: table.name)
         (self.target, self.table, self.key, attempt) = (target, table, key, context.attempt)
-        dialect = target.session.dialect
+        (dialect, zone) = (target.session.dialect, target.session.zone)
         batchSize = try to.integer("batchSize") ?? Self.defaultBatchSize
         // Without a key, rows that have been committed cannot be written again if the source changes.
         isAtomic = to["atomic"]?.boolValue ?? key.isEmpty
@@ -75,7 +81,7 @@ package final class TableLoad {
             if hasRejects, flow == nil { noteLostRejects() }
         } else if isAtomic, target.progress.isNull {
             try target.commit(isLast: true) { session in
-                (flow, recorded) = (nil, [])
+                (flow, recorded, merged) = (nil, [], 0)
                 let current = try open()
                 _ = try current.resume(at: RowFlow.Position(.null))
                 flow = current
@@ -88,6 +94,9 @@ package final class TableLoad {
             try load(current) { isLast, write in try target.commit(isLast: isLast, write) }
             flow = current
         }
+        if mergedCount > 0 {
+            attempt.note("\(mergedCount) rows were merged into others whose keys the table takes for the same.")
+        }
         return (RowFlow.Position(target.progress), flow)
     }
 
@@ -99,6 +108,7 @@ package final class TableLoad {
     /// Nil if the source has changed.
     private func resumed(_ flow: RowFlow) throws -> RowFlow? {
         recorded = target.progress.objectValue?["refused"]?.arrayValue ?? []
+        merged = mergedCount
         var reasons: [Int: String] = [:]
         for pair in recorded.compactMap(\.arrayValue) {
             reasons[Int(pair.first?.int64Value ?? 0)] = pair.last?.stringValue
@@ -119,7 +129,7 @@ package final class TableLoad {
         attempt.note("\(change). Starting again from the first row.")
         let flow = try open()
         _ = try flow.resume(at: RowFlow.Position(.null))
-        recorded = []
+        (recorded, merged) = ([], 0)
         return flow
     }
 
@@ -132,17 +142,18 @@ package final class TableLoad {
         let (errorLimit, records) = (flow.errorLimit, flow.rejects != nil)
         var next: Batch? = try read(from: flow)
         while let batch = exchange(&next, with: nil) {
-            var refusals: [Refusal] = []
+            var (refusals, merges) = ([Refusal](), 0)
             try inParallel {
                 try commit(batch.isLast) { session in
-                    refusals = try write(batch, in: session, allowing: errorLimit - batch.end.skipped)
-                    return try progress(after: batch, refusals, records: records)
+                    (refusals, merges) = try write(batch, in: session, allowing: errorLimit - batch.end.skipped)
+                    return try progress(after: batch, refusals, merged: merged + merges, records: records)
                 }
             } and: {
                 if !batch.isLast { next = try read(from: flow) }
             }
             for refusal in refusals { try flow.refuse(refusal.input, reason: refusal.reason) }
             if records { recorded += refusals.map(Self.record) }
+            merged += merges
             next?.end = flow.position
         }
     }
@@ -150,9 +161,14 @@ package final class TableLoad {
     private func read(from flow: RowFlow) throws -> Batch {
         var batch = Batch(end: flow.position)
         var (count, bytes, layout): (Int, Int, Layout?) = (0, 0, nil)
+        // Times from another database are meant in its zone.
+        let origin = (flow.source.reader as? QueryReader)?.zone ?? zone
         while count < batchSize, bytes < Self.batchBytes, !batch.isLast {
             batch.isLast = try !flow.next { row in
-                let (values, writer) = try self.values(of: row)
+                var (values, writer) = try self.values(of: row)
+                if !origin.isUTC || !zone.isUTC {
+                    values = zip(writer.columns, values).map { $0.localized($1, from: origin) }
+                }
                 if row.layout !== layout { batch.runs.append(Run(writer: writer)) }
                 let (last, input) = (batch.runs.count - 1, flow.rejects == nil ? nil : flow.input.duplicate())
                 batch.runs[last].rows.append(values)
@@ -172,8 +188,8 @@ package final class TableLoad {
         let current = try mapping.flatMap { $0.layout === row.layout ? $0 : nil } ?? map(row.layout)
         var values: [SQLValue] = []
         values.reserveCapacity(current.cells.count)
-        for (cell, column) in zip(current.cells, current.writer.columns) {
-            values.append(try row.value(at: cell, for: column))
+        for place in current.cells.indices {
+            values.append(try row.value(at: current.cells[place], for: current.writer.columns[place]))
         }
         return (values, current.writer)
     }
@@ -191,28 +207,31 @@ package final class TableLoad {
     }
 
     /// - Parameter limit: how many rows the database may refuse.
-    private func write(_ batch: Batch, in session: any DatabaseSession, allowing limit: Int) throws -> [Refusal] {
-        var refusals: [Refusal] = []
+    private func write(_ batch: Batch, in session: any DatabaseSession, allowing limit: Int) throws
+        -> ([Refusal], merged: Int)
+    {
+        var (refusals, merged) = ([Refusal](), 0)
         for run in batch.runs {
-            try run.writer.write(run.rows, prepared: run.prepared, in: session) { index, error in
+            merged += try run.writer.write(run.rows, prepared: run.prepared, in: session) { index, error in
                 let (number, line, input) = run.origins[index]
                 let reason = RowFault(attempt.secrets.masked(error.description)).describe(row: number, line: line)
                 guard refusals.count < limit else { throw JobFailure("BAD_ROW", reason, isFinal: true) }
                 refusals.append((number, reason, input))
             }
         }
-        return refusals
+        return (refusals, merged)
     }
 
     private static func record(_ refusal: Refusal) -> JSONValue {
         .array([.count(refusal.number), .string(String(refusal.reason.prefix(300)))])
     }
 
-    private func progress(after batch: Batch, _ refusals: [Refusal], records: Bool) throws -> JSONValue {
+    private func progress(after batch: Batch, _ refusals: [Refusal], merged: Int, records: Bool) throws -> JSONValue {
         var end = batch.end
         (end.written, end.skipped) = (end.written - refusals.count, end.skipped + refusals.count)
         var progress = end.json
         progress.set("done", .bool(batch.isLast))
+        if merged > 0 { progress.set("merged", .count(merged)) }
         guard records else { return .object(progress) }
         guard recorded.count + refusals.count <= Self.refusalLimit else {
             throw JobFailure.tooLarge(

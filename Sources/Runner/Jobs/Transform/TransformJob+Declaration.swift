@@ -88,7 +88,7 @@ extension TransformJob: BuiltInJob {
         if let name = try with.text("type") { type = try await TypeSchema.fetch(name, from: context.cluster) }
         let to = try with.object("to")
         let checkpoint = try Destination(to, context.attempt) == .file ? nil : try await context.cluster.checkpoint()
-        return try await onDatabaseThread { [fetched, type] in
+        return try await onDatabaseThread(context.attempt) { [fetched, type] in
             try TransformJob(with, context, decision: fetched, type: type).run(from: checkpoint)
         }
     }

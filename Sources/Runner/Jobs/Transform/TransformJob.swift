@@ -54,6 +54,7 @@ struct TransformJob {
         if let to, let checkpoint, try Destination(to, attempt) == .table {
             let load = try TableLoad(to, context, name: checkpoint.jobName)
             (end, flow) = try load.run(hasRejects: with["rejects"] != nil, openFlow)
+            if load.mergedCount > 0 { result.set("merged", .count(load.mergedCount)) }
         } else if let to, let checkpoint {
             let sent = try BatchSender(to, context).run(from: checkpoint.value, openFlow)
             (end, flow) = (sent.position, sent)
