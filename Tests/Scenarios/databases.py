@@ -162,8 +162,8 @@ class SQLite(Database):
         super().__init__(thalweg, name)
         self.path = thalweg.files / f"{name}.db"
 
-    def register(self, thalweg, name=None):
-        return self._save(thalweg, name, {"path": self.path}, {})
+    def register(self, thalweg, name=None, **settings):
+        return self._save(thalweg, name, {"path": self.path} | settings, {})
 
     def sql(self, text):
         if self.handle is None:
@@ -280,12 +280,33 @@ class MariaDB(DatabaseServer):
         return Server([*command, "--skip-name-resolve", *options], self.port, self.folder / "log", env=environment)
 
 
+class PgBouncer:
+    """Pools the transactions of all clients on one connection for each database."""
+
+    def __init__(self, add_cleanup, server):
+        folder, self.port = temporary_folder(add_cleanup), free_port()
+        (folder / "users").write_text(f'"{USER}" "{PASSWORD}"\n')
+        settings = f"[databases]\n* = host=127.0.0.1 port={server.port}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n"
+        settings += f"listen_port = {self.port}\nunix_socket_dir =\nauth_type = md5\nauth_file = users\n"
+        settings += "ignore_startup_parameters = options\n"
+        (folder / "settings.ini").write_text(settings + "pool_mode = transaction\ndefault_pool_size = 1\n")
+        # It refuses to run as root, and another user may be unable to reach the project's folder.
+        command = [program("pgbouncer"), *["-u", "nobody"] * (os.getuid() == 0), "settings.ini"]
+        folder.chmod(0o755)
+        self.process = Server(command, self.port, folder / "log", cwd=folder, env=os.environ | LIBRARIES)
+        self.process.start()
+        add_cleanup(self.process.stop, signal.SIGKILL)
+        self.library, self.starts = server.library, 1
+
+
 class Proxy:
     """Forwards a port to a database server, and can drop a connection around a COMMIT."""
 
     def __init__(self, add_cleanup, server):
         self.target, self.port = server.port, free_port()
         self.drops, self.plan, self.lock = 0, [], threading.Lock()
+        # Once a request contains these bytes, no request arrives any more, as if the server's machine had frozen.
+        self.freeze_at, self.is_frozen = None, False
         self.listener = socket.create_server(("127.0.0.1", self.port))
         add_cleanup(self.close)
         threading.Thread(target=self._accept, daemon=True).start()
@@ -317,6 +338,9 @@ class Proxy:
             responses.start()
             with suppress(OSError):
                 while not fate and (data := client.recv(1 << 16)):
+                    self.is_frozen |= bool(self.freeze_at and self.freeze_at in data)
+                    if self.is_frozen:
+                        continue
                     if len(data) < 64 and b"commit" in data.lower().replace(b"autocommit", b""):
                         with self.lock:
                             fate = self.plan.pop(0) if self.plan else None

@@ -1,0 +1,280 @@
+"""Syncs with filters and expressions, and with schemas that are awkward or that change."""
+
+import json
+import re
+import unittest
+
+from databases import PASSWORD, MariaDB, Postgres, SQLite
+from harness import PROJECT, start_thalweg, wait_for
+from syncs import Sync, insert, serial, unique, writes
+
+
+class SchemaTests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.postgres, maria = Postgres(cls.addClassCleanup), MariaDB(cls.addClassCleanup)
+        cls.thalweg = thalweg = start_thalweg(cls.addClassCleanup)
+        cls.pg, cls.pg2 = (cls.postgres.database(name).register(thalweg) for name in ("pg", "pg2"))
+        cls.my, cls.lite = maria.database("my").register(thalweg), SQLite(thalweg, "lite").register(thalweg)
+
+    def sync(self, source, target, table=None, **arguments):
+        return Sync(self.thalweg, source, target, table, **arguments)
+
+    def tables(self, source, target, columns, target_columns=None):
+        table = unique("t")
+        source.sql(f"create table {table} ({columns})")
+        target.sql(f"create table {table} ({target_columns or columns})")
+        return table
+
+    def assert_same(self, source, target, table):
+        self.assertCountEqual(*[database.sql(f"select * from {table}") for database in (source, target)])
+
+    # Filters and expressions
+
+    def test_a_row_that_leaves_the_filter_leaves_the_target(self):
+        for mode in ("full", "changes", "watermark"):
+            with self.subTest(mode):
+                table = self.tables(
+                    self.my,
+                    self.pg,
+                    "id int primary key, name text, net decimal(8,2), active boolean, version int",
+                    "id int primary key, name text, gross numeric(8,2), version int",
+                )
+                insert(self.my, table, [(number, f"n{number}", 0.5, number % 2, 1) for number in range(1, 7)])
+                arguments = {"where": "active", "map": {"name": "upper case(name)", "gross": "net * 1.19"}}
+                watermark = "version" if mode == "watermark" else None
+                sync = self.sync(self.my, self.pg, table, mode=mode, watermark=watermark, batchSize=2, **arguments)
+                self.assertEqual(writes(sync.run()), (3, 0, 0))
+                self.my.sql(f"update {table} set active = not active, version = 2 where id < 3")
+                self.my.sql(f"update {table} set net = 2, version = 2 where id = 3")
+                self.assertEqual(sync.command("verify", code=1)["different"], 3)
+                self.assertEqual([writes(sync.run()), writes(sync.run())], [(1, 1, 1), (0, 0, 0)])
+                found = self.pg.sql(f"select id, name, gross from {table} order by id")
+                self.assertEqual(found, [("2", "N2", "0.60"), ("3", "N3", "2.38"), ("5", "N5", "0.60")])
+                self.assertEqual(writes(sync.change(where="id > 4 and active != null").run()), (1, 0, 2))
+
+    def test_a_computed_key_and_wrong_expressions(self):
+        table = self.tables(self.lite, self.pg, "id int primary key, n int", "sku text primary key, n int")
+        insert(self.lite, table, [(number, number) for number in range(1, 31)])
+        key = {"sku": '"A-" + string(id)'}
+        sync = self.sync(self.lite, self.pg, table, map=key, deletes=True)
+        sync.run()
+        self.lite.sql(f"delete from {table} where id = 1; update {table} set n = 0 where id = 2")
+        self.assertEqual(
+            (writes(sync.run()), self.pg.value(f"select sku from {table} where n = 0")), ((0, 1, 1), "A-2")
+        )
+        for arguments, message in [
+            ({"where": "nn > 1"}, "^INVALID: No variable found.*nn"),
+            ({"where": "n"}, "^INVALID: 'where' must be true or false"),
+            ({"where": "n > 20"}, "^TOO_MANY_DELETES"),
+            ({"where": None, "map": {"sku": "string(n)"}}, "may depend only on the source's key"),
+            ({"map": {"sku": "string(id)"}}, "The key of .* has changed"),
+            ({"twoWay": True}, "no way back"),
+        ]:
+            self.assertRegex(sync.change(**arguments).error(), message)
+        self.assertEqual(self.pg.count(table), 29)
+
+    def test_zero_dates_can_become_null(self):
+        table = self.tables(
+            self.my, self.pg, "id int primary key, day date, at datetime", "id int, day date, at timestamp"
+        )
+        self.my.sql(f"insert into {table} values (1, 0, 0), (2, '2026-00-00', '2026-01-01 00:00:00')")
+        sync = self.sync(self.my, self.pg, table, maxQuarantined=0)
+        self.assertRegex(sync.error(), "^QUARANTINE_FULL.*zeroDatesAsNull")
+        self.assertEqual([writes(sync.change(zeroDatesAsNull=True).run()), writes(sync.run())], [(2, 0, 0), (0, 0, 0)])
+        self.assertCountEqual(
+            self.pg.sql(f"select * from {table}"), [("1", None, None), ("2", None, "2026-01-01 00:00:00")]
+        )
+
+    # Keys
+
+    def test_a_key_that_the_target_takes_for_the_same_is_updated_in_place(self):
+        for target, collation, mode in [
+            (self.my, "", "full"),
+            (self.my, "", "changes"),
+            (self.lite, "collate nocase", "full"),
+        ]:
+            with self.subTest(target.kind, mode=mode):
+                columns = f"code varchar(9) {collation} primary key, n int check (n > 0)"
+                table = self.tables(self.pg, target, "code text primary key, n int", columns)
+                target.sql(f"""create table {table}_child (code varchar(9) {collation},
+                    foreign key (code) references {table} (code) on delete cascade)""")
+                insert(self.pg, table, [("abc", 1), ("xyz", 1)])
+                sync = self.sync(self.pg, target, table, mode=mode, deletes=True)
+                sync.run()
+                insert(target, f"{table}_child", [("abc",), ("xyz",)])
+                self.pg.sql(f"update {table} set code = upper(code), n = case code when 'abc' then 2 else 0 end")
+                self.assertEqual(writes(sync.command("verify", code=1)), (0, 2, 0))
+                self.assertEqual(writes(sync.run()), (0, 1, 0))
+                self.pg.sql(f"update {table} set n = 3")
+                self.assertEqual(sync.command("retry")["quarantined"], 0)
+                self.assert_same(self.pg, target, table)
+                self.assertEqual(target.count(f"{table}_child"), 2)
+
+    def test_cycles_of_foreign_keys_arrive_and_leave(self):
+        for arguments, key in [({}, None), ({"mode": "changes"}, "id"), ({"twoWay": True}, None)]:
+            with self.subTest(arguments):
+                people, homes = unique("people"), unique("homes")
+                for database in (self.pg, self.my):
+                    own = serial(database) if key and database is self.my else "bigint primary key"
+                    database.sql(f"""create table {people} (id {own}, name text, home bigint, boss bigint,
+                            foreign key (boss) references {people} (id));
+                        create table {homes} (id {own}, owner bigint not null,
+                            foreign key (owner) references {people} (id));
+                        alter table {people} add foreign key (home) references {homes} (id)""")
+                tables = [{"from": name, "generatedKey": key} for name in (homes, people)]
+                options = {
+                    "tables": tables,
+                    "deletes": True,
+                    "batchSize": 3,
+                    "maxQuarantined": 0,
+                    "maxDeletePercent": 100,
+                }
+                sync = self.sync(self.pg, self.my, name=people, **options, **arguments)
+                if arguments:
+                    sync.run()
+                self.pg.sql(f"""insert into {people} select n, 'p' || n from generate_series(11, 18) n;
+                    insert into {homes} select id + 10, id from {people};
+                    update {people} set home = id + 10, boss = 11 + (id - 10) % 8""")
+                self.assertEqual([sync.run()["inserted"], writes(sync.run())], [16, (0, 0, 0)])
+                query = f"""select p.name, b.name, o.name from {people} p join {people} b on b.id = p.boss
+                    join {homes} h on h.id = p.home join {people} o on o.id = h.owner order by 1"""
+                self.assertEqual(self.my.sql(query), self.pg.sql(query))
+                self.pg.sql(f"truncate {people}, {homes}")
+                self.assertEqual((writes(sync.run()), self.my.count(people)), ((0, 0, 16), 0))
+
+    def test_rows_that_paging_misses_fail_the_run(self):
+        # SQLite sorts a text that is not UTF-8 among the others, but it can be passed back only as a blob.
+        table = self.tables(self.lite, self.my, "id text primary key", "id varbinary(9) primary key")
+        self.lite.sql(f"insert into {table} values ('a'), (cast(x'62ff' as text)), ('c')")
+        sync = self.sync(self.lite, self.my, table, batchSize=2)
+        for dry_run in (True, False):
+            self.assertRegex(sync.change(dryRun=dry_run).error(), "^INCOMPLETE: .* has 3 rows, .* gives 2")
+
+    def test_concurrent_writes_do_not_fail_the_count(self):
+        table = self.tables(self.pg, self.pg2, "id int primary key")
+        insert(self.pg, table, [(number,) for number in range(60)])
+        run, number = self.sync(self.pg, self.pg2, table, batchSize=3).start(), 0
+        while not run.is_complete() and not run.search("incidents"):
+            number -= 1
+            insert(self.pg, table, [(number,)])
+        self.assertGreaterEqual(run.result()["inserted"], 60)
+
+    # Changes that triggers cannot record
+
+    def test_an_altered_key_never_fails_a_write(self):
+        for source, widen in [
+            (self.pg, "alter sku type varchar(20), alter n type bigint"),
+            (self.my, "modify sku varchar(20), modify n bigint"),
+        ]:
+            with self.subTest(source.kind):
+                table = self.tables(source, self.lite, "sku varchar(3), n int, primary key (sku, n)")
+                sync = self.sync(source, self.lite, table, mode="changes", drift="ignore", deletes=True)
+                sync.run()
+                insert(source, table, [("a", 1)])
+                source.sql(f"alter table {table} {widen}")
+                insert(source, table, [("a long key", 2**40), ("b", 2)])
+                self.assertEqual(writes(sync.run()), (3, 0, 0))
+                source.sql(f"alter table {table} rename column sku to code")
+                source.sql(f"update {table} set n = 3 where n = 2; delete from {table} where n = 1")
+                source.sql(f"alter table {table} rename column code to sku")
+                self.assertEqual(writes(sync.run()), (1, 0, 2))
+                self.assertEqual((sync.run()["unchanged"], sync.command("status")["pending"]), (0, 0))
+
+    def test_the_triggers_of_release_0_2_0_are_replaced_and_their_entries_kept(self):
+        old = "insert into {log} (thalweg_operation, id) values ('insert', new.id);"
+        body = f"language plpgsql as $$ begin {old} return null; end $$"
+        for source, find, trigger in [
+            (
+                self.pg,
+                "select tgname from pg_trigger where tgrelid = '{table}'::regclass",
+                f"create or replace function {{log}}() returns trigger {body}",
+            ),
+            (
+                self.my,
+                "select trigger_name from information_schema.triggers where event_object_table = '{table}'",
+                f"create or replace trigger {{log}}_insert after insert on {{table}} for each row begin {old} end",
+            ),
+        ]:
+            table = self.tables(source, self.lite, "id int primary key")
+            insert(source, table, [(1,)])
+            sync = self.sync(source, self.lite, table, mode="changes")
+            sync.run()
+            source.sql(trigger.format(log=source.value(find.format(table=table)).rsplit("_", 1)[0], table=table))
+            self.lite.sql("update thalweg_sync set state = json_remove(state, '$.layouts', '$.comparedAt')")
+            insert(source, table, [(2,)])
+            result = sync.run()
+            self.assertEqual((result["inserted"], result["unchanged"]), (1, 0))
+            source.sql(f"alter table {table} rename column id to number; insert into {table} values (3)")
+
+    def test_what_the_catalogue_shows_starts_a_comparison(self):
+        table = self.tables(self.pg, self.lite, "id int primary key) partition by range (id", "id int primary key")
+        self.pg.sql(
+            f"create table {table}_a partition of {table} for values from (0) to (9); insert into {table} values (1)"
+        )
+        sync = self.sync(self.pg, self.lite, table, mode="changes", deletes=True)
+        sync.run()
+        for change in [
+            (
+                "create table T_b as select 10 as id; alter table T_b alter id set not null;"
+                "alter table T attach partition T_b for values from (10) to (19)"
+            ),
+            "truncate T_a",
+            "alter table T_a disable trigger all; insert into T values (2); alter table T_a enable trigger all",
+            "drop table T_b",
+        ]:
+            self.pg.sql(change.replace("T", table))
+            sync.run()
+            self.assert_same(self.pg, self.lite, table)
+        self.assertEqual(sync.run()["unchanged"], 0)
+        table = self.tables(self.my, self.lite, "id int primary key")
+        insert(self.my, table, [(1,)])
+        sync = self.sync(self.my, self.lite, table, mode="changes", deletes=True)
+        sync.run()
+        self.my.sql(f"truncate {table}")
+        self.assertEqual(writes(sync.run()), (0, 0, 1))
+
+    def test_a_periodic_comparison_finds_what_no_trigger_saw(self):
+        table = self.tables(self.lite, self.pg, "id int primary key, name text unique")
+        insert(self.lite, table, [(1, "a")])
+        sync = self.sync(self.lite, self.pg, table, mode="changes", deletes=True, compareEvery="P1D")
+        sync.run()
+        self.lite.sql(f"replace into {table} values (2, 'a')")
+        self.assertEqual(sync.run()["quarantined"], 1)
+        sync.change(compareEvery="PT0S", action="retry").run()
+        self.assert_same(self.lite, self.pg, table)
+
+    def test_a_watched_table_reports_a_gap_and_a_deleted_schedule_names_its_triggers(self):
+        self.pg.sql("create table watched (id varchar(2) primary key)")
+        self.thalweg.api.deploy({"seen.bundle.yaml": "name: seen\nsteps: [{id: seen, set: 1}]"})
+        trigger = {"connection": "pg", "table": "watched"}
+        self.thalweg.apply_schedules(gap={"processDefinitionId": "seen", "overlap": "allow", "database": trigger})
+
+        def keys():
+            found = self.thalweg.api.search("/v2/variables", name="trigger")
+            return [change["key"] for variable in found for change in json.loads(variable["value"])["changes"]]
+
+        wait_for("the triggers", lambda: self.pg.sql("select 1 from pg_trigger where tgname like 'thalweg_gap%'"))
+        self.pg.sql("alter table watched alter id type text; insert into watched values ('long')")
+        wider = "pg_attribute where attrelid::regclass::text like 'thalweg_gap%' and attname = 'id' and atttypmod < 0"
+        wait_for("the new change table", lambda: self.pg.count(wider))
+        self.pg.sql("insert into watched values ('longer')")
+        wait_for("both changes", lambda: len(keys()) == 2)
+        self.assertCountEqual(keys(), [None, {"id": "longer"}])
+        self.assertIn("Its triggers on watched still record", self.thalweg.cli("schedules", "delete", "gap").stdout)
+
+    def test_the_tables_of_the_manual_serve_a_user_who_may_not_create_any(self):
+        guides = "".join((PROJECT / f"docs/guides/{name}.md").read_text() for name in ("databases", "sync"))
+        statements = re.findall(r"^create table thalweg_.*?^\);", guides, re.MULTILINE | re.DOTALL)
+        shop = self.postgres.database("limited").register(self.thalweg, user="clerk")
+        password = PASSWORD.replace("'", "''")
+        shop.sql(f"""{"".join(statements)} create table item (id serial primary key, n int check (n > 0));
+            create user clerk password '{password}'; grant usage on all sequences in schema public to clerk;
+            grant select, insert, update, delete on all tables in schema public to clerk""")
+        self.lite.sql("create table item (id int primary key, n int); insert into item values (1, 1), (2, 0)")
+        result = self.sync(self.lite, shop, "item", generatedKey="id").run()
+        self.assertEqual((result["inserted"], result["quarantined"]), (1, 1))
+
+
+if __name__ == "__main__":
+    unittest.main()
