@@ -31,6 +31,8 @@ package struct JobArgument: Sendable {
     package enum Syntax: Sendable {
         case url
         case html
+        /// The path of a file or object. In a list or an object, also the items and the members `path` and `file`.
+        case path
         /// A program and its first arguments. Further ones are in the argument with this name.
         case commandLine(continuedIn: String)
         /// A Mustache template. It takes values from the argument `data`, so a bundle may not place any in it.

@@ -9,23 +9,24 @@ extension PDFJob: BuiltInJob {
         "pdf",
         "Makes a PDF from an HTML template and data, or merges PDFs.",
         arguments: [
-            JobArgument("template", .text, "The template's file or object.").oneOf("source"),
+            JobArgument("template", .text, "The template's file or object.").written(as: .path).oneOf("source"),
             JobArgument("html", .text, "The template itself.").oneOf("source").written(as: .template),
-            JobArgument("merge", .list(.text), "PDFs to join, in this order.").oneOf("source"),
+            JobArgument("merge", .list(.text), "PDFs to join, in this order.").written(as: .path).oneOf("source"),
             JobArgument("data", .any, "The fields of the template."),
-            JobArgument("saveTo", .text, "The file or object to write.").required,
+            JobArgument("saveTo", .text, "The file or object to write.").written(as: .path).required,
             Overwrite.argument,
-            JobArgument("resources", .text, "The folder of style sheets, images and fonts. Default: the template's."),
+            JobArgument("resources", .text, "The folder of style sheets, images and fonts. Default: the template's.")
+                .written(as: .path),
         ] + TemplateFormats.arguments + [
             JobArgument("standard", .words(["pdf", "pdf/a-3b"]), "Default: `pdf`, or `pdf/a-3b` with `eInvoice`."),
-            JobArgument("attachments", .list(.text), "Files or objects to embed."),
+            JobArgument("attachments", .list(.text), "Files or objects to embed.").written(as: .path),
             JobArgument("eInvoice", .object(invoiceMembers), "Makes a Factur-X or ZUGFeRD invoice."),
             JobArgument("limits", .object(limitMembers), "Limits for the renderer."),
         ]
     )
 
     private static let invoiceMembers = [
-        JobArgument("xml", .text, "The file or object with the invoice's XML.").required,
+        JobArgument("xml", .text, "The file or object with the invoice's XML.").written(as: .path).required,
         JobArgument(
             "profile",
             .words(["MINIMUM", "BASIC WL", "BASIC", "EN 16931", "EXTENDED", "XRECHNUNG"]),

@@ -21,13 +21,14 @@ extension FileJob: BuiltInJob {
             ).required.alsoInternally("rows", "files"),
             JobArgument("connection", .connection, "A connection of the type `sftp`, `ftps` or `webdav`.")
                 .only(for: "list", "download", "upload", "move", "delete"),
-            JobArgument("path", .text, "The file, object or folder.").oneOf("source"),
-            JobArgument("paths", .list(.scalar), "Several files or folders.").oneOf("source").only(for: "archive"),
+            JobArgument("path", .text, "The file, object or folder.").written(as: .path).oneOf("source"),
+            JobArgument("paths", .list(.scalar), "Several files or folders.").oneOf("source").only(for: "archive")
+                .written(as: .path),
             JobArgument(
                 "to",
                 .text,
                 "The target. An archive's name ends in `.zip`, `.tar`, `.tar.gz` or `.tgz`; `extract` takes a folder."
-            ).only(for: "copy", "move", "archive", "extract", "download", "upload"),
+            ).written(as: .path).only(for: "copy", "move", "archive", "extract", "download", "upload"),
             JobArgument("content", .any, "A string as is, anything else as JSON.").only(for: "write"),
             JobArgument(
                 "format",

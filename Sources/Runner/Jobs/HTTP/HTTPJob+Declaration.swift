@@ -23,15 +23,15 @@ extension HTTPJob: BuiltInJob {
                 .map(.any),
                 "Instead of `body`: the parts of `multipart/form-data`. Each is a string, `{file: PATH}`, "
                     + "`{value: ANY}` or a list of these. The objects may have `filename` and `contentType`."
-            ),
-            JobArgument("bodyFile", .text, "Instead of `body`: a file in an allowed folder."),
+            ).written(as: .path),
+            JobArgument("bodyFile", .text, "Instead of `body`: a file in an allowed folder.").written(as: .path),
             JobArgument("accept", .list(.scalar), "Status codes other than 2xx that complete the job, like `[404]`."),
             JobArgument("paging", .object(pagingMembers), "Follows pages and joins their items.").checkedOnlyAtRunTime,
             JobArgument(
                 "saveTo",
                 .text,
                 "Writes the body to this file instead of the result. With `paging`: one JSON item per line."
-            ),
+            ).written(as: .path),
             JobArgument(
                 "maxMegabytes",
                 .integer(1...1 << 30),

@@ -11,11 +11,12 @@ extension ObjectJob: BuiltInJob {
             JobArgument("collection", .text, "The object's collection.").oneOf("address"),
             JobArgument("document", .map(.any), "A reference, instead of `collection` and `name`.").oneOf("address")
                 .only(for: "get", "delete"),
-            JobArgument("name", .scalar, "The object's name.").only(for: "put", "get", "delete"),
+            JobArgument("name", .scalar, "The object's name.").written(as: .path).only(for: "put", "get", "delete"),
             JobArgument("version", .integer(1...Int.max), "One version of the object.").only(for: "get", "delete"),
             JobArgument("value", .any, "The content, stored as JSON.").only(for: "put"),
             JobArgument("text", .text, "Instead of `value`: the content, stored as is.").only(for: "put"),
-            JobArgument("path", .text, "Instead of `value`: a file with the content.").only(for: "put"),
+            JobArgument("path", .text, "Instead of `value`: a file with the content.").only(for: "put")
+                .written(as: .path),
             JobArgument("contentType", .text, "The media type.").only(for: "put"),
             JobArgument("metadata", .any, "An object that is stored beside the content.").only(for: "put"),
             JobArgument("timeToLive", .duration, "When the object expires.").only(for: "put"),
@@ -29,7 +30,8 @@ extension ObjectJob: BuiltInJob {
                 "Whether to replace an existing object, or the file at `saveTo`.",
                 default: .bool(true)
             ).only(for: "put", "get"),
-            JobArgument("saveTo", .text, "Writes the content to this file instead of the result.").only(for: "get"),
+            JobArgument("saveTo", .text, "Writes the content to this file instead of the result.").only(for: "get")
+                .written(as: .path),
             JobArgument("filter", .any, "Which objects to return.").only(for: "query"),
             JobArgument("sort", .any, "Like `[{field: total, order: DESC}]`.").only(for: "query"),
             JobArgument("limit", .integer(1...10_000), "The most items to return.", default: .int(100)).only(

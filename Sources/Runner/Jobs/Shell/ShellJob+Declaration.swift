@@ -33,7 +33,7 @@ extension ShellJob: BuiltInJob {
                 "directory",
                 .text,
                 "The working directory, instead of a temporary one: an allowed folder, or any if `/bin/sh` is allowed."
-            ),
+            ).written(as: .path),
             JobArgument(
                 "output",
                 .words(["text", "lines", "json", "none"]),

@@ -33,7 +33,7 @@ extension TransformJob: BuiltInJob {
                 "rejects",
                 .text,
                 "With `skip`: a file for the bad rows and their reasons, in the format of the source."
-            ),
+            ).written(as: .path),
             JobArgument("maxErrors", .integer(0...Int.max), "With `skip`: more bad rows than this fail the job."),
             JobArgument(
                 "expression",
@@ -45,7 +45,7 @@ extension TransformJob: BuiltInJob {
 
     private static let sourceMembers =
         [
-            JobArgument("file", .text, "The path of a file or object.").oneOf("source"),
+            JobArgument("file", .text, "The path of a file or object.").written(as: .path).oneOf("source"),
             JobArgument("text", .text, "The content itself.").oneOf("source"),
             JobArgument("rows", .list(.any), "The rows themselves.").oneOf("source"),
             JobArgument("query", .sql, "A query for the database of `connection`.").oneOf("source"),
@@ -55,7 +55,8 @@ extension TransformJob: BuiltInJob {
 
     private static let targetMembers =
         [
-            JobArgument("file", .text, "The path of a file or object. Without it, the result has a string."),
+            JobArgument("file", .text, "The path of a file or object. Without it, the result has a string.")
+                .written(as: .path),
             Overwrite.argument,
             JobArgument("connection", .connection, "A database, with `table`, or an HTTP server."),
             JobArgument("table", .text, "The table to load, like `booking` or `sales.booking`."),

@@ -9,6 +9,14 @@ extension Compiler {
     mutating func planEscaping(of node: YAMLNode, as argument: JobArgument, in job: YAMLNode) {
         switch argument.syntax {
         case .url?: self.escapings[node.position] = .url
+        case .path?:
+            if case .map = argument.type {
+                // The parts of a form are texts, unless they name a file.
+                let parts = (node.entries ?? []).flatMap { $0.value.items ?? [$0.value] }
+                for part in parts where part.entries != nil { self.planEscaping(ofPaths: part) }
+            } else {
+                self.planEscaping(ofPaths: node)
+            }
         case .html? where node.isTemplate: self.escapings[node.position] = .html
         case .html? where node.isComputed:
             self.warn(
@@ -43,6 +51,11 @@ extension Compiler {
                 if let value = node[member.name] { self.planEscaping(of: value, as: member, in: node) }
             }
         }
+    }
+
+    mutating func planEscaping(ofPaths node: YAMLNode) {
+        if node.isTemplate { self.escapings[node.position] = .path }
+        for inner in node.items ?? [node["path"], node["file"]].compactMap({ $0 }) { self.planEscaping(ofPaths: inner) }
     }
 
     private mutating func warnOfComputedScript(at node: YAMLNode) {

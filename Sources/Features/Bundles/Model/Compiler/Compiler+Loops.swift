@@ -46,6 +46,7 @@ extension Compiler {
         var arguments = [(key: "action", value: Formula(text: isRows ? "rows" : "files"))]
         for entry in node.entries ?? [] {
             if entry.name == path {
+                self.planEscaping(ofPaths: entry.value)
                 arguments.append(("path", self.text(entry.value)))
             } else if options.contains(entry.name) {
                 arguments.append((entry.name, self.value(entry.value)))

@@ -160,6 +160,7 @@ extension Compiler {
             part.source = "string(assert(\(part.source), \(part.source) != null, \(cause)))"
             template.texts.append(String(rest[..<open.lowerBound]))
             template.values.append(part)
+            template.expressions.append(inside.trimmed)
             rest = rest[close.upperBound...]
         }
         template.texts.append(String(rest))

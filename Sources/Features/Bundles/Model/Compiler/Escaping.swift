@@ -4,12 +4,15 @@ enum Escaping {
     case url
     case shell
     case html
+    case path
 
     /// A template: a text before each value, and one after the last.
     struct Template {
         var texts: [String] = []
         /// Each gives a text.
         var values: [Formula] = []
+        /// The values as the author wrote them.
+        var expressions: [Substring] = []
 
         var parts: [Formula] {
             self.texts.indices.flatMap { index -> [Formula] in
@@ -24,6 +27,7 @@ enum Escaping {
         case .url: Self.url(template)
         case .shell: Self.shell(template)
         case .html: Self.html(template)
+        case .path: Self.path(template)
         }
     }
 
@@ -32,6 +36,28 @@ enum Escaping {
         var template = template
         template.values = template.values.map { value in entities.reduce(value) { $0.replacing($1.0, with: $1.1) } }
         return template.parts
+    }
+
+    /// A value that is a part of a name cannot add a folder. `%2F` keeps `a/b` apart from `a-b` and `a_b`, which would
+    /// otherwise replace each other's files.
+    private static func path(_ template: Template) -> [Formula] {
+        var template = template
+        for index in template.values.indices where Self.isPartOfName(index, in: template) {
+            template.values[index] = template.values[index].replacing("/", with: "%2F")
+        }
+        return template.parts
+    }
+
+    private static func isPartOfName(_ index: Int, in template: Template) -> Bool {
+        let (before, expression) = (template.texts[...index].joined(), template.expressions[index])
+        let isBase = before.isEmpty && index == 0 || before == "object://"
+        // The name that an object trigger gives includes the object's folders.
+        let isPath =
+            expression.contains("trigger.name") || expression.contains("/\"")
+            || ["path", "folder", "dir"].contains { expression.lowercased().hasSuffix($0) }
+        guard !isBase, !isPath else { return false }
+        let beginsName = before.isEmpty || before.hasSuffix("/")
+        return !beginsName || template.texts[index + 1].first.map { ".-_ ".contains($0) } == true
     }
 
     /// Only delimiters are encoded here. The runner encodes the characters that no URL may contain.
