@@ -209,6 +209,25 @@ class Jobs(unittest.TestCase):
         bundle.write_text('name: inline\ninputs: {a: string}\nsteps:\n  - pdf: {html: =a, saveTo: a.pdf}\n')
         self.assertIn("The template is computed", self.thalweg.cli("lint", bundle).stderr)
 
+    def test_a_value_in_the_page_header_prints_as_typed(self):
+        name = r"""Müller & Söhne "A" O'Neil C:\new </style><b>"""
+        style = """<STYLE>@page { @top-center { content: "{{name}}" } @bottom-center { content: '{{name}}' } }</STYLE>"""
+        result = self.make(html="<!-- <style> --><p>{{name}}</p>" + style + "<p>{{name}}</p>", data={"name": name})
+        self.assertEqual((pages(result["path"]), result["warnings"]), ([" ".join([name] * 4)], []))
+
+    def test_what_is_cut_off_is_reported(self):
+        table = "<table><tr>{{#cells}}<td>Column{{.}}</td>{{/cells}}</tr></table>"
+        wide, narrow, word, clipped = self.run_jobs(
+            {"html": table, "data": {"cells": list(range(30))}},
+            {"html": table, "data": {"cells": list(range(5))}},
+            {"html": "x" * 300},
+            {"html": f"<p style='overflow: hidden'>{'x' * 300}</p>"},
+        )
+        self.assertNotIn("Column29", pages(wide["path"])[0])
+        self.assertRegex(wide["warnings"][0], "^A table is cut off at the edge of page 1, first at 'Column")
+        self.assertRegex(word["warnings"][0], "^Text is cut off")
+        self.assertEqual(narrow["warnings"] + clipped["warnings"], [])
+
     def test_mistakes_in_templates_are_named(self):
         data = {"a": {"b": 1}, "list": [{"x": 1}, {}], "word": "w", "many": [1] * 2000}
         cases = {

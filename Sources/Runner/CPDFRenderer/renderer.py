@@ -177,6 +177,38 @@ def missing_characters(text: str, fonts: list[bytes]) -> list[str]:
     return []
 
 
+def cut_off(document: Any) -> list[str]:
+    """Reports text that lies beyond the edge of its page. WeasyPrint neither shrinks a wide table nor warns of it."""
+    found: dict[str, tuple[str, list[int]]] = {}
+    for number, page in enumerate(document.pages, 1):
+        waiting = [(page._page_box, "Text")]
+        while waiting:
+            box, kind = waiting.pop()
+            if box.style["transform"]:  # It is drawn elsewhere.
+                continue
+            if kind == "A table" or box.element_tag == "table":
+                kind = "A table"
+            elif box.style["overflow"] == "hidden":
+                kind = ""  # Its author wants it cut.
+            waiting += [(child, kind) for child in reversed(getattr(box, "children", ()))]
+            if kind and (text := getattr(box, "text", "").strip()) and not is_inside(box, page):
+                numbers = found.setdefault(kind, (text, []))[1]
+                if number not in numbers[-1:]:
+                    numbers.append(number)
+    return [
+        f"{kind} is cut off at the edge of page {numbers[0]}"
+        + (f" and {len(numbers) - 1} more" if numbers[1:] else "")
+        + f", first at '{text[:40]}'. Use a smaller font or a larger page, or let long words break"
+        for kind, (text, numbers) in found.items()
+    ]
+
+
+def is_inside(box: Any, page: Any) -> bool:
+    # A line's box is higher than its letters, so its middle counts.
+    left, middle = box.position_x, box.position_y + box.height / 2
+    return bool(left > -1 and left + box.width < page.width + 1 and 0 <= middle <= page.height)
+
+
 def render(request: Message, runner: Runner) -> Message:
     weasyprint, warnings, logger = load_weasyprint(), Warnings(), logging.getLogger("weasyprint")
     logger.handlers = [warnings]
@@ -184,6 +216,7 @@ def render(request: Message, runner: Runner) -> Message:
     resources = Resources(runner)
     source = weasyprint.HTML(string=html.decode(), base_url=f"file://{BASE}", url_fetcher=resources)
     document = source.render(presentational_hints=True)
+    warnings.texts[:0] = cut_off(document)
     text = "".join("".join(body.itertext()) for body in source.etree_element.iter("body"))
     if missing := missing_characters(text, resources.fonts):
         warnings.texts.insert(0, f"No font has these characters, so they are blank: {' '.join(missing[:20])}")

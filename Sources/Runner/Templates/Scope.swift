@@ -53,7 +53,8 @@ final class Scope: MustacheParent {
                 let name = quoted(tag.expression.subject)
                 throw TagMistake("\(name) is \(value.kindName), which cannot be printed. Use it in a section")
             }
-            let escaped = rendering.template.escaping == .html ? Self.escaped(text) : text
+            let escaped =
+                rendering.template.escaping == .html ? MarkupContext.escaped(text, inStyle: tag.isInStyle) : text
             try rendering.charge(escaped.utf8.count)
             return escaped
         }
@@ -76,21 +77,6 @@ final class Scope: MustacheParent {
         case .array(let items): !items.isEmpty
         case .number, .object: true
         }
-    }
-
-    private static func escaped(_ text: String) -> String {
-        var result = ""
-        for scalar in text.unicodeScalars {
-            switch scalar {
-            case "&": result += "&amp;"
-            case "<": result += "&lt;"
-            case ">": result += "&gt;"
-            case "\"": result += "&quot;"
-            case "'": result += "&#39;"
-            default: result.unicodeScalars.append(scalar)
-            }
-        }
-        return result
     }
 
     private func evaluate(_ expression: TagExpression) throws(TagMistake) -> JSONValue {

@@ -14,6 +14,7 @@ struct TagScanner {
     private var rest: ArraySlice<UInt8>
     private var delimiters = (open: Array("{{".utf8), close: Array("}}".utf8))
     private var line = 1
+    private var markup = MarkupContext()
     private var openSections: [(number: Int, text: String)] = []
 
     init(_ text: String, name: String, escaping: Template.Escaping) {
@@ -36,6 +37,7 @@ struct TagScanner {
         }
         var (result, count) = ("{{=\(Self.opening) \(Self.closing)=}}\n", 0)
         while let start = find(delimiters.open) {
+            markup.read(rest[..<start])
             result += take(upTo: start)
             count += 1
             guard count <= Self.tagLimit else {
@@ -106,7 +108,8 @@ struct TagScanner {
     }
 
     private mutating func add(_ role: TemplateTag.Role, _ text: String) throws(TagMistake) -> Int {
-        tags.append(TemplateTag(role: role, expression: try TagExpression(text), line: line))
+        let expression = try TagExpression(text)
+        tags.append(TemplateTag(role: role, expression: expression, line: line, isInStyle: markup.isInStyle))
         return tags.count - 1
     }
 }
