@@ -247,6 +247,13 @@ class SFTP(EveryProtocol, Interruptions, Case):
         self.assertEqual(arrivals(thalweg, schedule, 1)[0]["content"], "{broken")
         wait_for("the error", lambda: "5 GiB" in str(thalweg.api.call("GET", f"/thalweg/v1/schedules/{schedule}")))
 
+    def test_duplicates_by_content(self):
+        for name, content in (("a", b"same"), ("a (1)", b"same"), ("b", b"other")):
+            self.server.put(f"copies/{name}", content)
+        schedule = self.watch("copies", path="copies", moveTo="copies/done", deduplicateBy="content")
+        wait_for("the moves", lambda: self.names("copies") == ["done"])
+        self.assertEqual(len(thalweg.runs(schedule)), 2)
+
     @unittest.skipUnless(LONG, "long tier")
     def test_a_file_that_was_missing_for_a_while_does_not_run_again(self):
         file = self.server.put("flaky/a", b"a")

@@ -66,7 +66,7 @@ import Testing
             if rejection?.reason.contains("for nodes only") == true { forNodes.insert(kind.name) }
         }
 
-        let forTriggers = ["DELIVER_EVENTS", "DELIVER_WEBHOOK", "OFFER_FILE", "SHOW_WEBHOOK_SECRET"]
+        let forTriggers = ["DELIVER_EVENTS", "DELIVER_WEBHOOK", "OFFER_FILE", "REPORT_FOLDER", "SHOW_WEBHOOK_SECRET"]
         let forJobs = ["ACQUIRE_LOCK", "NOTE_CONNECTION_USE", "RELEASE_LOCKS"]
         let forUploads = ["BEGIN_UPLOAD", "END_UPLOAD", "RENEW_UPLOAD"]
         let others = ["APPEND_AUDIT_LOG", "CHANGE_ALARMS", "CHANGE_PLACEMENT", "MOVE_SLOTS", "RETIRE_GROUP"]

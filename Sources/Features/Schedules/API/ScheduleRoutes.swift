@@ -23,7 +23,10 @@ enum ScheduleRoutes {
         "onFailure?": .words(["hold", "continue"]),
         "maxRunning? keepRuns?": .integer(in: 1...1_000), "maxQueued?": .integer(in: 0...1_000),
         "webhook?": ["secret?": .name], "message?": ["name": .name],
-        "file?": ["pattern? stableFor? connection? runner? pollEvery? path? moveTo? collection?": .name],
+        "file?": [
+            "pattern? stableFor? connection? runner? pollEvery? path? moveTo? collection?": .name,
+            "deduplicateBy?": .words(["content", "nameAndContent"]),
+        ],
         "database?": ["connection table": .name, "key?": [.name], "runner? pollEvery?": .name],
         "event?": ["type": .name, "source? subject? filter?": .name],
         "plugin?": ["trigger": .name, "connection? runner?": .name, "with?": .variables],

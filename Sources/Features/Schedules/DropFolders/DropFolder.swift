@@ -9,6 +9,15 @@ struct FolderFailure: Error, CustomStringConvertible {
 
     /// With the reason that the system has just given.
     init(_ action: String) { description = "cannot \(action): \(String(cString: strerror(errno)))" }
+
+    /// For a file that cannot be taken under its name.
+    init(name: [UInt8], _ fault: String) {
+        let shown =
+            String(validating: name, as: UTF8.self)
+            ?? name.map { Unicode.Scalar($0) }
+            .map { $0.isASCII ? String($0) : "\\x" + String($0.value, radix: 16, uppercase: true) }.joined()
+        description = "the name of the file '\(shown)' \(fault). Rename the file"
+    }
 }
 
 /// The folder of one schedule, open for one look. Everything here blocks.
@@ -62,29 +71,43 @@ final class DropFolder: Sendable {
         return folder
     }
 
-    /// The ordinary files of a folder whose names are wanted.
-    private static func files(in folder: Int32, where isWanted: (String) -> Bool) throws -> [String: FileSettling.Stamp]
+    /// The ordinary files of a folder whose names are wanted, and why one of them cannot be taken.
+    private static func files(in folder: Int32, nameLimit: Int = .max, where isWanted: (String) -> Bool) throws
+        -> (found: [String: FileSettling.Stamp], failure: FolderFailure?)
     {
         let own = openat(folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard own >= 0, let listing = fdopendir(own) else { throw FolderFailure("list it") }
         defer { closedir(listing) }
-        var found: [String: FileSettling.Stamp] = [:]
-        while found.count < listLimit, let entry = readdir(listing) {
+        var (found, failure) = ([String: FileSettling.Stamp](), FolderFailure?.none)
+        while found.count < listLimit {
+            errno = 0
+            guard let entry = readdir(listing) else { return (found, errno == 0 ? failure : FolderFailure("list it")) }
             // An entry is only as long as its name.
             let start = UnsafeRawPointer(entry) + (MemoryLayout<dirent>.offset(of: \.d_name) ?? 0)
+            let text = start.assumingMemoryBound(to: CChar.self)
+            let bytes = Array(UnsafeRawBufferPointer(start: start, count: strlen(text)))
+            let name = String(validating: bytes, as: UTF8.self)
+            // As Latin-1, a name from Windows matches the pattern that was meant for it.
+            guard isWanted(name ?? String(String.UnicodeScalarView(bytes.map { Unicode.Scalar($0) }))) else { continue }
             var status = stat()
-            guard let name = String(validatingCString: start.assumingMemoryBound(to: CChar.self)), isWanted(name),
-                fstatat(folder, name, &status, AT_SYMLINK_NOFOLLOW) == 0, status.st_mode & S_IFMT == S_IFREG
-            else { continue }
+            guard fstatat(folder, text, &status, AT_SYMLINK_NOFOLLOW) == 0 else {
+                if errno != ENOENT { failure = FolderFailure("examine '\(String(decoding: bytes, as: UTF8.self))'") }
+                continue
+            }
+            guard status.st_mode & S_IFMT == S_IFREG else { continue }
+            guard let name, bytes.count <= nameLimit else {
+                failure = FolderFailure(name: bytes, name == nil ? "is not UTF-8" : "has more than \(nameLimit) bytes")
+                continue
+            }
             let times = [status.st_mtim, status.st_ctim].flatMap { [Int64($0.tv_sec), Int64($0.tv_nsec)] }
             found[name] = [Int64(truncatingIfNeeded: status.st_ino), Int64(status.st_size)] + times
         }
-        return found
+        return (found, failure)
     }
 
-    func waiting(matching pattern: String) throws -> [String: FileSettling.Stamp] {
-        try Self.files(in: inbox) {
-            $0.utf8.count <= Self.nameLimit && FileSettling.isCandidate($0) && fnmatch(pattern, $0, 0) == 0
+    func waiting(matching pattern: String) throws -> (found: [String: FileSettling.Stamp], failure: FolderFailure?) {
+        try Self.files(in: inbox, nameLimit: Self.nameLimit) {
+            FileSettling.isCandidate($0) && fnmatch(pattern, $0, 0) == 0
         }
     }
 
@@ -93,7 +116,7 @@ final class DropFolder: Sendable {
         try Self.files(in: work) {
             $0.prefixMatch(of: #/[0-9]{8}T[0-9]{6}Z\.[0-9a-f]{16}-./#.matchingSemantics(.unicodeScalar)) != nil
         }
-        .keys.sorted().map { Claim(entry: $0) }
+        .found.keys.sorted().map { Claim(entry: $0) }
     }
 
     /// Takes a file by one rename: of several nodes that share the folder, one gets it.

@@ -17,6 +17,8 @@ struct FolderWatch {
 
     /// Files in `.work` at a time.
     private static let claimLimit = 200
+    /// For how long a problem may last before the schedule counts as broken.
+    private static let patience = Duration.seconds(60)
 
     private let subject: Subject
     private let path: String
@@ -28,6 +30,10 @@ struct FolderWatch {
     private var settling = FileSettling()
     /// Each file is read once.
     private var offers: [DropFolder.Claim: OfferFile] = [:]
+    /// The files in `.work` that the last look could not read or move. They do not count towards `claimLimit`.
+    private var stuckCount = 0
+    /// What the schedule was last told.
+    private var reported: (problem: String, at: ContinuousClock.Instant)?
 
     init(_ subject: Subject, root: String, commands: any CommandGateway, logger: Logger) {
         let schedule = subject.schedule
@@ -38,16 +44,26 @@ struct FolderWatch {
 
     /// Until its task is cancelled.
     mutating func run() async {
-        var trouble: String?
+        var (trouble, lastWorked) = (String?.none, ContinuousClock.now)
         repeat {
             do {
                 try await look()
-                trouble = nil
+                (trouble, lastWorked) = (nil, .now)
             } catch  where "\(error)" != trouble {
                 trouble = "\(error)"
                 logger.warning("cannot process a drop folder", metadata: ["folder": "\(path)", "error": "\(error)"])
             } catch {}
+            await report(trouble.map { "in \(path): \($0)" }, isLasting: .now - lastWorked >= Self.patience)
         } while (try? await Task.sleep(for: .seconds(1))) != nil
+    }
+
+    /// Shows a problem on the schedule. A report that is lost is soon repeated, and one that is not withdrawn lapses.
+    private mutating func report(_ problem: String?, isLasting: Bool) async {
+        let isDue = reported.map { .now - $0.at >= .seconds(ReportFolder.lifetimeSeconds / 3) } ?? false
+        guard problem != reported?.problem || isDue else { return }
+        reported = problem.map { ($0, .now) }
+        let report = ReportFolder(subject.schedule, problem: problem, isLasting: isLasting)
+        _ = await commands.submit(Command(report), options: RequestOptions())
     }
 
     private func blocking<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
@@ -66,19 +82,26 @@ struct FolderWatch {
                 (try folder.waiting(matching: trigger.pattern), try folder.claims())
             }
             let now = Int64((ContinuousClock.now - began) / .milliseconds(1))
-            for name in settling.settled(waiting, for: trigger, now: now).prefix(
-                max(0, Self.claimLimit - claimed.count)
-            ) {
-                do { try await blocking { try folder.claim(name) } } catch { failure = failure ?? error }
+            var room = Self.claimLimit + stuckCount - claimed.count
+            failure = waiting.failure
+            for name in settling.settled(waiting.found, for: trigger, now: now) where room > 0 {
+                do {
+                    try await blocking { try folder.claim(name) }
+                    room -= 1
+                } catch {
+                    failure = failure ?? error
+                }
             }
         }
         let claims = try await blocking { try folder.claims() }
         offers = offers.filter { [known = Set(claims)] in known.contains($0.key) }
+        stuckCount = 0
         for claim in claims where !Task.isCancelled {
             do {
                 guard try await follow(claim, in: folder) else { break }
             } catch {
                 failure = failure ?? error
+                stuckCount += 1
             }
         }
         if let failure { throw failure }

@@ -22,7 +22,7 @@ extension Module {
         commands: [
             SaveSchedule.self, DeleteSchedule.self, PauseSchedule.self, RunSchedule.self, BackfillSchedule.self,
             ChangeCalendar.self, PreviewSchedule.self, DeliverWebhook.self, OfferFile.self, ShowWebhookSecret.self,
-            PollWatches.self, OpenWatch.self, DeliverWatchedEvent.self, DeliverEvents.self,
+            PollWatches.self, OpenWatch.self, DeliverWatchedEvent.self, DeliverEvents.self, ReportFolder.self,
         ],
         internalCommands: [AdvanceSchedule.self, FollowCalendar.self, HaltSchedule.self, ForgetDeliveries.self],
         answers: [ScheduleAnswer.self, SchedulePreview.self, FileVerdict.self, WebhookSecret.self, WatchAnswer.self],

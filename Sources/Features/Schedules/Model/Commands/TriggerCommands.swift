@@ -174,9 +174,12 @@ package struct OfferFile: ScheduleCommand {
         let details = JSONValue(members: [
             "name": .string(fileName), "path": .string(path), "size": .int(size), "sha256": .string(sha256),
         ])
-        let run = schedule.run(for: "\(fileName)#\(sha256.prefix(32))", cause: .file, details: details.serialized())
+        let named = schedule.run(for: "\(fileName)#\(sha256.prefix(32))", cause: .file, details: details.serialized())
+        let ignoresNames = FileTrigger(definition: schedule.row.definition)?.ignoresNames ?? false
+        let run = ignoresNames ? schedule.run(for: sha256, cause: .file, details: details.serialized()) : named
         var verdict = FileVerdict(.wait)
-        if try schedule.isRepetition(run) {
+        // It may have come before `deduplicateBy` was set.
+        if try schedule.isRepetition(run) || ignoresNames && schedule.isRepetition(named) {
             try schedule.noteRepetition(run)
             var own = DeliveryRecord(key: transaction.newKey(), scheduleKey: schedule.row.key, claim: claim)
             (own.outcome, own.expiresAt) = (.completed, transaction.now + DeliveryRecord.longestMemory * 1_000)

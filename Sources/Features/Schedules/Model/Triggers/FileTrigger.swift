@@ -1,9 +1,14 @@
 import StateMachine
 
+/// What two files or objects must share to count as one event.
+enum FileIdentity: String, CaseIterable {
+    case content, nameAndContent
+}
+
 /// Which files of its folder a schedule takes.
 package struct FileTrigger: Trigger, Hashable {
     static let kind = "file"
-    static let properties = ["pattern", "stableFor"]
+    static let properties = ["pattern", "stableFor", "deduplicateBy"]
     static let fansOut = false
     /// The field `source` of such schedules.
     package static let source = "file"
@@ -11,12 +16,16 @@ package struct FileTrigger: Trigger, Hashable {
     /// As in a shell: `*`, `?` and `[…]`.
     package let pattern: String
     let stableSeconds: Int64
+    private let identity: FileIdentity?
 
     var source: String { Self.source }
+    var featureLevel: FeatureLevel { identity == nil ? .first : 3 }
+    var ignoresNames: Bool { identity == .content }
 
     init(_ given: Properties) throws(Rejection) {
         pattern = try given.text("pattern", limit: 100) ?? "*"
         stableSeconds = try given.seconds("stableFor", atMost: Zone.day) ?? 5
+        identity = try given.word("deduplicateBy")
     }
 
     /// Nil for the definition of another kind of schedule.

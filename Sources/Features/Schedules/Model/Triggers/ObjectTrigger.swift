@@ -3,11 +3,6 @@ package import StateMachine
 
 /// Which objects of a collection a schedule waits for.
 struct ObjectTrigger: Trigger {
-    /// What two versions must share to count as one event.
-    private enum Identity: String, CaseIterable {
-        case content, nameAndContent
-    }
-
     static let kind = "object"
     static let properties = ["collection", "prefix", "on", "deduplicateBy"]
 
@@ -16,7 +11,7 @@ struct ObjectTrigger: Trigger {
     let collection: String
     private var prefix = ""
     private var wanted = Self.events
-    private var identity: Identity?
+    private var identity: FileIdentity?
 
     fileprivate static func source(in collection: String) -> String { "object \(collection)" }
 

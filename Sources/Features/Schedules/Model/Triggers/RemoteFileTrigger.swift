@@ -10,12 +10,18 @@ struct RemoteFileTrigger: WatchedTrigger {
     let access: WatchAccess
     let subject: String
     let collection: String?
+    private let files: FileTrigger
+
+    var featureLevel: FeatureLevel { max(2, files.featureLevel) }
 
     init(_ own: Properties) throws(Rejection) {
         access = try WatchAccess(own)
-        _ = try FileTrigger(own)
+        files = try FileTrigger(own)
         subject = try own.place("path") ?? "."
         collection = try own.collection() ?? "files"
         guard try own.place("moveTo") != subject else { throw own.mismatch("moveTo", "another folder") }
     }
+
+    /// The watcher's id is the file's hash, a slash and its name.
+    func identity(ofEvent id: String) -> String { files.ignoresNames ? String(id.prefix(64)) : id }
 }

@@ -15,6 +15,9 @@ protocol WatchedTrigger: Trigger {
     var collection: String? { get }
     /// What a runner must have to watch it. Default: the kind.
     var watcher: String { get }
+
+    /// What two events must share to count as one. Default: the watcher's id.
+    func identity(ofEvent id: String) -> String
 }
 
 /// The properties that all watched triggers have.
@@ -42,6 +45,8 @@ extension WatchedTrigger {
     var featureLevel: FeatureLevel { 2 }
     var watcher: String { Self.kind }
     var source: String { "\(Self.kind) \(access.connection):\(subject)" }
+
+    func identity(ofEvent id: String) -> String { id }
 
     /// Runners ask for watches by this, and are permitted to as if it were a job type.
     var workType: String { "thalweg:watch-\(watcher)" + (access.label.map { "@" + $0 } ?? "") }

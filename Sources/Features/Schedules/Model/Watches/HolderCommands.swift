@@ -131,11 +131,17 @@ package struct DeliverWatchedEvent: HolderCommand {
             throw ExecutionFault("Expected a watched trigger in the schedule '\(target.name)'")
         }
         // The same id in another table or folder is another event.
-        let identity = Digest.hexadecimal(Digest.of(Array("\(trigger.source)\n\(id)".utf8)))
-        let values: [IndexValue] = [.key(schedule.row.key), .text(identity)]
-        let rows = schedule.state.rows(DeliveryRecord.self)
+        func stored(_ id: String) -> String { Digest.hexadecimal(Digest.of(Array("\(trigger.source)\n\(id)".utf8))) }
+        func last(_ identity: String) throws -> DeliveryRecord? {
+            let values: [IndexValue] = [.key(schedule.row.key), .text(identity)]
+            return try schedule.state.rows(DeliveryRecord.self)
+                .scan(DeliveryRecord.identified, values, isReversed: true, limit: 1).first
+        }
+        let identity = stored(trigger.identity(ofEvent: id))
         let end = schedule.now + definition.memory * 1_000
-        var delivery = try rows.scan(DeliveryRecord.identified, values, isReversed: true, limit: 1).first
+        var delivery = try last(identity)
+        // It may have come before `deduplicateBy` was set.
+        if delivery == nil, stored(id) != identity { delivery = try last(stored(id)) }
         let isKnown = delivery.map { $0.repeatsUntil > schedule.now } ?? false
         if !isKnown {
             guard try schedule.hasRoom else { return .queueFull }

@@ -1,0 +1,71 @@
+"""The trigger `file` on a node's own folder: duplicates, and files that it cannot take."""
+
+import os
+import unittest
+
+from harness import LONG, start_thalweg, temporary_folder, wait_for
+
+
+class DropFolders(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.drop = temporary_folder(cls.addClassCleanup)
+        cls.thalweg = start_thalweg(cls.addClassCleanup, runner=False, options=["--drop-folder", str(cls.drop)])
+        cls.thalweg.api.deploy({"book.bundle.yaml": "name: book\ninputs: {trigger: object}\nsteps: [{id: a, set: 1}]"})
+
+    def watch(self, name, **trigger):
+        self.name, self.folder = name, self.drop / name
+        trigger |= {"stableFor": "PT1S", "pattern": "*.csv"}
+        self.thalweg.apply_schedules(**{name: {"processDefinitionId": "book", "file": trigger}})
+
+    def deliver(self, name, content):
+        """Returns the number of runs so far."""
+        self.folder.mkdir(exist_ok=True)
+        (self.folder / name).write_text(content)
+        wait_for(name, lambda: any(path.name.endswith(f"-{name}") for path in self.folder.glob(".done/*")))
+        return len(self.thalweg.runs(self.name, state="COMPLETED"))
+
+    def schedule(self):
+        return self.thalweg.api.call("GET", f"/thalweg/v1/schedules/{self.name}")
+
+    def reason(self):
+        return self.schedule().get("reason") or ""
+
+    def test_duplicates_by_content(self):
+        self.watch("content", deduplicateBy="content")
+        files = [("january.csv", "1"), ("january (1).csv", "1"), ("february.csv", "2")]
+        self.assertEqual([self.deliver(*file) for file in files], [1, 1, 2])
+
+    def test_names_count_until_the_setting_changes(self):
+        self.watch("names")
+        self.assertEqual([self.deliver(name, "1") for name in ("a.csv", "b.csv")], [1, 2])
+        self.watch("names", deduplicateBy="content")
+        next(self.folder.glob(".done/*-a.csv")).unlink()
+        self.assertEqual(self.deliver("a.csv", "1"), 2)
+
+    def test_a_name_that_cannot_be_taken_is_shown_and_blocks_no_other(self):
+        self.watch("odd")
+        self.folder.mkdir(exist_ok=True)
+        windows, long = self.folder / os.fsdecode("März.csv".encode("cp1252")), self.folder / ("x" * 230 + ".csv")
+        windows.write_text("1")
+        self.assertEqual(self.deliver("good.csv", "2"), 1)
+        wait_for("the error", lambda: r"'M\xE4rz.csv' is not UTF-8" in self.reason())
+        windows.rename(long)
+        wait_for("the error", lambda: "more than 215 bytes" in self.reason())
+        long.rename(self.folder / "März.csv")
+        wait_for("its run", lambda: len(self.thalweg.runs(self.name, state="COMPLETED")) == 2)
+        wait_for("the end of the error", lambda: not self.reason())
+
+    def test_a_folder_that_cannot_be_opened_is_shown(self):
+        (self.drop / "unmounted").symlink_to(self.drop / "missing/share")
+        self.watch("unmounted")
+        wait_for("the error", lambda: "unmounted: cannot open it" in self.reason())
+        if LONG:
+            wait_for("the alarm", lambda: self.schedule()["state"] == "BROKEN")
+        (self.drop / "missing/share").mkdir(parents=True)
+        wait_for("the end of the error", lambda: not self.reason())
+        self.assertEqual(self.schedule()["state"], "ACTIVE")
+
+
+if __name__ == "__main__":
+    unittest.main()
