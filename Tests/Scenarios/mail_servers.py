@@ -55,7 +55,7 @@ class SMTPServer:
 
 
 class TokenServer:
-    """Issues the tokens in `queue`, then `good-token`, and tells Dovecot whose they are."""
+    """Issues the tokens in `queue`, then `good-token`, and tells Dovecot whose they are. A dict is an error."""
 
     def __init__(self, add_cleanup):
         self.queue, self.forms = [], []
@@ -67,10 +67,12 @@ class TokenServer:
                 if self.path == "/token":
                     owner.forms.append(form)
                     answer = {"access_token": owner.queue.pop(0) if owner.queue else "good-token", "expires_in": 3600}
+                    if isinstance(answer["access_token"], dict):
+                        answer = answer["access_token"]
                 else:
                     answer = {"active": str(form["token"] == "good-token").lower(), "email": "oauth"}
                 body = json.dumps(answer).encode()
-                self.send_response(200)
+                self.send_response(400 if "error" in answer else 200)
                 self.send_header("Content-Type", "application/json")
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()

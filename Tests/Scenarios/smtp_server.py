@@ -50,6 +50,7 @@ class Handler:
         number, first = next(mail_numbers), envelope.rcpt_tos[0]
         (folder / f"{number}.eml").write_bytes(envelope.original_content)
         facts = {"number": number, "session": self.session, "from": envelope.mail_from, "to": envelope.rcpt_tos}
+        facts["greeting"] = session.host_name
         facts |= {"login": session.auth_data, "isSecure": bool(server.transport.get_extra_info("ssl_object"))}
         with (folder / "mails.jsonl").open("a") as log:
             print(json.dumps(facts), file=log)

@@ -126,6 +126,8 @@ class Sending(SendingCase):
             ({"to": f'"A" <{to}>, "B" <x@example.com>'}, "not one address"),
             ({"to": [to, None]}, "not one address"),
             ({"to": []}, "no recipient"),
+            ({"to": "", "bcc": to}, "not one address"),
+            ({"to": to, "from": "nobody"}, "not one address"),
             ({"to": to, "inReplyTo": "<a>\r\nBcc: x"}, "one identifier"),
             ({"to": to, "attachments": [{"path": "a.txt", "contentType": "a/b\r\nX: y"}]}, "contentType"),
             ({"to": to, "attachments": ["missing.pdf"]}, "NOT_FOUND"),
@@ -133,6 +135,43 @@ class Sending(SendingCase):
             with self.subTest(arguments):
                 self.assertIn(complaint, self.failure(**arguments))
         self.assertEqual(self.smtp.mails("never"), [])
+
+    def test_a_sender_of_its_own_and_empty_copies(self):
+        self.send(to="own@example.com", cc="", bcc=[None, " "], replyTo="", **{"from": "Sales <sales@shop.example>"})
+        (mail,) = self.smtp.mails("own@")
+        message = self.smtp.message(mail)
+        self.assertEqual((mail["from"], mail["to"]), ("sales@shop.example", ["own@example.com"]))
+        self.assertEqual([message[name] for name in ("From", "Cc", "Reply-To")], ["Sales <sales@shop.example>", None, None])
+
+    def test_the_greeting_has_a_full_name_or_an_address(self):
+        self.connect("named", self.smtp.settings(ehloName="runner.example.com"))
+        self.send(to="greeted1@example.com")
+        self.send(to="greeted2@example.com", connection="named")
+        usual, named = (mail["greeting"] for mail in self.smtp.mails("greeted"))
+        self.assertRegex(usual, r"^(\[127\.0\.0\.1\]|[\w-]+(\.[\w-]+)+)$")
+        self.assertEqual(named, "runner.example.com")
+
+    def test_a_value_in_a_file_name_stays_one_name(self):
+        cases = {
+            "a/invoice-${{ id }}.txt": "a/invoice-2026%2F17.txt",
+            "b/${{ id }}.txt": "b/2026%2F17.txt",
+            "c-${{ id }}/${{ id }}-${{ id }}": "c-2026%2F17/2026%2F17-2026%2F17",
+            "d/${{ id }}/x.txt": "d/2026/17/x.txt",
+            "e/${{ id }}": "e/2026/17",
+            "${{ id }}.txt": "2026/17.txt",
+            '="f/" + id + ".txt"': "f/2026/17.txt",
+            'g/${{ "x/" + id }}.txt': "g/x/2026/17.txt",
+            "h/${{ subPath }}.txt": "h/2026/17.txt",
+            "i/${{ trigger.name }}.txt": "i/2026/17.txt",
+        }
+        steps = [{"file": {"action": "write", "path": path, "content": "x"}} for path in cases]
+        attachments = ["a/invoice-${{ id }}.txt", {"path": "b/${{ id }}.txt", "name": "Invoice ${{ id }}.txt"}]
+        steps.append({"mail": {"connection": "office", "to": "named@example.com", "attachments": attachments}})
+        bundle = {"name": "names", "inputs": {"id": "string", "subPath": "string", "trigger": "object"}, "steps": steps}
+        self.thalweg.run_bundle(json.dumps(bundle), id="2026/17", subPath="2026/17", trigger={"name": "2026/17"})
+        self.assertEqual([path for path in cases.values() if not (self.thalweg.files / path).is_file()], [])
+        names = [part.get_filename() for part in self.received("named@").iter_attachments()]
+        self.assertEqual(names, ["invoice-2026%2F17.txt", "Invoice 2026_17.txt"])
 
     def test_templates(self):
         (self.thalweg.files / "mail.txt").write_text("Dear {{name}}, {{number(total)}}")
@@ -201,6 +240,7 @@ class Sending(SendingCase):
         for changes, complaint in [
             ({"url": "smtp://ada:secret@localhost"}, "without a login"),
             ({"from": "nobody"}, "one address"),
+            ({"ehloName": "two words"}, "runner.example.com"),
             ({"tls": "no"}, "true or false"),
             ({"user": None}, "needs the setting 'user'"),
             ({"host": "a"}, "'host' is unknown"),
@@ -216,6 +256,13 @@ class Sending(SendingCase):
         self.send(connection="oauth", to="oauth@example.com")
         self.assertEqual(self.smtp.mails("oauth")[0]["login"], "XOAUTH2")
         self.assertEqual(tokens.forms, [{"grant_type": "refresh_token", "refresh_token": "1//refresh"}] * 2)
+
+    def test_oauth2_says_why_no_token_is_issued(self):
+        tokens = TokenServer(self.addCleanup)
+        tokens.queue += [{"error": "invalid_client", "error_description": "The secret client-secret\r\nhas expired"}] * 9
+        self.connect("expired", self.smtp.settings(**tokens.settings), {"clientSecret": "client-secret"})
+        message = self.failure(connection="expired", to="expired@example.com")
+        self.assertRegex(message, r"invalid_client.*The secret \*+ has expired")
 
     def send_many(self, connection, prefix, count):
         bundle = {"name": prefix, "inputs": {"names": "list"}}

@@ -82,6 +82,20 @@ package final class MailSocket {
         return nil
     }
 
+    /// This end's address, as SMTP writes it: `[192.0.2.1]` or `[IPv6:2001:db8::1]`.
+    var addressLiteral: String {
+        var (own, size) = (sockaddr_storage(), socklen_t(MemoryLayout<sockaddr_storage>.size))
+        var text = [CChar](repeating: 0, count: 128)
+        withUnsafeMutablePointer(to: &own) { pointer in
+            let address = UnsafeMutableRawPointer(pointer).assumingMemoryBound(to: sockaddr.self)
+            getsockname(descriptor, address, &size)
+            getnameinfo(address, size, &text, 128, nil, 0, NI_NUMERICHOST)
+        }
+        // An interface may follow a percent sign.
+        let bytes = text.map { UInt8(bitPattern: $0) }.prefix { $0 != 0 && $0 != UInt8(ascii: "%") }
+        return "[\(own.ss_family == AF_INET6 ? "IPv6:" : "")\(String(decoding: bytes, as: UTF8.self))]"
+    }
+
     package func startTLS() throws {
         // Anybody on the way could have put it there, and it would be taken for a protected response.
         guard unread.isEmpty else { throw MailFailure("TLS", "\(server.name) sent data before the TLS handshake") }

@@ -43,12 +43,12 @@ package final class SMTPSession {
 
     private var server: String { socket.server.name }
 
-    /// - Parameter name: what the client calls itself; by default the name of this machine.
+    /// - Parameter name: what the client calls itself; by default this machine's full name, or else its address.
     package init(_ socket: MailSocket, name: String? = nil) throws {
         self.socket = socket
         let greeting = try reply()
         guard greeting.isPositive else { throw greeting.failure("\(server) refused the connection") }
-        let name = name ?? Self.hostName
+        let name = name ?? Self.qualifiedHostName ?? socket.addressLiteral
         try greet(as: name)
         guard socket.server.security == .startTLS else { return }
         guard extensions["STARTTLS"] != nil else { throw socket.server.lacksTLS }
@@ -58,11 +58,17 @@ package final class SMTPSession {
         try greet(as: name)
     }
 
-    private static var hostName: String {
-        var name = [CChar](repeating: 0, count: 256)
-        gethostname(&name, 255)
-        let bytes = name.prefix { $0 > 32 }.map { UInt8($0) }
-        return bytes.isEmpty ? "localhost" : String(decoding: bytes, as: UTF8.self)
+    /// Whether a client may call itself so: a host name, or an address in brackets.
+    package static func isClientName(_ name: String) -> Bool {
+        name.utf8.count <= 255 && name.wholeMatch(of: /[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*|\[[A-Za-z0-9.:]+\]/) != nil
+    }
+
+    /// RFC 5321, section 4.1.1.1, forbids the short name that most machines have, and strict servers reject it.
+    private static var qualifiedHostName: String? {
+        var bytes = [UInt8](repeating: 0, count: 256)
+        gethostname(&bytes, 255)
+        let name = String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
+        return name.contains(".") && !name.hasPrefix("localhost") && isClientName(name) ? name : nil
     }
 
     private func greet(as name: String) throws {

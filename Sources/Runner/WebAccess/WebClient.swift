@@ -227,7 +227,13 @@ package final class WebClient: JobResource {
         guard response.status == .ok, let token = answer?["access_token"]?.stringValue else {
             let reason = answer?["error"]?.stringValue.map { " (\(quoted(attempt.secrets.masked($0))))" } ?? ""
             let text = "Expected a token from \(url.origin?.host ?? ""), but got \(response.status.code)\(reason)"
-            throw response.failure("LOGIN", text)
+            let description = answer?["error_description"]?.stringValue.map {
+                ": "
+                    + attempt.secrets.masked($0).split(whereSeparator: \.isWhitespace).joined(separator: " ").prefix(
+                        500
+                    )
+            }
+            throw response.failure("LOGIN", text + (description ?? ""))
         }
         let seconds = min(max(answer?["expires_in"]?.scalarText.flatMap { Int64($0) } ?? 300, 0), 86_400)
         tokens.withLock { tokens in

@@ -11,23 +11,26 @@ extension MailJob: BuiltInJob {
         arguments: [
             JobArgument("connection", .connection, "A connection of the type `smtp`: the server and the sender.")
                 .required,
+            JobArgument("from", .text, "The sender, if it is not the connection's `from`."),
             JobArgument("to", .any, "An address like `ada@example.com` or `Ada <ada@example.com>`, or a list of them.")
                 .oneOf("recipients"),
-            JobArgument("cc", .any, "Recipients of a copy, like `to`.").oneOf("recipients"),
+            JobArgument("cc", .any, "Recipients of a copy, like `to`. Empty ones are ignored.").oneOf("recipients"),
             JobArgument("bcc", .any, "Recipients whom the others do not see, like `to`.").oneOf("recipients"),
             JobArgument("replyTo", .any, "Where replies should go, like `to`."),
             JobArgument("subject", .scalar, "Line breaks become spaces."),
             JobArgument("text", .scalar, "The body as plain text."),
             JobArgument("html", .text, "The body as HTML. Values placed with `${{ }}` are escaped.").written(as: .html),
-            JobArgument("textTemplate", .text, "Instead of `text`: a file or object with a Mustache template."),
-            JobArgument("htmlTemplate", .text, "Instead of `html`: the same, with its values escaped."),
+            JobArgument("textTemplate", .text, "Instead of `text`: a file or object with a Mustache template.")
+                .written(as: .path),
+            JobArgument("htmlTemplate", .text, "Instead of `html`: the same, with its values escaped.")
+                .written(as: .path),
             JobArgument("data", .any, "The values for the templates."),
         ] + TemplateFormats.arguments + [
             JobArgument(
                 "attachments",
                 .list(.any),
                 "Files or objects. Each is a path, or has `path` and optionally `name`, `contentType` and `contentId`."
-            ),
+            ).written(as: .path),
             JobArgument("inReplyTo", .text, "The Message-ID of the mail that this one answers."),
         ]
     )

@@ -31,7 +31,7 @@ package struct MailJob: Sendable {
     }
 
     private func compose(for account: MailAccount) throws -> OutgoingMail {
-        guard let from = MailAddress(account.connection.settings["from"] ?? "") else {
+        guard let from = try addresses("from").first ?? MailAddress(account.connection.settings["from"] ?? "") else {
             throw JobFailure("CONNECTION", "The connection's 'from' is no address. Set it again", isFinal: true)
         }
         // Another cluster has the same keys. The arguments keep its mail from being dropped as a repetition.
@@ -61,12 +61,17 @@ package struct MailJob: Sendable {
     }
 
     private func addresses(_ name: String) throws -> [MailAddress] {
-        try (with[name].map { $0.arrayValue ?? [$0] } ?? []).map { value in
+        func isEmpty(_ value: JSONValue) -> Bool {
+            value.isNull || value.stringValue?.allSatisfy(\.isWhitespace) == true
+        }
+        let values = with[name].map { $0.arrayValue ?? [$0] } ?? []
+        // With an empty `to`, the step would succeed although only the copies were sent.
+        return try values.filter { name == "to" || !isEmpty($0) }.map { value in
             if let address = value.stringValue.flatMap(MailAddress.init) { return address }
             let found = value.stringValue.map { quoted($0) } ?? value.kindName
             throw JobFailure.invalid(
                 "'with.\(name)' has \(found), which is not one address. Write ada@example.com or "
-                    + "Ada <ada@example.com>, and a list for several"
+                    + "Ada <ada@example.com>\(name == "from" ? "" : ", and a list for several")"
             )
         }
     }
@@ -100,7 +105,11 @@ package struct MailJob: Sendable {
         // Other members are ignored, so that the result of a step or an attachment of a trigger can be passed on.
         let given = try JobArguments(described, path: "with.attachments")
         let (file, attempt) = (try context.files.source(given.required("path")), context.attempt)
-        let name = try given.text("name") ?? file.name
+        // Mail programs would show only what follows the last slash.
+        let name = (try given.text("name") ?? file.name).replacing(
+            /[\/\\]/.matchingSemantics(.unicodeScalar),
+            with: "_"
+        )
         let type = try given.text("contentType") ?? MediaType.of(file: name) ?? MediaType.of(file: file.name)
         guard type.map(OutgoingMail.isContentType) ?? true else {
             throw JobFailure.invalid("The 'contentType' of \(quoted(name)) must be like application/pdf")

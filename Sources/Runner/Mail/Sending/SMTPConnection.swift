@@ -5,16 +5,20 @@ import MailTransport
 /// A server that sends mail, and the sender's address.
 package enum SMTPConnection: ConnectionType {
     package static let name = "smtp"
-    package static let summary = "the settings url, from and maxConnections. To log in, " + MailAccount.summary
+    package static let summary =
+        "the settings url, from, ehloName and maxConnections. To log in, " + MailAccount.summary
 
     /// Microsoft 365 allows no more by default.
     static let defaultConnections = 3
 
     package static func problem(settings: JSONObject, secrets: JSONObject) -> String? {
-        let own = ["from", "maxConnections"]
+        let own = ["from", "ehloName", "maxConnections"]
         if let problem = MailAccount.problem(.smtp, settings: settings, secrets: secrets, own: own) { return problem }
         guard MailAddress(settings["from"]?.stringValue ?? "") != nil else {
             return "The setting 'from' must be one address, like office@example.com or Office <office@example.com>"
+        }
+        guard settings["ehloName"]?.stringValue.map(SMTPSession.isClientName) ?? true else {
+            return "The setting 'ehloName' must be a name like runner.example.com, or an address like [192.0.2.1]"
         }
         let isValid = (1...100).contains(Int(settings["maxConnections"]?.stringValue ?? "1") ?? 0)
         return isValid ? nil : "The setting 'maxConnections' must be between 1 and 100"
@@ -34,7 +38,7 @@ package enum SMTPConnection: ConnectionType {
 
 extension SMTPSession {
     convenience init(_ account: MailAccount) throws {
-        try self.init(account.connect())
+        try self.init(account.connect(), name: account.connection.settings["ehloName"])
         try account.logIn(logIn)
     }
 }
