@@ -335,8 +335,8 @@ let targets: [Target] = [
     .library(
         "Runner/Mail",
         uses: [
-            "CMIME", "Hashing", "JobKit", "JobSchema", "JSON", "MailTransport", "ProcessKit", "Templates", "Waiting",
-            "WebAccess",
+            "CJobs", "CMIME", "Hashing", "JobKit", "JobSchema", "JSON", "MailTransport", "ProcessKit", "Templates",
+            "Waiting", "WebAccess",
         ]
     ),
     .library(

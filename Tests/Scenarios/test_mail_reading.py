@@ -123,6 +123,7 @@ class Reading(MailboxCase):
         expected |= {"date": "2026-03-30T07:30:00+02:00", "messageId": "<rich@example.com>", "inReplyTo": None}
         expected |= {"text": "Größe: 5\n", "html": "<p>Grüße</p>\n", "textPath": None, "htmlPath": None}
         expected |= {"isAutomatic": False, "size": len(raw), "error": None}
+        expected |= {"warnings": ["Attachments were renamed, like '../../etc/passwd'"]}
         self.assertEqual({name: trigger[name] for name in trigger.keys() - {"raw", "attachments"}}, expected)
         self.assertEqual(self.content(trigger["raw"]), raw)
         found = [(file["name"], self.content(file["path"])) for file in trigger["attachments"]]
@@ -150,10 +151,63 @@ class Reading(MailboxCase):
         *short, last = self.triggers(6)
         self.assertEqual([trigger["text"] for trigger in short], ["€ 5\n", "Grüße", "注文", "ä", "no end"])
         self.assertEqual([trigger["isAutomatic"] for trigger in short], [False, False, False, True, False])
+        self.assertEqual([len(trigger["warnings"]) for trigger in short], [1, 0, 0, 1, 0])
         whole = self.content(last["textPath"]).decode()
         self.assertEqual(whole, long.replace("\r", ""))
         self.assertTrue(len(last["text"]) > 20_000 and whole.startswith(last["text"]))
         self.assertEqual(self.count("INBOX", "UNSEEN"), 6)
+
+    def test_lists_and_bounces_are_automatic(self):
+        self.open_mailbox("automatic")
+        report = "Content-Type: multipart/report; report-type=delivery-status; boundary=x"
+        automatic = ["List-Id: <news.example.com>", "List-Unsubscribe: <mailto:a@example.com>", "Precedence: Bulk", report]
+        automatic += ["Return-Path: < >", "From: Mail System <MAILER-DAEMON@example.com>", "X-Autoreply: yes"]
+        personal = ["Auto-Submitted: No (typed)", "Return-Path: <ada@example.com>", "Precedence: first-class"]
+        self.append(*[f"{line}\r\n\r\n--x\r\n\r\nHello\r\n--x--\r\n".encode() for line in automatic + personal])
+        self.watch()
+        found = zip(automatic + personal, self.triggers(len(automatic + personal)))
+        self.assertEqual([line for line, trigger in found if trigger["isAutomatic"]], automatic)
+
+    def test_a_mail_that_the_server_withholds_blocks_no_other(self):
+        self.open_mailbox("withheld")
+        proxy, watch = self.watch_through_proxy(moveTo="Done")
+        self.append(*map(plain, ["first", "refused", "fatal", "immovable", "last"]))
+
+        def interfere(command):
+            tag = command.split()[0]
+            if b"FETCH 3 (BODY" in command:
+                proxy.disconnect()
+                return True
+            if b"FETCH 2 (BODY" in command or b"MOVE 4 " in command:
+                proxy.sockets[-2].sendall(tag + b" NO not this one\r\n")
+                return True
+            return False
+
+        proxy.swallows = interfere
+        watch()
+        wait_for("the error", lambda: "UID 2 stays in 'INBOX'" in self.schedule_text())
+        self.assertRegex(self.schedule_text(), "not this one.*2 others")
+        self.append(plain("later"))
+        wait_for("the moves", lambda: self.count("Done") == 3)
+        self.assertEqual((self.subjects(4), self.count("INBOX")), (["first", "immovable", "last", "later"], 3))
+        proxy.swallows = lambda data: False
+        wait_for("the retries", lambda: self.count("Done") == 6)
+        self.assertEqual(self.subjects(6), ["fatal", "first", "immovable", "last", "later", "refused"])
+
+    def test_a_mail_without_a_run_is_not_moved(self):
+        self.open_mailbox("restored")
+        proxy, watch = self.watch_through_proxy(moveTo="Done")
+        self.append(plain("deleted"), flags="\\Deleted")
+        self.append(plain("second"))
+        watch()
+        proxy.wait_until_idle()
+        self.client.select("INBOX")
+        self.client.uid("STORE", "1", "-FLAGS", "\\Deleted")
+        proxy.disconnect()
+        self.append(plain("third"))
+        self.assertEqual(self.subjects(2), ["second", "third"])
+        wait_for("the move", lambda: b"MOVE 3 " in proxy.commands)
+        self.assertNotIn(b"MOVE 1 ", proxy.commands)
 
     def test_a_mail_that_cannot_be_parsed_starts_its_run(self):
         self.open_mailbox("broken")

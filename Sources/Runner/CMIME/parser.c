@@ -25,26 +25,24 @@ static char process_name[] = "thalweg-mime";
     DO(void *, g_mime_stream_pipe_new, int) \
     DO(void *, g_mime_parser_new_with_stream, void *) \
     DO(void *, g_mime_parser_construct_message, void *, void *) \
-    DO(const char *, g_mime_message_get_subject, void *) \
     DO(const char *, g_mime_message_get_message_id, void *) \
     DO(void *, g_mime_message_get_date, void *) \
     DO(void *, g_mime_message_get_addresses, void *, int) \
     DO(void *, g_mime_message_get_mime_part, void *) \
     DO(int, internet_address_list_length, void *) \
     DO(void *, internet_address_list_get_address, void *, int) \
-    DO(const char *, internet_address_get_name, void *) \
     DO(const char *, internet_address_mailbox_get_addr, void *) \
     DO(size_t, internet_address_group_get_type, void) \
     DO(void *, internet_address_group_get_members, void *) \
-    DO(const char *, g_mime_object_get_header, void *, const char *) \
+    DO(void *, g_mime_object_get_header_list, void *) \
+    DO(void *, g_mime_header_list_get_header, void *, const char *) \
+    DO(const char *, g_mime_header_get_raw_value, void *) \
     DO(void *, g_mime_object_get_content_type, void *) \
     DO(char *, g_mime_content_type_get_mime_type, void *) \
     DO(const char *, g_mime_object_get_content_type_parameter, void *, const char *) \
-    DO(const char *, g_mime_object_get_content_disposition_parameter, void *, const char *) \
     DO(const char *, g_mime_object_get_disposition, void *) \
     DO(const char *, g_mime_object_get_content_id, void *) \
     DO(ssize_t, g_mime_object_write_to_stream, void *, void *, void *) \
-    DO(const char *, g_mime_charset_iconv_name, const char *) \
     DO(size_t, g_mime_multipart_get_type, void) \
     DO(int, g_mime_multipart_get_count, void *) \
     DO(void *, g_mime_multipart_get_part, void *, int) \
@@ -79,9 +77,15 @@ static void put(const char *name, const char *value)
 {
     if (!value)
         return;
-    size_t length = strnlen(value, 4096);
+    size_t length = strnlen(value, CMIME_VALUE_BYTES);
     begin_record(name, length);
     put_bytes(value, length);
+}
+
+static const char *raw_header(void *object, const char *name)
+{
+    void *header = g_mime_header_list_get_header(g_mime_object_get_header_list(object), name);
+    return header ? g_mime_header_get_raw_value(header) : NULL;
 }
 
 static void give_up(const char *format, int number)
@@ -97,14 +101,12 @@ static void put_addresses(const char *name, void *list, int *room)
 {
     for (int place = 0; list && *room > 0 && place < internet_address_list_length(list); place++) {
         void *address = internet_address_list_get_address(list, place);
-        --*room;
         if (g_type_check_instance_is_a(address, internet_address_group_get_type())) {
             put_addresses(name, internet_address_group_get_members(address), room);
             continue;
         }
+        --*room;
         put(name, internet_address_mailbox_get_addr(address));
-        if (strcmp(name, "from") == 0)
-            put("fromName", internet_address_get_name(address) ?: "");
     }
 }
 
@@ -112,14 +114,16 @@ static void put_headers(void *message)
 {
     const char *lists[] = {[FROM] = "from", [REPLY_TO] = "replyTo", [TO] = "to", [CC] = "cc"};
     for (int kind = FROM; kind <= CC; kind++)
-        put_addresses(lists[kind], g_mime_message_get_addresses(message, kind), &(int) {100});
-    put("subject", g_mime_message_get_subject(message));
+        put_addresses(lists[kind], g_mime_message_get_addresses(message, kind), &(int) {CMIME_ADDRESSES});
     put("messageId", g_mime_message_get_message_id(message));
     void *date = g_mime_message_get_date(message);
     put("date", date ? g_date_time_format(date, "%Y-%m-%dT%H:%M:%S%:z") : NULL);
-    const char *others[] = {"In-Reply-To", "Auto-Submitted", "Return-Path", "Precedence", NULL};
+    const char *others[] = {
+        "From", "Subject", "In-Reply-To", "Auto-Submitted", "Return-Path", "Precedence", "List-Id", "List-Post",
+        "List-Unsubscribe", "X-Autoreply", "X-Autorespond", "X-Failed-Recipients", NULL,
+    };
     for (const char **name = others; *name; name++)
-        put(*name, g_mime_object_get_header(message, *name));
+        put(*name, raw_header(message, *name));
 }
 
 static void put_content(void *part)
@@ -145,6 +149,11 @@ static void put_content(void *part)
         give_up("a part of it cannot be decoded", 0);
 }
 
+static const char *type_of(void *part)
+{
+    return g_mime_content_type_get_mime_type(g_mime_object_get_content_type(part));
+}
+
 static void put_part(void *part, int depth)
 {
     static int count;
@@ -160,11 +169,10 @@ static void put_part(void *part, int depth)
             put_part(g_mime_multipart_get_part(part, place), depth + 1);
         return;
     }
-    const char *name = g_mime_object_get_content_disposition_parameter(part, "filename");
-    const char *charset = g_mime_object_get_content_type_parameter(part, "charset");
-    put("part.type", g_mime_content_type_get_mime_type(g_mime_object_get_content_type(part)));
-    put("part.name", name ?: g_mime_object_get_content_type_parameter(part, "name"));
-    put("part.charset", charset ? g_mime_charset_iconv_name(charset) : NULL);
+    put("part.type", type_of(part));
+    put("part.Content-Type", raw_header(part, "Content-Type"));
+    put("part.Content-Disposition", raw_header(part, "Content-Disposition"));
+    put("part.charset", g_mime_object_get_content_type_parameter(part, "charset"));
     put("part.disposition", g_mime_object_get_disposition(part));
     put("part.id", g_mime_object_get_content_id(part));
     put_content(part);
@@ -200,8 +208,10 @@ __attribute__((constructor)) static void parse_if_asked(int count, char **argume
         give_up("it does not begin with the headers of a mail", 0);
     put_headers(message);
     void *body = g_mime_message_get_mime_part(message);
-    if (body)
+    if (body) {
+        put("type", type_of(body));
         put_part(body, 0);
+    }
     _exit(0);
 }
 

@@ -26,7 +26,13 @@ extension IMAPSession {
         return found.sorted()
     }
 
-    /// Nil if the mail is gone.
+    /// Those of these mails that are still there.
+    func remaining(of uids: Set<Int64>) throws -> Set<Int64> {
+        uids.isEmpty
+            ? [] : uids.intersection(try search("UID " + uids.sorted().map(String.init).joined(separator: ",")))
+    }
+
+    /// Nil if the server does not tell.
     func size(of uid: Int64) throws -> Int? {
         var size: Int64?
         try require("UID FETCH \(uid) (RFC822.SIZE)", "describe the mail with the UID \(uid)") { words in
@@ -52,7 +58,7 @@ extension IMAPSession {
     /// Creates the folder if it is missing.
     func move(_ uid: Int64, to folder: String) throws {
         let command = "UID \(offers("MOVE") ? "MOVE" : "COPY") \(uid) \(Self.name(folder))"
-        let purpose = "move a mail to \(quoted(folder))"
+        let purpose = "move the mail with the UID \(uid) to \(quoted(folder))"
         if try !run(command).isOK {
             if try run("CREATE \(Self.name(folder))").isOK { _ = try run("SUBSCRIBE \(Self.name(folder))") }
             try require(command, purpose)

@@ -1,29 +1,12 @@
 import Foundation
-import JobKit
 
 /// Makes texts from mails usable, whatever their senders claim about them.
 enum MailText {
-    /// A charset that is missing, unknown or wrong is taken as UTF-8 or Windows-1252, whichever fits.
-    static func decode(_ bytes: [UInt8], charset: String?) -> String {
-        func converted(from name: String) -> String? {
-            (try? TextConverter(name, isReading: true).convert(bytes, isLast: true)).map {
-                String(decoding: $0, as: UTF8.self)
-            }
-        }
-        // Mail programs label Windows-1252 as Latin-1, and anything as ASCII.
-        if let name = charset?.lowercased(), !["us-ascii", "iso-8859-1"].contains(name),
-            let text = converted(from: name)
-        {
-            return text
-        }
-        if let text = String(validating: bytes, as: UTF8.self) { return text }
-        let repaired = String(decoding: bytes, as: UTF8.self)
-        if charset?.lowercased() == "utf-8",
-            repaired.unicodeScalars.contains(where: { !$0.isASCII && $0 != "\u{FFFD}" })
-        {
-            return repaired
-        }
-        return converted(from: "windows-1252") ?? converted(from: "iso-8859-1") ?? repaired
+    /// The one that a `<meta>` element names, unless that cannot be right for markup that was readable as ASCII.
+    static func charset(ofHTML bytes: [UInt8]) -> String? {
+        let head = String(decoding: bytes.prefix(2_048), as: UTF8.self).lowercased()
+        let name = head.firstMatch(of: /<meta[^>]*charset *= *["']?([a-z0-9_-]+)/).map { String($0.1) }
+        return name == "unicode" || name?.hasPrefix("utf-16") == true ? nil : name
     }
 
     /// A name that is safe as the last part of a path; nil if nothing is left of it.

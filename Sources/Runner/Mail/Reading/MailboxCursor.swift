@@ -14,8 +14,12 @@ struct MailboxCursor: Sendable {
     private let user: String
     /// The UIDVALIDITY with the host, because many servers use the same one.
     private(set) var validity: String?
-    /// All mails up to this one have their runs.
+    /// The mails up to this one have been read.
     var uid: Int64
+    /// Those of them that could not be delivered, and are tried again.
+    var undelivered: Set<Int64>
+    /// Those that have their runs, and are still to be moved. No other mail is ever moved.
+    var unmoved: Set<Int64>
     /// The highest UID that the folder had when its validity was first seen; 0 once that is reached.
     private(set) var rescanThrough: Int64
     /// The last day on which no mail was waiting. A day, so that a quiet folder causes one write a day.
@@ -26,20 +30,30 @@ struct MailboxCursor: Sendable {
         self.user = user
         let value = stored.objectValue?["user"] == .string(user) ? stored : .null
         func number(_ name: String) -> Int64? { value.objectValue?[name]?.int64Value }
-        (validity, uid) = (value.objectValue?["validity"]?.stringValue, number("uid") ?? 0)
+        func numbers(_ name: String) -> Set<Int64>? {
+            value.objectValue?[name]?.arrayValue.map { Set($0.compactMap(\.int64Value)) }
+        }
+        (validity, uid) = (value.objectValue?["validity"]?.stringValue, number("readThrough") ?? number("uid") ?? 0)
+        undelivered = numbers("undelivered") ?? []
+        // Release 0.2.0 moved each mail before it read the next.
+        unmoved = numbers("unmoved") ?? (uid > 0 ? [uid] : [])
         (rescanThrough, completeOn) = (number("rescanThrough") ?? 0, number("completeOn"))
     }
 
     var json: JSONValue {
         JSONValue(members: [
-            "user": .string(user),
-            "validity": validity.map { .string($0) } ?? .null, "uid": .int(uid), "rescanThrough": .int(rescanThrough),
+            // A runner of release 0.2.0 takes all mails up to `uid` for delivered.
+            "uid": .int(undelivered.min().map { $0 - 1 } ?? uid), "readThrough": .int(uid),
+            "undelivered": .array(undelivered.sorted().map { .int($0) }),
+            "unmoved": .array(unmoved.sorted().map { .int($0) }), "user": .string(user),
+            "validity": validity.map { .string($0) } ?? .null, "rescanThrough": .int(rescanThrough),
             "completeOn": completeOn.map { .int($0) } ?? .null,
         ])
     }
 
     mutating func restart(validity: String, highestUID: Int64) {
         (self.validity, uid, rescanThrough) = (validity, 0, highestUID)
+        (undelivered, unmoved) = ([], [])
     }
 
     mutating func finish(on day: Int64) { (uid, rescanThrough, completeOn) = (max(uid, rescanThrough), 0, day) }

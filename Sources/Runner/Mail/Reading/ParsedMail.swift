@@ -8,7 +8,7 @@ struct ParsedMail {
     struct Part {
         /// In lower case.
         let type: String
-        let name: String?
+        let name: MailCharset.Decoded?
         let charset: String?
         let contentID: String?
         let isMarkedAsAttachment: Bool
@@ -20,7 +20,7 @@ struct ParsedMail {
     private static let headBytes = 64 << 10
 
     let file: FileSource
-    private(set) var headers: [String: [String]] = [:]
+    private var headers: [String: [[UInt8]]] = [:]
     private(set) var parts: [Part] = []
     /// Why the mail cannot be parsed.
     private(set) var error: String?
@@ -34,6 +34,14 @@ struct ParsedMail {
         if whole == nil {
             error = "the parser failed, or needed over \(CMIME_MEMORY_MEBIBYTES) MiB or \(CMIME_CPU_SECONDS) s"
         }
+    }
+
+    /// The values of the records with this name.
+    func values(_ name: String) -> [String] { (headers[name] ?? []).map { MailCharset.decode($0, label: nil).text } }
+
+    /// Programs that do not encode their headers write them in the charset of the text.
+    func header(_ name: String) -> RawHeader? {
+        headers[name]?.first.map { RawHeader($0, charset: parts.first?.charset) }
     }
 
     /// Fails if GMime is not installed.
@@ -66,9 +74,9 @@ struct ParsedMail {
     }
 
     private mutating func readRecords(_ attempt: Attempt) throws {
-        var (offset, properties) = (0, [String: String]())
+        var (offset, properties) = (0, [String: [UInt8]]())
         while offset < file.size {
-            let head = try file.piece(at: offset, limit: 32, attempt)
+            let head = try file.piece(at: offset, limit: 64, attempt)
             guard let end = head.firstIndex(of: 10), end + 9 <= head.count else { throw Self.damage }
             let name = String(decoding: head[..<end], as: UTF8.self)
             let length = head.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: end + 1, as: Int.self) }
@@ -76,28 +84,35 @@ struct ParsedMail {
             guard length >= 0, length <= file.size - start else { throw Self.damage }
             offset = start + length
             if name == "content" {
-                parts.append(
-                    Part(
-                        type: properties["part.type"]?.lowercased() ?? "",
-                        name: properties["part.name"],
-                        charset: properties["part.charset"],
-                        contentID: properties["part.id"],
-                        isMarkedAsAttachment: properties["part.disposition"]?.lowercased() == "attachment",
-                        range: start..<offset
-                    )
-                )
+                parts.append(part(properties, at: start..<offset))
                 properties = [:]
                 continue
             }
-            let value = try MailText.decode(file.piece(at: start, limit: min(length, 4_096), attempt), charset: nil)
+            let value = try file.piece(at: start, limit: min(length, CMIME_VALUE_BYTES), attempt)
             if name == "error" {
-                error = value
+                error = String(decoding: value, as: UTF8.self)
             } else if name.hasPrefix("part.") {
                 properties[name] = value
             } else {
                 headers[name, default: []].append(value)
             }
         }
+    }
+
+    private func part(_ properties: [String: [UInt8]], at range: Range<Int>) -> Part {
+        func text(_ name: String) -> String? { properties["part." + name].map { String(decoding: $0, as: UTF8.self) } }
+        func parameter(_ name: String, of header: String) -> MailCharset.Decoded? {
+            properties["part." + header].flatMap { RawHeader($0, charset: parts.first?.charset).parameter(name) }
+                .flatMap { $0.text.isEmpty ? nil : $0 }
+        }
+        return Part(
+            type: text("type")?.lowercased() ?? "",
+            name: parameter("filename", of: "Content-Disposition") ?? parameter("name", of: "Content-Type"),
+            charset: text("charset"),
+            contentID: text("id"),
+            isMarkedAsAttachment: text("disposition")?.lowercased() == "attachment",
+            range: range
+        )
     }
 
     private static var damage: JobFailure { JobFailure("FAILED", "the output of the MIME parser is damaged") }

@@ -35,51 +35,79 @@ struct ReceivedMail {
     /// - Parameter size: of the whole mail. Above `byteLimit`, only its headers were fetched.
     /// - Returns: the variable `trigger`.
     func store(size: Int) throws -> JSONValue {
-        var trigger = envelope(limit: 1_000, addresses: 100)
+        var warnings: [String] = []
+        var trigger = envelope(limit: 4_000, addresses: 100, &warnings)
+        if Self.room(in: trigger) < Watch.payloadLimit / 2 {
+            warnings = []
+            trigger = envelope(limit: 300, addresses: 5, &warnings)
+        }
         let own: [(String, JSONValue)] = [
             ("raw", .string(try store(raw, 0..<raw.size, as: "mail.eml", type: "message/rfc822"))),
             ("size", .count(size)), ("text", .string("")), ("html", .string("")), ("textPath", .null),
             ("htmlPath", .null), ("attachments", .array([])), ("error", .null),
         ]
         for (name, value) in own { trigger.set(name, value) }
-        if Self.room(in: trigger) < Watch.payloadLimit * 3 / 4 {
-            for member in envelope(limit: 200, addresses: 5).members { trigger.set(member.key, member.value) }
-        }
         var reason =
             size > Self.byteLimit
             ? "it has over \(Self.byteLimit >> 20) MiB, so only its headers are kept" : parsed.error
-        if reason == nil { reason = try addParts(to: &trigger) }
+        if reason == nil { reason = try addParts(to: &trigger, &warnings) }
         if let reason { trigger.set("error", .string("The mail cannot be parsed: \(reason)")) }
+        trigger.set("warnings", .array(warnings.map { .string($0) }))
         return .object(trigger)
     }
 
-    private func header(_ name: String) -> String? { parsed.headers[name]?.first }
+    private func header(_ name: String) -> String? { parsed.values(name).first }
+
+    private static func guessed(_ what: String) -> String {
+        "The charset of \(what) is missing, unknown or wrong, so some characters may be wrong"
+    }
 
     /// - Parameter limit: the bytes of each text.
-    private func envelope(limit: Int, addresses: Int) -> JSONObject {
-        func text(_ text: String?) -> JSONValue { text.map { .string(MailText.cut($0, bytes: limit)) } ?? .null }
+    private func envelope(limit: Int, addresses: Int, _ warnings: inout [String]) -> JSONObject {
         func identifier(_ given: String?) -> JSONValue {
             let first = given?.split { $0.isWhitespace || $0 == "<" || $0 == ">" }.first
-            return text(first.flatMap { $0.utf8.allSatisfy { (33..<127).contains($0) } ? "<\($0)>" : nil })
+            guard let first, OutgoingMail.isIdentifier(String(first)) else { return .null }
+            return .string("<\(first)>")
         }
         var fields = JSONObject()
-        for name in ["from", "fromName", "subject"] { fields.set(name, text(header(name) ?? "")) }
-        for name in ["to", "cc", "replyTo"] {
-            fields.set(name, .array((parsed.headers[name] ?? []).prefix(addresses).map(text)))
+        let texts = [
+            ("from", header("from").map { MailCharset.Decoded(text: $0) }),
+            ("fromName", parsed.header("From")?.displayName), ("subject", parsed.header("Subject")?.text),
+        ]
+        for (name, decoded) in texts {
+            let text = decoded?.text ?? ""
+            if decoded?.isExact == false { warnings.append(Self.guessed("'\(name)'")) }
+            if text.utf8.count > limit { warnings.append("'\(name)' is cut after \(limit) bytes") }
+            fields.set(name, .string(MailText.cut(text, bytes: limit)))
         }
-        fields.set("date", text(header("date")))
+        for name in ["to", "cc", "replyTo"] {
+            let all = parsed.values(name)
+            let kept = all.filter { $0.utf8.count <= limit }.prefix(addresses)
+            if kept.count < all.count { warnings.append("'\(name)' has only \(kept.count) of its addresses") }
+            fields.set(name, .array(kept.map { .string($0) }))
+        }
+        fields.set("date", header("date").map { .string($0) } ?? .null)
         fields.set("messageId", identifier(header("messageId")))
         fields.set("inReplyTo", identifier(header("In-Reply-To")))
-        let isAutomatic =
-            header("Auto-Submitted")?.lowercased().hasPrefix("no") == false || header("Return-Path") == "<>"
-            || ["bulk", "junk", "list", "auto_reply"].contains(header("Precedence")?.lowercased() ?? "")
         fields.set("isAutomatic", .bool(isAutomatic))
         return fields
     }
 
+    /// Whether a reply could start a loop (RFC 3834). Many lists and mail servers do not set `Auto-Submitted`.
+    private var isAutomatic: Bool {
+        func word(_ name: String) -> String? {
+            header(name).map { $0.lowercased().prefix { $0 != ";" && $0 != "(" }.filter { !$0.isWhitespace } }
+        }
+        let marks = ["List-Id", "List-Post", "List-Unsubscribe", "X-Autoreply", "X-Autorespond", "X-Failed-Recipients"]
+        let senders = [word("from"), word("Return-Path")].compactMap { $0?.split { "<>@".contains($0) }.first }
+        return word("Auto-Submitted") ?? "no" != "no" || marks.contains { header($0) != nil }
+            || ["bulk", "junk", "list", "auto_reply"].contains(word("Precedence"))
+            || word("Return-Path") == "<>" || senders.contains("mailer-daemon") || word("type") == "multipart/report"
+    }
+
     /// - Returns: why the parts cannot be added.
-    private func addParts(to trigger: inout JSONObject) throws -> String? {
-        var (bodies, attachments, left) = (["text": "", "html": ""], [ParsedMail.Part](), Self.bodyLimit)
+    private func addParts(to trigger: inout JSONObject, _ warnings: inout [String]) throws -> String? {
+        var (bodies, attachments, left) = ([String: MailCharset.Decoded](), [ParsedMail.Part](), Self.bodyLimit)
         for part in parsed.parts {
             guard let field = ["text/plain": "text", "text/html": "html"][part.type], part.name == nil,
                 !part.isMarkedAsAttachment, part.range.count <= left
@@ -89,24 +117,33 @@ struct ReceivedMail {
             }
             left -= part.range.count
             let bytes = try parsed.file.piece(at: part.range.lowerBound, limit: part.range.count, attempt)
-            let text = MailText.decode(bytes, charset: part.charset).replacingOccurrences(of: "\r\n", with: "\n")
+            let label = part.charset ?? (field == "html" ? MailText.charset(ofHTML: bytes) : nil)
+            var body = MailCharset.decode(bytes, label: label)
+            body.text = body.text.replacingOccurrences(of: "\r\n", with: "\n")
             // Some programs split the text where an attachment stands in it.
-            bodies[field] = [bodies[field] ?? "", text].filter { !$0.isEmpty }.joined(separator: "\n")
+            if bodies[field]?.text.isEmpty == false, !body.text.isEmpty { body.text = "\n" + body.text }
+            bodies[field, default: MailCharset.Decoded()] += body
         }
         guard attachments.count <= MailJob.attachmentLimit else {
             return "it has more than \(MailJob.attachmentLimit) attachments"
         }
+        warnings += ["text", "html"].filter { bodies[$0]?.isExact == false }.map { Self.guessed("'\($0)'") }
+        let names = attachments.compactMap(\.name)
+        if !names.allSatisfy(\.isExact) { warnings.append(Self.guessed("an attachment's name")) }
+        if let name = names.first(where: { MailText.fileName($0.text) != $0.text }) {
+            warnings.append("Attachments were renamed, like \(quoted(MailText.cut(name.text, bytes: 200)))")
+        }
         var full = trigger
         full.set("attachments", .array(try attachments.enumerated().map { try store($1, number: $0 + 1) }))
         guard Self.room(in: full) > 0 else { return "the names of its attachments are too long" }
-        for field in ["text", "html"] { try add(bodies[field] ?? "", as: field, to: &full) }
+        for field in ["text", "html"] { try add(bodies[field]?.text ?? "", as: field, to: &full) }
         trigger = full
         return nil
     }
 
-    /// What the variable has left, apart from a reserve for the paths of the bodies.
+    /// What the variable has left, apart from a reserve for the warnings and the paths of the bodies.
     private static func room(in trigger: JSONObject) -> Int {
-        Watch.payloadLimit - 2_048 - JSONValue.object(trigger).serialized().count
+        Watch.payloadLimit - 4_096 - JSONValue.object(trigger).serialized().count
     }
 
     /// A body that does not fit is cut, and stored whole as an object.
@@ -125,7 +162,7 @@ struct ReceivedMail {
 
     private func store(_ part: ParsedMail.Part, number: Int) throws -> JSONValue {
         let ending = part.type == "message/rfc822" ? "eml" : MediaType.fileExtension(of: part.type) ?? "bin"
-        let name = part.name.flatMap(MailText.fileName) ?? "attachment-\(number).\(ending)"
+        let name = part.name.flatMap { MailText.fileName($0.text) } ?? "attachment-\(number).\(ending)"
         let isUsable = part.type.utf8.count <= 127 && part.type.utf8.allSatisfy { (33..<127).contains($0) }
         let type =
             isUsable && part.type != MediaType.unknown ? part.type : MediaType.of(file: name) ?? MediaType.unknown
