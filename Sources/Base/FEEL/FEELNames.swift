@@ -2,15 +2,18 @@
 /// source, the longest is meant (DMN 1.5, 10.3.1.4).
 package struct FEELNames: Sendable {
     private(set) var table = NameTable()
-    private var all: Set<String> = []
+    private var shared: Set<String> = []
+    /// Those that came after `init`. Each element of a model adds a few, which must not copy all the others.
+    private var added: Set<String> = []
 
     package init(_ names: some Sequence<String>) {
         for name in names { self.insert(name) }
+        swap(&self.shared, &self.added)
     }
 
     /// Adds a name. One that is not a sequence of tokens, such as `5" disk`, can only be written in backquotes.
     package mutating func insert(_ name: String) {
-        guard self.all.insert(name).inserted else { return }
+        guard !self.shared.contains(name), self.added.insert(name).inserted else { return }
         let bytes = Array(name.utf8)
         var lexer = Lexer(bytes, .default)
         guard let tokens = try? lexer.scan().dropLast() else { return }
@@ -18,5 +21,5 @@ package struct FEELNames: Sendable {
         self.table.insert(words: words, spelling: name)
     }
 
-    func contains(_ name: String) -> Bool { self.all.contains(name) }
+    func contains(_ name: String) -> Bool { self.shared.contains(name) || self.added.contains(name) }
 }

@@ -6,8 +6,15 @@ struct NameTable: Sendable {
         let spelling: String?
     }
 
-    /// The names that start with a token, longest first.
-    private var names: [String: [Name]] = [:]
+    private struct Edge: Hashable {
+        let node: Int
+        let word: String
+    }
+
+    /// A trie of tokens with the root 0, so that a match costs the same however many names begin alike.
+    private var edges: [Edge: Int] = [:]
+    /// By the node of their last token.
+    private var names: [Int: Name] = [:]
 
     /// The names of built-in functions and of temporal and range properties.
     static let builtin: NameTable = {
@@ -28,17 +35,24 @@ struct NameTable: Sendable {
 
     /// Adds a name by its tokens; a single token needs no entry.
     mutating func insert(words: [String], spelling: String? = nil) {
-        guard words.count > 1, let first = words.first else { return }
-        var candidates = self.names[first] ?? []
-        guard !candidates.contains(where: { $0.words == words }) else { return }
-        // Behind all that are not shorter, so that the longest match comes first whatever the order of insertion.
-        let position = candidates.firstIndex { $0.words.count < words.count } ?? candidates.count
-        candidates.insert(Name(words: words, spelling: spelling), at: position)
-        self.names[first] = candidates
+        guard words.count > 1 else { return }
+        var node = 0
+        for word in words {
+            let edge = Edge(node: node, word: word)
+            node = self.edges[edge] ?? self.edges.count + 1
+            self.edges[edge] = node
+        }
+        if self.names[node] == nil { self.names[node] = Name(words: words, spelling: spelling) }
     }
 
-    /// The names that start with a token, longest first.
-    func candidates(_ first: String) -> [Name] { self.names[first] ?? [] }
-
-    var isEmpty: Bool { self.names.isEmpty }
+    /// The longest name that some tokens begin with.
+    ///
+    /// - Parameter word: gives a token by its offset, and nil behind the last one.
+    func longestMatch(_ word: (Int) -> String?) -> Name? {
+        var (node, offset, longest) = (0, 0, Name?.none)
+        while let text = word(offset), let next = self.edges[Edge(node: node, word: text)] {
+            (node, offset, longest) = (next, offset + 1, self.names[next] ?? longest)
+        }
+        return longest
+    }
 }

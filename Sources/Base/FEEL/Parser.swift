@@ -132,16 +132,9 @@ struct Parser {
 
     /// The longest name of a table that stands at the position.
     func match(in table: NameTable?) -> NameTable.Name? {
-        table?.candidates(self.text(self.token)).first { self.matches($0.words) }
-    }
-
-    private func matches(_ words: [String]) -> Bool {
-        guard self.position + words.count < self.tokens.count else { return false }
-        for (offset, word) in words.enumerated()
-        where offset > 0 && self.text(self.tokens[self.position + offset]) != word {
-            return false
+        table?.longestMatch { offset in
+            self.position + offset + 1 < self.tokens.count ? self.text(self.tokens[self.position + offset]) : nil
         }
-        return true
     }
 
     /// The next tokens as one name, each gap between them as one blank.

@@ -293,4 +293,13 @@ struct ExpressionTests {
         }
         #expect(shown == .string(range.description))
     }
+
+    @Test func `the longest name is found among many that begin alike`() throws {
+        let names = (0..<1_000).map { "net amount \($0)" } + ["net amount", "net amount 7 + tax rate"]
+        let source = "net amount 7 + tax + net amount * net amount 7 + tax rate"
+
+        let expression = try FEELExpression(source, names: FEELNames(names))
+
+        #expect(Set(expression.variableNames) == ["net amount 7", "tax", "net amount", "net amount 7 + tax rate"])
+    }
 }
