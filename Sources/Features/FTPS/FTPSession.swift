@@ -63,7 +63,15 @@ final class FTPSession {
         async throws -> Value
     {
         guard let login else { throw Reply(530, "Log in with USER and PASS first") }
+        try checkRate()
         return try await login.perform(verb, effect, operation)
+    }
+
+    /// A login counts as one request, and so does each operation on the files.
+    private func checkRate() throws(ShareError) {
+        do { try ProtocolClient(of: backend, address: control.channel.remoteAddress).checkRate() } catch {
+            throw ShareError(error)
+        }
     }
 
     /// Nil if the reply has been sent.
@@ -101,6 +109,7 @@ final class FTPSession {
         }
         guard let name = exchange(&user, with: nil) else { return Reply(503, "Send USER first") }
         do {
+            try checkRate()
             let address = control.channel.remoteAddress
             let session = try await ShareSession.logIn(
                 to: backend,

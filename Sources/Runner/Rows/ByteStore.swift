@@ -19,7 +19,8 @@ final class ByteStore {
     func reserve(_ extra: Int) { if count + extra > capacity { grow(to: count + extra) } }
 
     private func grow(to needed: Int) {
-        capacity = max(needed, 2 * capacity)
+        // Powers of two, so that content within such a limit never has a buffer beyond it.
+        while capacity < needed { capacity *= 2 }
         let larger = UnsafeMutablePointer<UInt8>.allocate(capacity: capacity)
         memcpy(larger, base, count)
         base.deallocate()

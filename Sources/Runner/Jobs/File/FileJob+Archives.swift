@@ -5,6 +5,7 @@ import JobKit
 /// The actions `archive` and `extract`.
 extension FileJob {
     private static let entryLimit = 100_000
+    /// Of the folders around a file.
     private static let depthLimit = 32
 
     func archive() throws -> JSONValue {
@@ -24,7 +25,7 @@ extension FileJob {
             count += 1
         }
         func add(_ place: FilePlace, as names: [String]) throws {
-            guard count < Self.entryLimit, names.count <= Self.depthLimit else { throw Self.tooManyEntries }
+            guard count < Self.entryLimit, names.count - 1 <= Self.depthLimit else { throw Self.tooManyEntries }
             if place.facts?.kind == S_IFDIR {
                 for child in try place.children(limit: Self.entryLimit, where: { !$0.hasPrefix(".thalweg-") })
                 where child.path != target.path && [S_IFDIR, S_IFREG].contains(child.facts?.kind) {
@@ -59,10 +60,11 @@ extension FileJob {
             }
             let name = entry.name
             let names = AllowedFolders.names(in: name)
-            guard entry.kind != .other, !names.contains(".."), names.count <= Self.depthLimit else {
+            guard entry.kind != .other, !names.contains("..") else {
                 throw JobFailure.badContent("Expected only files and folders below the target, but got \(quoted(name))")
             }
             guard entry.kind == .file, !names.isEmpty else { continue }
+            guard names.count - 1 <= Self.depthLimit else { throw Self.tooManyEntries }
             let draft =
                 try folder.map { try FileDraft(for: $0.descend(names, isTarget: true), attempt) }
                 ?? files.target(to + (to.hasSuffix("/") ? "" : "/") + names.joined(separator: "/"))

@@ -5,7 +5,7 @@ import ProcessKit
 
 /// Collects the files of a plug-in from a folder or a zip file, within the limits of a package.
 struct PackageFiles {
-    private static let depthLimit = 30
+    private static let depthLimit = 32
 
     private var files: [String: [UInt8]] = [:]
     private var room = PluginPackage.byteLimit
@@ -24,7 +24,7 @@ struct PackageFiles {
                     + "characters"
             )
         }
-        guard parts.count <= depthLimit, name.utf8.count <= 1_024, parts.allSatisfy({ $0.utf8.count <= 255 }) else {
+        guard parts.count - 1 <= depthLimit, name.utf8.count <= 1_024, parts.allSatisfy({ $0.utf8.count <= 255 }) else {
             throw PluginError("The path \(quoted(name)) is too long. Use at most \(depthLimit) folders and 1024 bytes")
         }
         for count in parts.indices.dropFirst() where files[parts[..<count].joined(separator: "/")] != nil {

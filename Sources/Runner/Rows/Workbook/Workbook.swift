@@ -155,15 +155,16 @@ final class Workbook {
         let tooLarge = JobFailure.tooLarge("The workbook has more than 512 MiB of distinct text. Save it as CSV")
         part.onOpen = { name, _ in text.open(name) }
         part.onText = { [unowned self] span in
-            if text.isInText { texts.append(span) }
-            guard texts.count <= Self.textLimit else { throw tooLarge }
+            guard text.isInText else { return }
+            guard texts.count + span.count <= Self.textLimit else { throw tooLarge }
+            texts.append(span)
         }
         part.onClose = { [unowned self] name in
             text.close(name)
             guard name == "si" else { return }
             RichText.unescape(texts, from: Int(textEnds[textEnds.count - 1]))
+            guard texts.count + 4 * textEnds.count < Self.textLimit else { throw tooLarge }
             textEnds.append(UInt32(texts.count))
-            guard texts.count + 4 * textEnds.count <= Self.textLimit else { throw tooLarge }
         }
         try part.run(attempt)
     }

@@ -13,6 +13,9 @@ package struct ProtocolClient: Sendable {
         self.client = ClientPresence(peer: peer, seat: Seats.separateSeat(for: peer.network))
     }
 
+    /// Counts a request against `--address-rate-limit`.
+    package func checkRate() throws(Problem) { try self.backend.checkRate(of: self.client.peer) }
+
     /// A call without a path or body, which is not admitted yet.
     package func call(headers: HTTPHeaders) -> Call {
         let target = Target(path: "", query: "", match: .unknownPath, bodyLimit: 0, keepsBody: false)

@@ -1,4 +1,3 @@
-import Authentication
 import Gateway
 import Logging
 import NIOCore
@@ -11,7 +10,6 @@ final class APIResponder: Sendable {
     let logger: Logger
     /// By the position of the route.
     private let auditors: [Gate.Auditor]
-    private let addressRates = RateLimiter()
 
     init(table: RouteTable, backend: Backend, logger: Logger) {
         self.table = table
@@ -114,17 +112,6 @@ final class APIResponder: Sendable {
         return response
     }
 
-    private func checkRate(of peer: Peer, at position: Int) throws(Problem) {
-        guard let rate = self.backend.configuration.limits.addressRate,
-            self.table.routes[position].isRateLimited,
-            !self.addressRates.admits(peer.network, rate: rate)
-        else { return }
-        throw .tooMany(
-            "The address \(peer.address) has exceeded its limit of \(rate) requests per second. Retry in a "
-                + "second"
-        )
-    }
-
     /// On a server with login: the same, with its entry in the audit log.
     private func auditedResponse(to call: Call, at position: Int) async -> Response {
         var call = call
@@ -144,7 +131,7 @@ final class APIResponder: Sendable {
     /// Neither the call nor the route is copied: each holds a dozen references or more.
     private func response(to call: inout Call, at position: Int) async -> Response {
         do {
-            try self.checkRate(of: call.client.peer, at: position)
+            if self.table.routes[position].isRateLimited { try self.backend.checkRate(of: call.client.peer) }
             try call.request.checkHost(self.backend.configuration.hostNames)
             try call.request.checkOrigin()
             if let gate = self.backend.gate {

@@ -1,3 +1,4 @@
+import Authentication
 package import Gateway
 import StateMachine
 import Synchronization
@@ -17,6 +18,7 @@ package final class Backend: Sendable {
     let metrics: HTTPMetrics
     let rooms: BodyRooms
     let spool: Spool?
+    private let addressRates = RateLimiter()
     private let sharedState = Mutex(Services())
 
     init(
@@ -53,5 +55,14 @@ package final class Backend: Sendable {
             state[Value.self] = made
             return made
         }
+    }
+
+    /// Counts a request against the rate of its address, which all protocols share.
+    func checkRate(of peer: Peer) throws(Problem) {
+        guard let rate = self.configuration.limits.addressRate, !self.addressRates.admits(peer.network, rate: rate)
+        else { return }
+        throw .tooMany(
+            "The address \(peer.address) has exceeded its limit of \(rate) requests per second. Retry in a second"
+        )
     }
 }
