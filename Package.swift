@@ -165,6 +165,7 @@ let targets: [Target] = [
     .library("Base/JSONSchema", .hot, uses: ["FEEL", "JSON"]),
     .library("Base/Linearizability", .hot),
     .library("Base/MailTransport", uses: ["COpenSSL", "Hashing", "ProcessKit"]),
+    .library("Base/OutboundHTTP", uses: ["Hashing", httpClient, nioCore, nioHTTP1, nioSSL]),
     .library("Base/ProcessKit", uses: ["JSON"]),
     .library("Base/Randomness", .hot),
     .library("Base/SQLite", .hot, uses: ["CSQLite"]),
@@ -267,7 +268,10 @@ let targets: [Target] = [
 
     // MARK: Web
 
-    .library("Web/Authentication", uses: ["COpenSSL", "Hashing", "JSON", httpClient, logging, nioCore, nioHTTP1]),
+    .library(
+        "Web/Authentication",
+        uses: ["COpenSSL", "Hashing", "JSON", "OutboundHTTP", httpClient, logging, nioCore, nioHTTP1]
+    ),
     .clang("Web/CConsoleSite"),
     .library("Web/Console", uses: ["CConsoleSite", "Checksum", "Compression"], exclude: ["Site"]),
     .library(
@@ -292,8 +296,8 @@ let targets: [Target] = [
     .library(
         "Client/CommandLineClient",
         uses: [
-            "BPMNModel", "ClusterCertificates", "JSON", "ProcessKit", "Suggestions", argumentParser, httpClient,
-            nioCore, nioHTTP1, nioPosix, nioSSL,
+            "BPMNModel", "ClusterCertificates", "JSON", "OutboundHTTP", "ProcessKit", "Suggestions", argumentParser,
+            httpClient, nioCore, nioHTTP1, nioPosix, nioSSL,
         ]
     ),
     .library("Client/ResourceFiles", uses: ["CommandLineClient", "TextFiles"]),
@@ -363,7 +367,7 @@ let targets: [Target] = [
     .library("Runner/Templates", uses: ["FEEL", "JobKit", "JobSchema", "JSON", mustache]),
     .library(
         "Runner/WebAccess",
-        uses: ["CZlib", "JobKit", "JSON", "ProcessKit", httpClient, nioCore, nioHTTP1, nioSSL]
+        uses: ["CZlib", "JobKit", "JSON", "OutboundHTTP", "ProcessKit", httpClient, nioCore, nioHTTP1, nioSSL]
     ),
     .tests(
         "Runner/BuiltInJobsTests",
@@ -390,7 +394,7 @@ let targets: [Target] = [
     .library(
         "Features/Alarms/Channels",
         uses: [
-            "Alarms", "CCurl", "Hashing", "Health", "Identifiers", "JSON", "MailTransport", "ProcessKit", subprocess,
+            "Alarms", "Health", "Identifiers", "JSON", "MailTransport", "OutboundHTTP", "ProcessKit", subprocess,
             systemPackage,
         ]
     ),
@@ -499,8 +503,8 @@ let targets: [Target] = [
         uses: [
             "Authentication", "BPMNModel", "BPMNParsing", "CommandLineClient", "ConnectorKit", "Connectors",
             "ConnectorsCommands", "FeatureKit", "FEEL", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "JobKit",
-            "JSON",
-            "ProcessEngine", "ProcessesFeature", "Runners", "RunnersFeature", "StateMachine", logging, nioHTTP1,
+            "JSON", "OutboundHTTP", "ProcessEngine", "ProcessesFeature", "Runners", "RunnersFeature", "StateMachine",
+            logging, nioHTTP1,
         ]
     ),
     .library(
@@ -512,7 +516,7 @@ let targets: [Target] = [
     .library(
         "Features/Connectors/Model",
         named: "Connectors",
-        uses: ["Identifiers", "ProcessEngine", "Records", "Runners", "StateMachine"]
+        uses: ["Identifiers", "InstanceRecords", "ProcessEngine", "Records", "Runners", "StateMachine"]
     ),
     .library(
         "Features/DataTypes",
@@ -576,8 +580,8 @@ let targets: [Target] = [
         "Features/Fleet",
         named: "FleetFeature",
         uses: [
-            "CFleetConsole", "Console", "FeatureKit", "Gateway", "HTTPAPI", "JSON", "Node", "StateMachine",
-            argumentParser, httpClient, nioCore, nioHTTP1, nioSSL,
+            "CFleetConsole", "Console", "FeatureKit", "Gateway", "HTTPAPI", "JSON", "Node", "OutboundHTTP",
+            "StateMachine", argumentParser, httpClient, nioCore, nioHTTP1, nioSSL,
         ]
     ),
     .clang("Features/Fleet/Console", named: "CFleetConsole", exclude: ["assets"]),
@@ -670,7 +674,7 @@ let targets: [Target] = [
     .library(
         "Features/Lake/Stores",
         named: "FileStores",
-        uses: ["Hashing", "ProcessKit", "XMLReading", httpClient, nioCore, nioHTTP1]
+        uses: ["Hashing", "OutboundHTTP", "ProcessKit", "XMLReading", httpClient, nioCore, nioHTTP1]
     ),
     .library(
         "Features/Lake/Tables",
@@ -845,11 +849,10 @@ let targets: [Target] = [
         "Features/Subscriptions",
         named: "SubscriptionsFeature",
         uses: [
-            "Alarms", "AlarmsFeature", "Authentication", "BPMNModel", "Channels", "CommandLineClient", "Console",
+            "Alarms", "AlarmsFeature", "Authentication", "BPMNModel", "CommandLineClient", "Console",
             "CSubscriptionsConsole", "EventReading", "EventStream", "FeatureKit", "Gateway", "Hashing", "Health",
             "HTTPAPI", "Identifiers", "Identity", "IdentityFeature", "JSON", "Node", "Outcomes", "Records", "Schedules",
-            "StateMachine", "Subscriptions", "SubscriptionsCommands", argumentParser, httpClient, nioCore, nioHTTP1,
-            nioPosix, nioSSL,
+            "StateMachine", "Subscriptions", "SubscriptionsCommands", "OutboundHTTP", argumentParser, nioHTTP1, nioSSL,
         ]
     ),
     .library(
@@ -881,7 +884,7 @@ let targets: [Target] = [
     ),
     .tests("Features/BPMNParsingTests", uses: ["BPMNModel", "BPMNParsing", "Randomness"], exclude: ["Models"]),
     .tests("Features/BundlesTests", uses: ["BPMNParsing", "BuiltInJobs", "Bundles", "FEEL", "JobKit", "JSON"]),
-    .tests("Features/ChannelsTests", uses: ["Channels", "Health", "MailTransport"]),
+    .tests("Features/ChannelsTests", uses: ["Channels", "Health", "MailTransport", "OutboundHTTP"]),
     .tests(
         "Features/HealthTests",
         uses: ["Alarms", "Health", "Identifiers", "PlainState", "Randomness", "Records", "StateMachine"]

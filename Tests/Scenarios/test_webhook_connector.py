@@ -47,7 +47,8 @@ class Issuer:
 class WebhookTests(ConnectorCase):
     @classmethod
     def setUpClass(cls):
-        cls.thalweg = start_thalweg(cls.addClassCleanup, options=["--camunda-connectors", "--groups", "2"], runner=False)
+        options = ["--camunda-connectors", "--groups", "2", "--webhook-allow-network", "127.0.0.1"]
+        cls.thalweg = start_thalweg(cls.addClassCleanup, options=options, runner=False)
 
     def deploy(self, name, settings, context=None):
         start = f'<startEvent id="start">{webhook(context or name, settings)}</startEvent>'

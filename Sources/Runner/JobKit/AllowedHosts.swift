@@ -16,15 +16,22 @@ package struct AllowedHosts: Sendable {
     }
 
     /// - Parameter host: an IPv6 address may be in brackets.
+    package func contains(host: String, port: Int) -> Bool {
+        let names = [Self.name(of: host), "\(Self.name(of: host)):\(port)"]
+        return Self.isHost(host)
+            && patterns.contains { pattern in
+                pattern == "*"
+                    || names.contains { pattern.hasPrefix("*.") ? $0.hasSuffix(pattern.dropFirst()) : $0 == pattern }
+            }
+    }
+
     package func check(host: String, port: Int) throws {
-        let name = (host.contains(":") && !host.hasPrefix("[") ? "[\(host)]" : host).lowercased()
-        let names = [name, "\(name):\(port)"]
-        let isAllowed = patterns.contains { pattern in
-            pattern == "*"
-                || names.contains { pattern.hasPrefix("*.") ? $0.hasSuffix(pattern.dropFirst()) : $0 == pattern }
-        }
-        guard isAllowed, Self.isHost(host) else {
-            throw JobFailure.notAllowed("Expected an allowed host, but got \(quoted(names[1])); see --allow-host")
-        }
+        guard !contains(host: host, port: port) else { return }
+        let server = quoted("\(Self.name(of: host)):\(port)")
+        throw JobFailure.notAllowed("Expected an allowed host, but got \(server); see --allow-host")
+    }
+
+    private static func name(of host: String) -> String {
+        (host.contains(":") && !host.hasPrefix("[") ? "[\(host)]" : host).lowercased()
     }
 }

@@ -2,55 +2,44 @@ import CommandLineClient
 package import FEEL
 import Synchronization
 
-/// What a runner's operator lets jobs do. Nothing is allowed unless it is listed.
-package struct Allowances: Sendable {
-    /// Paths of programs; those that end in a slash allow all that a folder has.
-    package var commands: [String] = []
-    /// `HOST`, `HOST:PORT`, `*.DOMAIN` or `*`.
-    package var hosts: [String] = []
-    package var folders: [String] = []
-    /// Files with certificates that HTTPS trusts beside those of the system.
-    package var authorities: [String] = []
-    /// The runner's environment, for the proxy settings. The programs of jobs do not get it.
-    package var environment: [String: String] = [:]
-
-    package init() {}
-}
-
 /// State that the jobs of one runner share, such as a connection pool. It is created on first use.
 package protocol JobResource: Sendable {
+    /// Whether it depends on what single tenants are allowed, so that each of those needs its own.
+    static var isPerTenant: Bool { get }
+
     init(_ allowances: Allowances)
     func shutDown() async
 }
 
 extension JobResource {
+    package static var isPerTenant: Bool { false }
+
     package func shutDown() async {}
 }
 
 /// The resources of one runner, by type.
 package final class JobResources: Sendable {
     package let allowances: Allowances
-    package let folders: AllowedFolders
     package let zones: any TimeZoneRules
-    private let created = Mutex<[any JobResource]>([])
+    private let created = Mutex<[(resource: any JobResource, tenant: String?)]>([])
 
     package init(_ allowances: Allowances, zones: any TimeZoneRules) {
         self.allowances = allowances
-        self.folders = AllowedFolders(allowances.folders)
         self.zones = zones
     }
 
-    fileprivate func get<Resource: JobResource>(_ type: Resource.Type) -> Resource {
-        created.withLock { created in
-            for case let resource as Resource in created { return resource }
-            let resource = Resource(allowances)
-            created.append(resource)
+    fileprivate func get<Resource: JobResource>(_ type: Resource.Type, for tenant: String?) -> Resource {
+        let owner = tenant.flatMap { Resource.isPerTenant && allowances.tenants[$0] != nil ? $0 : nil }
+        return created.withLock { created in
+            for case (let resource as Resource, owner) in created { return resource }
+            let resource = Resource(allowances.of(tenant: owner))
+            created.append((resource, owner))
             return resource
         }
     }
 
     package func shutDown() async {
-        for resource in created.withLock({ exchange(&$0, with: []) }) { await resource.shutDown() }
+        for (resource, _) in created.withLock({ exchange(&$0, with: []) }) { await resource.shutDown() }
     }
 }
 
@@ -69,8 +58,9 @@ package struct JobContext: Sendable {
         self.access = cluster
     }
 
-    package var allowances: Allowances { resources.allowances }
-    package var folders: AllowedFolders { resources.folders }
+    /// Those of the tenant that the work is for.
+    package var allowances: Allowances { resources.allowances.of(tenant: objects?.tenantID) }
+    package var folders: AllowedFolders { AllowedFolders(allowances.folders) }
     package var files: JobFiles {
         JobFiles(folders: folders, attempt: attempt, access: objects, copies: shared(ObjectCopies.self))
     }
@@ -83,5 +73,7 @@ package struct JobContext: Sendable {
         }
     }
 
-    package func shared<Resource: JobResource>(_ type: Resource.Type) -> Resource { resources.get(type) }
+    package func shared<Resource: JobResource>(_ type: Resource.Type) -> Resource {
+        resources.get(type, for: objects?.tenantID)
+    }
 }

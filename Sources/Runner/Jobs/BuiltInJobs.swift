@@ -82,6 +82,7 @@ package struct BuiltInJobs: Sendable {
 
     /// The kinds that a runner takes. It leaves a kind to other runners if it could only refuse it.
     package static func names(allowedBy allowances: Allowances) -> [String] {
+        let allowances = allowances.ofAnyTenant
         let all = declarations.map { (name: $0.name, kind: $0.name, needs: $0.needs) } + variants
         return all.filter { type in
             switch type.needs {
@@ -115,7 +116,7 @@ package struct BuiltInJobs: Sendable {
             if let cluster { attempt.use(try await cluster.namedConnection(name), named: name) }
         }
         let result = try await Self.kinds[place].run(with, JobContext(attempt, resources, cluster: cluster))
-        let masked = attempt.secrets.masked(result)
+        let masked = attempt.masked(result)
         guard masked.serialized().count <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }
         return masked
     }

@@ -29,10 +29,19 @@ package struct PDFJob: Sendable {
         for name in ["merge", "attachments"] where try with.list(name)?.count ?? 0 > Self.fileLimit {
             throw JobFailure.tooLarge("'with.\(name)' has more than \(Self.fileLimit) files. Use several steps")
         }
-        if let given = try with.object("limits") {
-            limits.seconds = try given.requiredInteger("seconds")
-            limits.megabytes = try given.requiredInteger("memoryMegabytes")
-        }
+        let (given, allowed) = (try with.object("limits"), context.allowances)
+        func asked(_ name: String) throws -> Int? { given?[name] == nil ? nil : try given?.integer(name) }
+        let time = try allowed.time(
+            asked: asked("seconds").map { .seconds($0) },
+            in: "'with.limits.seconds'",
+            standard: .seconds(limits.seconds)
+        )
+        let megabytes = try allowed.megabytes(
+            asked: asked("memoryMegabytes"),
+            in: "'with.limits.memoryMegabytes'",
+            standard: limits.megabytes
+        )
+        (limits.seconds, limits.megabytes) = (Int(time.components.seconds), megabytes ?? limits.megabytes)
     }
 
     /// Blocks.

@@ -26,7 +26,7 @@ package final class RunningPlugin: Sendable {
     ) async throws -> Value {
         // The process may die at any time.
         signal(SIGPIPE, SIG_IGN)
-        try Sandbox.check(package.manifest.needs, against: allowances)
+        try Sandbox.check(package.manifest.needs, against: allowances.ofAnyTenant)
         let folder = try PluginWorkspace()
         defer { folder.remove() }
         let plugin = try await start(package, in: folder)
@@ -108,8 +108,10 @@ package final class RunningPlugin: Sendable {
 
     private func call(_ method: String, _ parameters: JSONValue, _ requests: HostRequests) async throws -> JSONValue {
         let attempt = requests.context.attempt
+        // The process serves all tenants, with all that any of them is allowed.
+        try Sandbox.check(manifest.needs, against: requests.context.allowances)
         let result = try await channel.call(method, parameters, attempt, serve: requests.serve)
-        let masked = attempt.secrets.masked(result)
+        let masked = attempt.masked(result)
         guard masked.serialized().count <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }
         return masked
     }

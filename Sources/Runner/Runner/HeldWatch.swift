@@ -128,7 +128,7 @@ final class HeldWatch: WatchChannel {
             var result = JSONObject()
             for member in object.members { result.set(member.key, self.masked(member.value)) }
             return .object(result)
-        default: return self.attempt.secrets.masked(value)
+        default: return self.attempt.masked(value)
         }
     }
 

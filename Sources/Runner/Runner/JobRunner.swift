@@ -37,6 +37,7 @@ struct JobRunner: Sendable {
                 work: work,
                 connection: self.connection,
                 lease: lease,
+                allowances: self.settings.allowances,
                 isEnding: isEnding,
                 figures: figures
             )

@@ -39,6 +39,7 @@ struct LeasedWork: JobWork {
     let work: Work
     let connection: ServerConnection
     let lease: Duration
+    let allowances: Allowances
     /// Set when the runner does not wait for its jobs any longer.
     let isEnding: Latch
     let figures: RunnerFigures
@@ -84,16 +85,23 @@ struct LeasedWork: JobWork {
     /// The last tenth of a lease is left for clocks that run at different speeds, and for killing.
     private func leaseEnd(askedAt: Int64) -> Int64 { askedAt + Int64(self.lease.wholeMilliseconds) * 9 / 10 }
 
+    private func timeout(of job: ActivatedJob) throws(JobFailure) -> Duration {
+        let header = job.customHeaders.member("timeout")?.stringValue
+        let asked = header.flatMap(DurationArgument.init(parsing:))?.duration
+        guard header == nil || asked != nil else {
+            throw .invalid("\(DurationArgument.expectation) in the header 'timeout'")
+        }
+        // A job that waits for a lock is with the cluster meanwhile, and costs the runner nothing.
+        guard self.work.kind != "lock" else { return asked ?? Self.standardTimeout }
+        let allowed = self.allowances.of(tenant: job.tenantID)
+        return try allowed.time(asked: asked, in: "The job's 'timeout'", standard: Self.standardTimeout)
+    }
+
     /// Whatever comes first. It returns only when the work has stopped.
     private func ending(of job: ActivatedJob, _ attempt: Attempt) async -> Ending {
-        var timeout = Self.standardTimeout
-        if let header = job.customHeaders.member("timeout")?.stringValue {
-            guard let given = DurationArgument(parsing: header) else {
-                return .failure(.invalid("\(DurationArgument.expectation) in the header 'timeout'"))
-            }
-            timeout = given.duration
-        }
-        return await withTaskGroup(of: Ending?.self) { [timeout] group in
+        let timeout: Duration
+        do { timeout = try self.timeout(of: job) } catch { return .failure(error) }
+        return await withTaskGroup(of: Ending?.self) { group in
             group.addTask { await self.perform(job, attempt, timeout: timeout) }
             group.addTask { await self.accompany(job, attempt, timeout: timeout) }
             let first = await group.next() ?? nil

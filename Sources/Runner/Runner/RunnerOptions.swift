@@ -30,10 +30,30 @@ package struct RunnerOptions: ParsableArguments {
     var allowHost: [String] = []
 
     @Option(
-        help: ArgumentHelp("A folder that jobs may read and write; repeatable.", valueName: "folder"),
+        help: ArgumentHelp(
+            "A folder that jobs may read and write; repeatable. Write TENANT= before a folder, host or command to "
+                + "allow it for one tenant only.",
+            valueName: "folder"
+        ),
         completion: .directory
     )
     var allowFolder: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "The most time that a job may ask for, like 10m, or TENANT=10m for one tenant; repeatable.",
+            valueName: "duration"
+        )
+    )
+    var maxTime: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "The most memory for a shell or PDF job, like 1024, or TENANT=1024 for one tenant; repeatable.",
+            valueName: "megabytes"
+        )
+    )
+    var maxMemoryMegabytes: [String] = []
 
     @Option(
         help: ArgumentHelp("Certificates that jobs trust beside the system's; repeatable.", valueName: "file"),
@@ -82,6 +102,7 @@ package struct RunnerOptions: ParsableArguments {
         (settings.labels, settings.commands, settings.hosts) = (self.label, self.allowCommand, self.allowHost)
         (settings.folders, settings.parallel, settings.lease) = (self.allowFolder, self.parallel, self.lease)
         (settings.authorities, settings.runsPlugins) = (self.trust, !self.noPlugins)
+        (settings.timeLimits, settings.memoryLimits) = (self.maxTime, self.maxMemoryMegabytes)
         settings.takesConnectors = self.camundaConnectors
         return settings
     }

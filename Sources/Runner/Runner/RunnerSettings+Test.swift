@@ -14,7 +14,8 @@ extension RunnerSettings {
     /// Tries a connection as far as these settings allow. That happens in another process, because a database driver
     /// that crashes or hangs must not harm the node.
     ///
-    /// - Parameter connection: JSON, as a runner gets it. For the type of a plug-in, `plugin` has its package.
+    /// - Parameter connection: JSON, as a runner gets it, and its `tenantId`. For the type of a plug-in,
+    ///   `plugin` has its package.
     package func test(connection: [UInt8]) async -> (works: Bool, detail: String) {
         do {
             return try await onOwnThread { try self.testInChild(connection) }
@@ -51,7 +52,8 @@ extension RunnerSettings {
         BuiltInJobs.protectProcess()
         let limits = JSONLimits(bytes: 2 * PluginPackage.byteLimit, stringBytes: 2 * PluginPackage.byteLimit)
         let given = try JSONParser.parse(Array((readLine() ?? "").utf8), limits: limits)
-        let (works, detail) = try await BuiltInJobs.with(self.allowances, zones: SystemTimeZones()) { jobs in
+        let allowances = self.allowances.of(tenant: given.text("tenantId"))
+        let (works, detail) = try await BuiltInJobs.with(allowances, zones: SystemTimeZones()) { jobs in
             guard let plugin = given.member("plugin") else { return await jobs.test(Connection(given)) }
             guard self.runsPlugins else { return (false, "this node runs no plug-ins; start it with --runner") }
             return await jobs.test(Connection(given)) { context in

@@ -2,7 +2,6 @@ import ArgumentParser
 import BuiltInJobs
 import CommandLineClient
 import ConnectorKit
-import Foundation
 import JobKit
 import JobSchema
 import NIOSSL
@@ -13,6 +12,9 @@ package struct RunnerSettings: Sendable {
     package var commands: [String] = []
     package var hosts: [String] = []
     package var folders: [String] = []
+    /// Durations and megabytes, as they were typed.
+    package var timeLimits: [String] = []
+    package var memoryLimits: [String] = []
     /// Files with certificates that HTTP jobs trust.
     package var authorities: [String] = []
     /// Whether it takes the jobs of Camunda's outbound connectors.
@@ -36,16 +38,7 @@ package struct RunnerSettings: Sendable {
         guard self.labels.count <= Self.labelLimit, self.labels.allSatisfy(isLabel) else {
             throw ValidationError("Expected at most \(Self.labelLimit) labels of letters, digits, '.', '-' and '_'.")
         }
-        if let path = (self.commands + self.folders).first(where: {
-            !$0.hasPrefix("/") || $0.split(separator: "/").contains("..")
-        }) {
-            throw ValidationError("Expected absolute paths of allowed commands and folders, but got '\(path)'.")
-        }
-        if let host = self.hosts.first(where: { $0.isEmpty || $0.contains("/") }) {
-            throw ValidationError(
-                "Expected a host like api.example.com, *.example.com or shop:8443, but got '\(host)'."
-            )
-        }
+        try self.validateAllowances()
         if let file = self.authorities.first(where: { (try? NIOSSLCertificate.fromPEMFile($0))?.isEmpty ?? true }) {
             throw ValidationError("Expected a readable file with certificates in PEM at '\(file)'.")
         }
@@ -62,14 +55,6 @@ package struct RunnerSettings: Sendable {
 
     var leaseDuration: Duration { DurationArgument(parsing: self.lease)?.duration ?? .zero }
 
-    var allowances: Allowances {
-        var allowances = Allowances()
-        (allowances.commands, allowances.hosts, allowances.folders) = (self.commands, self.hosts, self.folders)
-        allowances.authorities = self.authorities
-        allowances.environment = ProcessInfo.processInfo.environment
-        return allowances
-    }
-
     var kinds: [String] { BuiltInJobs.names(allowedBy: self.allowances) + self.connectors.map(\.kind) }
 
     private var connectors: [OutboundConnector] { self.takesConnectors ? OutboundConnector.allCases : [] }
@@ -83,7 +68,7 @@ package struct RunnerSettings: Sendable {
 
     /// The watches of triggers that it asks for.
     var watchTypes: [String] {
-        let allowances = self.allowances
+        let allowances = self.allowances.ofAnyTenant
         return BuiltInJobs.watchers.filter { $0.isAllowed(by: allowances) }.flatMap {
             self.jobTypes(of: "watch-\($0.kind)")
         }
@@ -97,7 +82,7 @@ package struct RunnerSettings: Sendable {
         let lists = [
             ("label", self.labels), ("allow-command", self.commands), ("allow-host", self.hosts),
             ("allow-folder", self.folders), ("parallel", [String(self.parallel)]), ("lease", [self.lease]),
-            ("trust", self.authorities),
+            ("trust", self.authorities), ("max-time", self.timeLimits), ("max-memory-megabytes", self.memoryLimits),
         ]
         return lists.flatMap { name, values in values.map { "--\(name)=\($0)" } }
             + (self.runsPlugins ? [] : ["--no-plugins"])

@@ -5,6 +5,7 @@ package import JobKit
 import NIOCore
 package import NIOHTTP1
 import NIOSSL
+import OutboundHTTP
 import ProcessKit
 import Synchronization
 
@@ -41,21 +42,8 @@ extension URL {
 
 /// Sends the requests of jobs, and keeps their OAuth2 tokens.
 package final class WebClient: JobResource {
+    package static let isPerTenant = true
     private static let tokenLimit = 1_000
-
-    private static func configuration(trusting files: [String]) -> HTTPClient.Configuration {
-        var configuration = HTTPClient.Configuration()
-        configuration.redirectConfiguration = .disallow
-        configuration.timeout.connect = .seconds(10)
-        configuration.connectionPool.retryConnectionEstablishment = false
-        configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 256
-        if !files.isEmpty {
-            var security = TLSConfiguration.makeClientConfiguration()
-            security.additionalTrustRoots = files.map { .file($0) }
-            configuration.tlsConfiguration = security
-        }
-        return configuration
-    }
 
     private let client: HTTPClient
     private let proxiedClient: HTTPClient?
@@ -66,7 +54,7 @@ package final class WebClient: JobResource {
     private let tokens = Mutex<[Connection: (token: String, end: Int64)]>([:])
 
     package init(_ allowances: Allowances) {
-        let configuration = Self.configuration(trusting: allowances.authorities)
+        let configuration = HTTPClient.Configuration.outbound(connections: 256, authorities: allowances.authorities)
         client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
         hosts = AllowedHosts(allowances.hosts)
         authorities = allowances.authorities

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Authentication
-import ConnectorsFeature
 import FeatureKit
 import Foundation
 import Gateway
@@ -38,10 +37,30 @@ struct OwnRunnerOptions: ParsableArguments {
     var runnerAllowHost: [String] = []
 
     @Option(
-        help: ArgumentHelp("A folder that jobs may read and write; repeatable.", valueName: "folder"),
+        help: ArgumentHelp(
+            "A folder that jobs may read and write; repeatable. Write TENANT= before a folder, host or command to "
+                + "allow it for one tenant only.",
+            valueName: "folder"
+        ),
         completion: .directory
     )
     var runnerAllowFolder: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "The most time that a job may ask for, like 10m, or TENANT=10m for one tenant; repeatable.",
+            valueName: "duration"
+        )
+    )
+    var runnerMaxTime: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "The most memory for a shell or PDF job, like 1024, or TENANT=1024 for one tenant; repeatable.",
+            valueName: "megabytes"
+        )
+    )
+    var runnerMaxMemoryMegabytes: [String] = []
 
     @Option(
         help: ArgumentHelp("Certificates that jobs trust beside the system's; repeatable.", valueName: "file"),
@@ -79,6 +98,7 @@ struct OwnRunnerOptions: ParsableArguments {
         (settings.labels, settings.commands, settings.hosts) = (runnerLabel, runnerAllowCommand, runnerAllowHost)
         (settings.folders, settings.parallel, settings.lease) = (runnerAllowFolder, runnerParallel, runnerLease)
         (settings.authorities, settings.runsPlugins) = (runnerTrust, isOn && !runnerNoPlugins)
+        (settings.timeLimits, settings.memoryLimits) = (runnerMaxTime, runnerMaxMemoryMegabytes)
         settings.takesConnectors = runnerCamundaConnectors || isOn && camundaConnectors
         return settings
     }
@@ -88,13 +108,14 @@ struct OwnRunnerOptions: ParsableArguments {
         guard isOn || !runnerCamundaConnectors else {
             throw ValidationError("--runner-camunda-connectors requires --runner.")
         }
-        guard isOn || (runnerLabel + runnerAllowCommand + runnerAllowFolder).isEmpty else {
-            throw ValidationError("The options for the runner's labels, commands and folders require --runner.")
+        let runnerOnly = [runnerLabel, runnerAllowCommand, runnerAllowFolder, runnerMaxTime, runnerMaxMemoryMegabytes]
+        guard isOn || runnerOnly.joined().isEmpty else {
+            throw ValidationError("The options for the runner's labels, commands, folders and limits require --runner.")
         }
     }
 
-    func services(data: String, logRetention: Duration, _ logger: Logger) throws -> Services {
-        for folder in runnerAllowFolder {
+    func services(data: String, logRetention: Duration) throws -> Services {
+        for folder in settings.folderPaths {
             let own = [data] + (secretsKeyFile.map { [$0] } ?? [])
             guard !own.contains(where: { Self.lies($0, in: folder) }), !Self.lies(folder, in: data) else {
                 throw ValidationError(
@@ -107,7 +128,6 @@ struct OwnRunnerOptions: ParsableArguments {
         runners.test = { [settings] in await settings.test(connection: $0) }
         var services = Services()
         services[RunnerServices.self] = runners
-        services[ConnectorModels.self] = ConnectorModels(servesWebhooks: camundaConnectors, logger: logger)
         services[SecretBox.self] = try secretsKeyFile.map { try Self.keys(in: $0, data: data) }
         return services
     }

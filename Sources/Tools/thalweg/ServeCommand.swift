@@ -1,6 +1,7 @@
 import AlarmsFeature
 import ArgumentParser
 import ClusterAdminCommands
+import ConnectorsFeature
 import EventsFeature
 import FTPS
 import FeatureKit
@@ -423,7 +424,12 @@ struct ServeCommand: AsyncParsableCommand {
     private func apiConfiguration(_ logger: Logger) throws -> HTTPAPIConfiguration {
         var api = try access.configuration(host: host, port: port)
         api.spoolPath = "\(data)/spool"
-        api.services = try runner.services(data: data, logRetention: retentionDuration(), logger)
+        api.services = try runner.services(data: data, logRetention: retentionDuration())
+        api.services[ConnectorModels.self] = ConnectorModels(
+            servesWebhooks: runner.camundaConnectors,
+            rules: webhooks.rules,
+            logger: logger
+        )
         api.services[PluginServices.self] = try plugins.services()
         console.configure(&api)
         api.inheritedSocket = RestartInPlace.takeSocket()

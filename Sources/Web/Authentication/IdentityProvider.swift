@@ -5,6 +5,7 @@ package import JSON
 package import Logging
 import NIOCore
 import NIOHTTP1
+import OutboundHTTP
 import Synchronization
 
 /// Checks the tokens of an OpenID Connect provider. Its keys are fetched when they are first needed, so
@@ -15,6 +16,8 @@ package final class IdentityProvider: Sendable {
         package let audience: String
         /// The URL or file of the key set; nil asks the issuer where it is.
         package var keys: String?
+        /// Gets the key set in place of `keys`, for an address that the operator has not chosen.
+        package var fetchKeys: (@Sendable () async throws -> [UInt8])?
         package var usernameClaim = "sub"
         /// A token that has this claim stands for a client.
         package var clientIDClaim: String?
@@ -111,6 +114,7 @@ package final class IdentityProvider: Sendable {
     }
 
     private func keyDocument() async throws -> [UInt8] {
+        if let fetchKeys = settings.fetchKeys { return try await fetchKeys() }
         if let place = settings.keys {
             guard !place.contains("://") else { return try await Self.send(to: place).body }
             let bytes = await lane.run(rank: -1) {
@@ -139,12 +143,7 @@ package final class IdentityProvider: Sendable {
         -> (status: UInt, body: [UInt8])
     {
         guard isSafe(url: url) else { throw ProviderFailure.invalid("'\(url.prefix(200))' is not an HTTPS address") }
-        var configuration = HTTPClient.Configuration()
-        // A redirection could lead to plain text.
-        configuration.redirectConfiguration = .disallow
-        configuration.connectionPool.retryConnectionEstablishment = false
-        configuration.timeout.read = .seconds(5)
-        return try await HTTPClient.withHTTPClient(configuration: configuration) { client in
+        return try await HTTPClient.withHTTPClient(configuration: .outbound(readTimeout: .seconds(5))) { client in
             var request = HTTPClientRequest(url: url)
             if let authorization { request.headers.add(name: "Authorization", value: authorization) }
             if let form {

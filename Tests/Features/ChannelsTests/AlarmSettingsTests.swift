@@ -1,5 +1,6 @@
 import Foundation
 import Health
+import OutboundHTTP
 import Testing
 
 @testable import Channels

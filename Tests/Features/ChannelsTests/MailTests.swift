@@ -1,5 +1,6 @@
 import Foundation
 import MailTransport
+import OutboundHTTP
 import Testing
 
 @testable import Channels

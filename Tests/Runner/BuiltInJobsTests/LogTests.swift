@@ -11,6 +11,10 @@ import Testing
             (["abcd"], "1 abcd 2 abc 3 abcd", "1 *** 2 abc 3 ***"), (["abab"], "xabababx", "x***x"),
             (["abcd", "abcdef"], "abcdef abcde", "*** ***e"), (["a b/\"c"], #"a%20b%2F%22c a b/\"c"#, "*** ***"),
             (["line one\nline two"], "2: line two", "2: ***"), (["hunter2"], "aHVudGVyMg==", "***"),
+            (
+                ["/ü😀+x"],
+                #"\/\u00fc\ud83d\ude00\u002Bx %2f%C3%BC😀%252Bx &#47;&uuml;&#x1F600;+x \/ü"#, #"*** *** *** \/ü"#
+            ),
         ])
     func `secrets are masked wherever a stream is cut`(secrets: [String], text: String, masked: String) {
         var original = SecretMask()

@@ -162,7 +162,8 @@ import Testing
             let failure = try await bench.failure("shell", #"{"script":"\#(script); false"}"#, bad)
 
             #expect(result.text("output") == "ada 11 ***")
-            #expect(good.wholeLog().map(\.text) == ["ada 11 ***\n", "ada 11 ***\n"])
+            let note = "The result contained a credential, which was replaced by ***.\n"
+            #expect(good.wholeLog().map(\.text).sorted() == [note, "ada 11 ***\n", "ada 11 ***\n"])
             #expect(failure.text.hasSuffix(": ada 11 ***"))
         }
     }

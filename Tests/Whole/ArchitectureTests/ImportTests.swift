@@ -114,6 +114,13 @@ import Testing
         }
     }
 
+    @Test func `one function configures every HTTP client`() throws {
+        let files = try Project.files(in: "Sources").filter { file in
+            file.lines.contains { $0.has("HTTPClient.Configuration(") || $0.has("HTTPClient.shared") }
+        }
+        #expect(files.map(\.path) == [], "use HTTPClient.Configuration.outbound")
+    }
+
     @Test func `what decides has no clock, no chance and no tasks of its own`() throws {
         let banned = [
             " Date()", " UUID()", "ContinuousClock", "SuspendingClock", ".random(in:", ".shuffled()",

@@ -5,28 +5,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* One HTTP request. Texts other than the URL may be null; lists end with a null. */
-struct ccurl_transfer {
-    char *url;
-    /* Without a body a request is a GET. */
-    char *body;
-    char **headers;
-    char *user;
-    char *password;
-    char *authority_file;
-    long timeout_seconds;
-    /* Asked before each connection, with the 4 or 16 bytes of the address that a name has resolved to. */
-    bool (*may_connect)(void *context, const unsigned char *address, size_t length);
-    void *context;
-};
-
 enum { CCURL_ERROR_BYTES = 256 };
 
 /* Loads libcurl, once. False if it is not installed. */
 bool ccurl_load(void);
-
-/* Blocks, and follows no redirect. Returns the last status code; or -1, with the reason in `error`. */
-long ccurl_perform(const struct ccurl_transfer *transfer, char *error);
 
 /* Seconds since 1970 for a date as HTTP writes it; -1 for anything else. */
 int64_t ccurl_parse_date(const char *text);

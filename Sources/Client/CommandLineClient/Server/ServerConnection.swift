@@ -4,6 +4,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
+import OutboundHTTP
 
 /// Sends requests to a server and judges the answers; the only place that knows the HTTP library.
 package struct ServerConnection: Sendable {
@@ -23,12 +24,11 @@ package struct ServerConnection: Sendable {
         _ settings: ConnectionSettings,
         body: (ServerConnection) async throws -> Result
     ) async throws -> Result {
-        var configuration = HTTPClient.Configuration()
-        configuration.redirectConfiguration = .disallow
-        configuration.httpVersion = .http1Only
-        configuration.timeout.connect = .seconds(5)
-        configuration.connectionPool.retryConnectionEstablishment = false
-        configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 1_024
+        var configuration = HTTPClient.Configuration.outbound(
+            connectTimeout: .seconds(5),
+            connections: 1_024,
+            version: .http1Only
+        )
         let servers = ServerRotation(settings.address, others: settings.otherAddresses)
         if servers.inTurn.contains(where: \.isSecure) { configuration.tlsConfiguration = try Self.security(settings) }
         return try await HTTPClient.withHTTPClient(configuration: configuration) { client in

@@ -3,6 +3,7 @@ import Foundation
 package import Health
 import JSON
 import MailTransport
+import OutboundHTTP
 
 /// Why settings cannot be used, or why a notification was not delivered.
 package struct ChannelFailure: Error, Hashable, CustomStringConvertible {
@@ -27,13 +28,6 @@ enum Destination: Sendable {
         case .deadMan: .deadMan
         }
     }
-
-    var needsLibcurl: Bool {
-        switch self {
-        case .webhook, .alertmanager, .deadMan: true
-        case .mail, .command, .syslog: false
-        }
-    }
 }
 
 /// The file that `thalweg serve --alarms` names (`docs/guides/alarms.md`).
@@ -43,7 +37,8 @@ package struct AlarmSettings: Sendable {
     package private(set) var policy = AlarmPolicy()
     package private(set) var runbook = "docs/runbook.md"
     private(set) var clusterName: String?
-    private(set) var allowedNetworks: [Network] = []
+    /// Nil allows every address: the file is the operator's own.
+    private(set) var allowedNetworks: [Network]?
     private(set) var channels: [String: (destination: Destination, timeoutSeconds: Int)] = [:]
 
     /// The defaults, and no channel.
@@ -57,7 +52,7 @@ package struct AlarmSettings: Sendable {
         let networks = try object.take("allowedNetworks", "a list of networks like 10.0.0.0/8") { value in
             value.lines { Network($0) != nil }
         }
-        allowedNetworks = networks?.compactMap { Network($0) } ?? []
+        allowedNetworks = networks?.compactMap { Network($0) }
         policy.clearDelaySeconds = try object.number("clearDelaySeconds") ?? policy.clearDelaySeconds
         policy.openIncidents = try object.number("openIncidents", in: 0...1_000_000_000) ?? policy.openIncidents
         policy.timerDelaySeconds = try object.number("timerDelaySeconds") ?? policy.timerDelaySeconds

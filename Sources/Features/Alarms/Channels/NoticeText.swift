@@ -1,6 +1,5 @@
 import Alarms
 import Foundation
-import Hashing
 import Health
 import Identifiers
 import JSON
@@ -66,17 +65,6 @@ struct NoticeText {
             "data": data,
         ])
         return String(decoding: event.serialized(), as: UTF8.self)
-    }
-
-    /// As Standard Webhooks 1.0 has them.
-    func webhookHeaders(body: String, key: [UInt8]) -> [String] {
-        let timestamp = Int64(now.timeIntervalSince1970)
-        let signed = Array("\(notice.id).\(timestamp).\(body)".utf8)
-        let signature = Digest.signature(of: signed, key: key)
-        return [
-            "Content-Type: application/cloudevents+json", "webhook-id: \(notice.id)", "webhook-timestamp: \(timestamp)",
-            "webhook-signature: v1,\(Data(signature).base64EncodedString())",
-        ]
     }
 
     /// Mail systems drop a repetition by its `Message-ID`.

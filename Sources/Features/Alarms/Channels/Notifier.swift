@@ -1,7 +1,7 @@
-import CCurl
 import Foundation
 package import Health
 package import Identifiers
+import OutboundHTTP
 import Subprocess
 import SystemPackage
 
@@ -11,11 +11,7 @@ package struct Notifier: Sendable {
     private let cluster: String
     private let node: NodeID
 
-    /// - Throws: `ChannelFailure` if a channel needs libcurl and that is missing.
-    package init(_ settings: AlarmSettings, clusterID: String, node: NodeID) throws {
-        if settings.channels.values.contains(where: { $0.destination.needsLibcurl }), !ccurl_load() {
-            throw ChannelFailure("These channels need libcurl.so.4, which is missing: install libcurl4")
-        }
+    package init(_ settings: AlarmSettings, clusterID: String, node: NodeID) {
         self.settings = settings
         self.node = node
         cluster = settings.clusterName ?? clusterID
@@ -27,25 +23,26 @@ package struct Notifier: Sendable {
             let route = settings.policy.routes.first(where: { $0.channel == notice.channel })
         else { throw ChannelFailure("node \(node) has no such channel") }
         let text = NoticeText(notice: notice, cluster: cluster, node: node, runbook: settings.runbook, now: Date())
-        let transfer: Transfer
+        let networks = settings.allowedNetworks
         switch destination {
         case .webhook(let endpoint, let key):
-            let body = text.cloudEvent
-            transfer = Transfer(endpoint: endpoint, headers: text.webhookHeaders(body: body, key: key), body: body)
-        case .mail(let channel):
-            return try await channel.send(
-                text.mail(channel),
-                timeoutSeconds: timeout,
-                allowing: settings.allowedNetworks
-            )
+            let (event, id) = (Array(text.cloudEvent.utf8), notice.id)
+            try await endpoint.send(timeoutSeconds: timeout, allowing: networks) { client, login in
+                if let failure = await client.deliver(event, id: id, key: key, headers: login) { throw failure }
+            }
+        case .mail(let channel): try await channel.send(text.mail(channel), timeoutSeconds: timeout, allowing: networks)
         case .alertmanager(let endpoint):
-            let body = text.alerts(repeatSeconds: route.repeatSeconds)
-            transfer = Transfer(endpoint: endpoint, headers: ["Content-Type: application/json"], body: body)
-        case .deadMan(let endpoint): transfer = Transfer(endpoint: endpoint)
-        case .command(let words): return try await Self.run(words, text, timeoutSeconds: timeout)
-        case .syslog(let path): return try Self.log(text.syslogLine, to: path)
+            let alerts = Array(text.alerts(repeatSeconds: route.repeatSeconds).utf8)
+            try await endpoint.send(timeoutSeconds: timeout, allowing: networks) { client, login in
+                try await client.notify(alerts, headers: login + [("Content-Type", "application/json")])
+            }
+        case .deadMan(let endpoint):
+            try await endpoint.send(timeoutSeconds: timeout, allowing: networks) { client, login in
+                try await client.notify(nil, headers: login)
+            }
+        case .command(let words): try await Self.run(words, text, timeoutSeconds: timeout)
+        case .syslog(let path): try Self.log(text.syslogLine, to: path)
         }
-        try await transfer.run(timeoutSeconds: timeout, allowing: settings.allowedNetworks)
     }
 
     private static func run(_ words: [String], _ text: NoticeText, timeoutSeconds: Int) async throws {

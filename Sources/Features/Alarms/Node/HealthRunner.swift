@@ -44,7 +44,7 @@ final class HealthRunner: Sendable {
             }
             do { settings = try AlarmSettings(parsing: bytes) } catch { throw NodeFailure("\(path): \(error)") }
         }
-        return try Notifier(settings, clusterID: base.folder.identity.clusterID, node: base.node)
+        return Notifier(settings, clusterID: base.folder.identity.clusterID, node: base.node)
     }
 
     func reloadSettings() {

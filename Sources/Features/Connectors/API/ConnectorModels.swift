@@ -1,4 +1,3 @@
-import Authentication
 import BPMNModel
 import BPMNParsing
 import ConnectorKit
@@ -6,6 +5,7 @@ import Gateway
 import HTTPAPI
 import Identifiers
 package import Logging
+package import OutboundHTTP
 import ProcessEngine
 import ProcessesFeature
 import Synchronization
@@ -41,30 +41,16 @@ package final class ConnectorModels: Sendable {
     }
 
     private static let taskLimit = 1_024
-    private static let keySetLimit = 256
     private static let processLimit = 10_000
 
     let servesWebhooks: Bool
+    let keySets: KeySets
     private let tasks = Mutex<[TaskID: Task]>([:])
     /// By tenant.
     private let indexes = Mutex<[String: Index]>([:])
-    /// By address.
-    private let keySets = Mutex<[String: IdentityProvider]>([:])
-    private let logger: Logger
 
-    package init(servesWebhooks: Bool, logger: Logger) { (self.servesWebhooks, self.logger) = (servesWebhooks, logger) }
-
-    /// What checks signatures with the key set at an address.
-    func keys(at address: String) -> IdentityProvider {
-        keySets.withLock { keySets in
-            if let known = keySets[address] { return known }
-            if keySets.count >= Self.keySetLimit { keySets.removeAll() }
-            var settings = IdentityProvider.Settings(issuer: "", audience: "")
-            settings.keys = address
-            let provider = IdentityProvider(settings, logger: logger)
-            keySets[address] = provider
-            return provider
-        }
+    package init(servesWebhooks: Bool, rules: AddressRules, logger: Logger) {
+        (self.servesWebhooks, keySets) = (servesWebhooks, KeySets(rules: rules, logger: logger))
     }
 
     /// The model, and the properties of its elements. Nil once the definition is gone.

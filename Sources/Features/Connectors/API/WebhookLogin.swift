@@ -7,6 +7,7 @@ import Identifiers
 import JSON
 import JobKit
 import NIOHTTP1
+import OutboundHTTP
 
 /// Checks the caller of a webhook, and keeps the credentials out of what is stored.
 struct WebhookLogin {
@@ -46,10 +47,14 @@ struct WebhookLogin {
         return attempt.secrets.masked(.object(scope)).objectValue ?? JSONObject()
     }
 
-    private func credential(_ name: String) async throws -> String { try await text(name) { attempt.hide($0) } }
+    private func credential(_ name: String) async throws -> String {
+        try await text(name) { attempt.hide($0.value) }
+    }
 
     /// A setting with the values of its secrets.
-    private func text(_ name: String, seeing: (String) -> Void = { _ in }) async throws -> String {
+    private func text(_ name: String, seeing: ((value: String, hosts: [String])) -> Void = { _ in }) async throws
+        -> String
+    {
         let text = webhook[name] ?? ""
         var values: [String: String] = [:]
         for secret in SecretPlaceholder.all(in: text).map(\.name) {
@@ -59,7 +64,7 @@ struct WebhookLogin {
                 )
             }
             values[secret] = found.value
-            seeing(found.value)
+            seeing(found)
         }
         return SecretPlaceholder.replacing(in: text) { values[$0.name] ?? "" }
     }
@@ -75,11 +80,27 @@ struct WebhookLogin {
 
     // MARK: Tokens
 
+    /// A secret in the address of the key set goes only to its hosts.
+    private func keys() async throws -> IdentityProvider {
+        var hostLists: [[String]] = []
+        let address = try await text("auth.jwt.jwkUrl") { if !$0.hosts.isEmpty { hostLists.append($0.hosts) } }
+        guard InboundWebhook.isKeyAddress(address), let target = WebTarget(address),
+            let keySets = call.services[ConnectorModels.self]?.keySets
+        else { throw Self.unavailable("'inbound.auth.jwt.jwkUrl' gives no https address. Correct it or its secret") }
+        func allow(_ hosts: [String]) -> Bool { AllowedHosts(hosts).contains(host: target.host, port: target.port) }
+        guard hostLists.allSatisfy(allow) else {
+            throw Self.unavailable(
+                "A secret in 'inbound.auth.jwt.jwkUrl' may not be sent to that server. If it should, set it again with "
+                    + "that --host"
+            )
+        }
+        if allow(hostLists.joined().filter { !$0.hasPrefix("*") }) { return keySets.keys(at: target, .waived) }
+        return keySets.keys(at: target, try await keySets.check(forDefinition: endpoint.definitionKey, call))
+    }
+
     private func checkToken() async throws {
         guard let token = authorization("bearer") else { throw Declined.caller }
-        let address = try await text("auth.jwt.jwkUrl")
-        guard InboundWebhook.isKeyAddress(address), let keys = call.services[ConnectorModels.self]?.keys(at: address)
-        else { throw Self.unavailable("The secret in 'inbound.auth.jwt.jwkUrl' gives no https address. Set it again") }
+        let keys = try await keys()
         let claims: JSONObject
         do {
             claims = try await keys.signedClaims(of: token).objectValue ?? JSONObject()

@@ -7,11 +7,12 @@ extension Module {
     package static let connectors = Module(
         "connectors",
         eventNumbers: 3_200...3_299,
-        records: [SecretRecord.self],
+        records: [SecretRecord.self, AddressCheckStart.self],
         views: [.secret],
-        events: [SecretSaved.self, SecretRemoved.self],
-        commands: [SaveSecret.self, RemoveSecret.self, ShowJobScope.self],
-        answers: [JobScope.self]
+        events: [SecretSaved.self, SecretRemoved.self, AddressCheckStarted.self],
+        commands: [SaveSecret.self, RemoveSecret.self, ShowJobScope.self, ShowAddressCheckStart.self],
+        answers: [JobScope.self, AddressCheckStart.self],
+        migrations: [AddressCheckStart.migration]
     )
 }
 

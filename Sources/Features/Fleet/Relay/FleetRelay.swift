@@ -2,6 +2,7 @@ import AsyncHTTPClient
 import NIOCore
 import NIOHTTP1
 import NIOSSL
+import OutboundHTTP
 import Synchronization
 
 /// A request for the API of another cluster.
@@ -88,17 +89,16 @@ package struct RelayedReply: Sendable {
 
 extension FleetBook {
     /// Made when it is first needed, and kept with its connections as long as the process lives.
-    private static let client: HTTPClient = {
-        var configuration = HTTPClient.Configuration()
-        // A redirection could lead to an address that is not allowed.
-        configuration.redirectConfiguration = .disallow
-        configuration.httpVersion = .http1Only
-        configuration.timeout = .init(connect: .seconds(3), read: .seconds(60))
-        configuration.connectionPool.retryConnectionEstablishment = false
-        // Each event stream keeps one.
-        configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 300
-        return HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
-    }()
+    private static let client = HTTPClient(
+        eventLoopGroupProvider: .singleton,
+        configuration: .outbound(
+            connectTimeout: .seconds(3),
+            readTimeout: .seconds(60),
+            // Each event stream keeps one.
+            connections: 300,
+            version: .http1Only
+        )
+    )
 
     /// Sends a request with the member's token. What only reads tries all of its nodes; a change is sent once, and the
     /// next one goes to another node if this one failed.

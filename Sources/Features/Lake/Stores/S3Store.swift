@@ -2,18 +2,17 @@ import AsyncHTTPClient
 import Glibc
 import NIOCore
 import NIOHTTP1
+import OutboundHTTP
 import ProcessKit
 import XMLReading
 
 /// A prefix in a bucket of S3, or of a compatible store that has conditional writes.
 struct S3Store: FileStore {
     private static let attempts = 3
-    private static let client: HTTPClient = {
-        var configuration = HTTPClient.Configuration(redirectConfiguration: .disallow)
-        configuration.timeout = .init(connect: .seconds(10), read: .seconds(60))
-        configuration.connectionPool.retryConnectionEstablishment = false
-        return HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
-    }()
+    private static let client = HTTPClient(
+        eventLoopGroupProvider: .singleton,
+        configuration: .outbound(readTimeout: .seconds(60))
+    )
 
     private let location: String
     private let signer: S3Signer

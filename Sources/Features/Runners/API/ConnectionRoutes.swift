@@ -104,6 +104,7 @@ enum ConnectionRoutes {
         try call.authorize { try $0.require(tenant: tenantID) }
         let row = try await stored(name, tenantID: tenantID, call)
         var connection = try opened(row, call).objectValue ?? JSONObject()
+        connection.set("tenantId", .string(tenantID))
         if PluginManifest.id(in: row.type) != nil {
             let (plugin, _) = try await call.plugin(withConnectionType: row.type)
             let zip = Base64.encode(try await call.packageBytes(plugin.manifest.id, digest: plugin.digest))

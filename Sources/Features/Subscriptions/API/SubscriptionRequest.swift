@@ -4,6 +4,7 @@ import EventStream
 import Gateway
 import HTTPAPI
 import JSON
+import OutboundHTTP
 import StateMachine
 import Subscriptions
 
@@ -95,9 +96,12 @@ enum SubscriptionRequest {
     private static func check(_ url: String, _ address: SubscriptionAddress, _ call: Call) async throws {
         // First, so that nobody else can have names resolved.
         try call.authorize { try SaveSubscription.authorizeWebhook($0, tenantID: address.tenantID) }
-        guard let target = WebhookTarget(url) else {
+        let byteLimit = 2_048
+        guard url.utf8.count <= byteLimit, url.utf8.allSatisfy({ (33...126).contains($0) }),
+            let target = WebTarget(url), target.login == nil
+        else {
             throw Problem.invalid(
-                "A webhook's URL begins with https:// or http://, has at most \(WebhookTarget.byteLimit) ASCII "
+                "A webhook's URL begins with https:// or http://, has at most \(byteLimit) ASCII "
                     + "characters, and has no user name or password"
             )
         }

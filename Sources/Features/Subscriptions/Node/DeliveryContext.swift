@@ -3,6 +3,7 @@ import Gateway
 import Identity
 import IdentityFeature
 import Node
+import OutboundHTTP
 import Outcomes
 import Records
 import StateMachine
@@ -16,7 +17,7 @@ struct DeliveryContext: Sendable {
 
     let node: NodeContext
     let services: Services
-    let rules: WebhookRules
+    let rules: AddressRules
 
     /// Nil if the command was rejected, or its outcome is unknown.
     func send(_ command: some SubscriptionCommand) async -> SubscriptionAnswer? {

@@ -1,6 +1,7 @@
 import Gateway
 import Identifiers
 import Node
+import OutboundHTTP
 import StateMachine
 import Subscriptions
 import Synchronization
@@ -20,11 +21,13 @@ final class Dispatcher: NodeService {
     /// Nil while this node does not lead.
     private let lead = Mutex<Lead?>(nil)
     private let changes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-    let rules: WebhookRules
+    let rules: AddressRules
 
     init(_ node: NodeContext) {
         self.node = node
-        rules = WebhookRules(node.configuration.options[WebhookOptions.self])
+        rules =
+            node.configuration.options[WebhookOptions.self]?.rules
+            ?? AddressRules(networks: [], authorityFile: nil, from: .nodeOptions)
     }
 
     func register(in services: inout Services) { services[Dispatcher.self] = self }

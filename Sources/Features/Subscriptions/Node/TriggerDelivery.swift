@@ -1,6 +1,7 @@
 import EventReading
 import EventStream
 import Identifiers
+import OutboundHTTP
 import Records
 import Schedules
 import StateMachine

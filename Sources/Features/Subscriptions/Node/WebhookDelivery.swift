@@ -4,6 +4,7 @@ import EventStream
 import Gateway
 import Identifiers
 import Node
+import OutboundHTTP
 import Records
 import StateMachine
 import Subscriptions
@@ -35,20 +36,27 @@ final class WebhookDelivery: Sendable {
     private let feed: SubscriptionFeed
     private let owner: OwnerAccess
     private let context: DeliveryContext
-    private let sender: WebhookSender
+    private let sender: CheckedClient
+    private let key: [UInt8]
     private let progress: Mutex<Progress>
 
     private init?(_ row: EventSubscriptionRecord, feed: SubscriptionFeed, owner: OwnerAccess, context: DeliveryContext)
     {
         let secretContext = EventSubscriptionRecord.secretContext(row.address)
-        guard let target = row.settings.webhookURL.flatMap(WebhookTarget.init), let cursor = row.position,
+        guard let target = row.settings.webhookURL.flatMap(WebTarget.init), let cursor = row.position,
             let secret = row.secret, let key = context.services[SecretBox.self]?.open(secret, context: secretContext)
         else { return nil }
         self.row = row
         self.feed = feed
         self.owner = owner
         self.context = context
-        sender = WebhookSender(target, key: key, settings: row.settings, rules: context.rules)
+        self.key = key
+        sender = CheckedClient(
+            target,
+            rules: context.rules,
+            timeout: .milliseconds(row.settings.timeout),
+            connections: Int(row.settings.concurrency) + 1
+        )
         progress = Mutex(Progress(cursor: cursor))
     }
 
@@ -136,7 +144,7 @@ final class WebhookDelivery: Sendable {
                 continue
             }
             guard item.event.isReadable(by: access),
-                let failure = await sender.send(item.event.json, id: item.event.deliveryID)
+                let failure = await sender.deliver(item.event.json, id: item.event.deliveryID, key: key)
             else {
                 note(nil, for: item.number)
                 return true
@@ -205,7 +213,7 @@ final class WebhookDelivery: Sendable {
             var failure: DeliveryFailure?
             do {
                 let event = try await event(of: letter)
-                failure = await sender.send(event.json, id: event.deliveryID)
+                failure = await sender.deliver(event.json, id: event.deliveryID, key: key)
             } catch {
                 failure = error as? DeliveryFailure ?? DeliveryFailure("\(error)")
             }

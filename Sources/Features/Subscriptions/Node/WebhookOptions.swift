@@ -1,12 +1,13 @@
 import ArgumentParser
-import Channels
 import NIOSSL
+package import OutboundHTTP
 
-/// Where the webhooks of subscriptions may be.
+/// Where the webhooks of subscriptions, and the key sets of webhook connectors, may be.
 package struct WebhookOptions: ParsableArguments, Sendable {
     @Option(
         help: ArgumentHelp(
-            "Allow webhooks of subscriptions in this private network, like 10.0.0.0/8 or 127.0.0.1. May be repeated.",
+            "Allow webhooks of subscriptions, and the 'jwkUrl' of connectors, in this private network, like 10.0.0.0/8 "
+                + "or 127.0.0.1. May be repeated.",
             valueName: "network"
         )
     )
@@ -14,7 +15,7 @@ package struct WebhookOptions: ParsableArguments, Sendable {
 
     @Option(
         help: ArgumentHelp(
-            "PEM file with certificate authorities that webhooks may use, beside the system's.",
+            "PEM file with certificate authorities that webhooks and 'jwkUrl' may use, beside the system's.",
             valueName: "file"
         ),
         completion: .file()
@@ -22,6 +23,11 @@ package struct WebhookOptions: ParsableArguments, Sendable {
     var webhookCaFile: String?
 
     package init() {}
+
+    package var rules: AddressRules {
+        let networks = webhookAllowNetwork.compactMap { Network($0) }
+        return AddressRules(networks: networks, authorityFile: webhookCaFile, from: .nodeOptions)
+    }
 
     package func validate() throws {
         if let wrong = webhookAllowNetwork.first(where: { Network($0) == nil }) {

@@ -25,6 +25,7 @@ package final class Attempt: Sendable {
         var leaseEnd: Int64
         var isStopped = false
         var hasNoted = false
+        var hasMaskedResult = false
         var connection: Connection?
         var named: [String: Connection] = [:]
         var secrets = SecretMask()
@@ -108,6 +109,18 @@ package final class Attempt: Sendable {
     /// - Parameter inData: false for a name or an address, which is hidden only in logs and messages.
     package func hide(_ secret: String, inData: Bool = true) {
         state.withLock { $0.secrets.add(secret, inData: inData) }
+    }
+
+    /// A result without credentials. If it had one, the log says so, since the data is no longer what was received.
+    package func masked(_ result: JSONValue) -> JSONValue {
+        guard let masked = secrets.maskedIfNeeded(result) else { return result }
+        noteMaskedResult()
+        return masked
+    }
+
+    package func noteMaskedResult() {
+        guard state.withLock({ !exchange(&$0.hasMaskedResult, with: true) }) else { return }
+        note("The result contained a credential, which was replaced by ***.")
     }
 
     // MARK: Log

@@ -1,32 +1,50 @@
-import CJobs
 import Foundation
 package import JSON
-import ProcessKit
 
 /// Puts `***` where secrets stand. It guards against accidents: a job that wants to show a secret can disguise it.
 package struct SecretMask: Sendable {
     private static let stars = Array("***".utf8)
     private static let shortest = 4
+    /// A shorter text may be in ordinary data by chance.
+    package static let distinctiveBytes = 16
 
-    private var secrets: [[UInt8]] = []
+    private var secrets = SecretForms()
     /// Those of them that are hidden in data too. A user's name, for one, may well be part of a result.
-    private var credentials: [[UInt8]] = []
-    /// The end of a stream so far, where a secret may have begun.
+    private var credentials = SecretForms()
+    /// The end of a stream so far: where a secret may have begun, and a few bytes before that.
     private var held: [UInt8] = []
-    /// How many of these bytes belong to a secret whose stars are out.
+    /// How many of these bytes have been searched.
+    private var searched = 0
+    /// How many of them are out, as they are or as stars.
     private var covered = 0
+    /// Whether the stream has had a secret.
+    package private(set) var hasMasked = false
 
-    /// Also each of its lines, and the forms that it has in JSON, in an address and in base 64.
+    /// Also each of its lines, and its encodings.
     mutating func add(_ secret: String, inData: Bool = true) {
         let bytes = Array(secret.utf8)
-        let forms =
-            [bytes, Array(JSONValue.string(secret).serialized().dropFirst().dropLast())]
-            + [secret.percentEncoded, Data(bytes).base64EncodedString()].map { Array($0.utf8) }
-            + bytes.split { $0 == 10 || $0 == 13 }.map { Array($0) }
-        for form in forms where form.count >= Self.shortest {
-            if !secrets.contains(form) { secrets.append(form) }
-            if inData, !credentials.contains(form) { credentials.append(form) }
+        let lines = bytes.split { $0 == 10 || $0 == 13 }.map { String(decoding: $0, as: UTF8.self) }
+        for form in [secret] + lines + Self.encodings(of: bytes) where form.utf8.count >= Self.shortest {
+            secrets.insert(form)
+            let isShort = form.utf8.count < Self.distinctiveBytes
+            // Such as the brace that closes a key in JSON.
+            let isFiller = isShort && lines.count > 1 && lines.contains(form)
+            let isWord = isShort && (form.allSatisfy(\.isLetter) || form.allSatisfy(\.isNumber))
+            if inData, !isFiller { credentials.insert(form, isWord: isWord) }
         }
+    }
+
+    /// Base64 and hexadecimal. Within a longer text, Base64 depends on where the secret starts in a group of 3 bytes.
+    private static func encodings(of bytes: [UInt8]) -> [String] {
+        guard bytes.count >= shortest else { return [] }
+        let parts = (0..<3).map { offset in
+            let text = Data([UInt8](repeating: 0, count: offset) + bytes).base64EncodedString()
+            return String(text.prefix((offset + bytes.count) * 4 / 3).dropFirst((offset * 4 + 2) / 3))
+        }
+        let base64 = [Data(bytes).base64EncodedString()] + parts.filter { $0.utf8.count >= 8 }
+        let hexadecimal = bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+        return base64 + base64.map { String($0.map { $0 == "+" ? "-" : $0 == "/" ? "_" : $0 }) }
+            + (hexadecimal.utf8.count >= distinctiveBytes ? [hexadecimal, hexadecimal.uppercased()] : [])
     }
 
     /// The mask for data, which hides only credentials.
@@ -40,56 +58,50 @@ package struct SecretMask: Sendable {
     package mutating func pass(_ chunk: [UInt8], isLast: Bool = false) -> [UInt8] {
         guard !secrets.isEmpty else { return chunk }
         let bytes = held + chunk
-        let end = isLast ? bytes.count : secrets.map { Self.openStart(of: $0, in: bytes) }.min() ?? bytes.count
+        let (ranges, end) = bytes.withUnsafeBufferPointer { secrets.search($0, from: searched, isLast: isLast) }
         var (output, position) = ([UInt8](), covered)
-        for range in secrets.flatMap({ Self.ranges(of: $0, in: bytes) }).sorted(by: { $0.lowerBound < $1.lowerBound })
-        where range.lowerBound < end {
+        for range in ranges {
             if range.lowerBound >= position { output += bytes[position..<range.lowerBound] + Self.stars }
-            position = max(position, range.upperBound)
+            (position, hasMasked) = (max(position, range.upperBound), true)
         }
         if position < end { output += bytes[position..<end] }
-        (held, covered) = (Array(bytes[end...]), max(0, position - end))
+        let kept = max(0, end - SecretForms.contextBytes)
+        (held, searched, covered) = (Array(bytes[kept...]), end - kept, max(position, end) - kept)
         return output
     }
 
     package func masked(_ text: String) -> String {
-        guard !secrets.isEmpty else { return text }
         var mask = self
-        return String(decoding: mask.pass(Array(text.utf8), isLast: true), as: UTF8.self)
+        let bytes = secrets.isEmpty ? [] : mask.pass(Array(text.utf8), isLast: true)
+        return mask.hasMasked ? String(decoding: bytes, as: UTF8.self) : text
     }
 
-    /// Masks data, such as a result.
-    package func masked(_ value: JSONValue) -> JSONValue { credentials.isEmpty ? value : forData.maskedAll(value) }
+    /// Masks data. For a job's result, use `Attempt.masked`.
+    package func masked(_ value: JSONValue) -> JSONValue { maskedIfNeeded(value) ?? value }
 
-    private func maskedAll(_ value: JSONValue) -> JSONValue {
+    /// Nil if the data has no credential.
+    func maskedIfNeeded(_ value: JSONValue) -> JSONValue? {
+        guard !credentials.isEmpty else { return nil }
+        var isChanged = false
+        let result = forData.maskedAll(value, &isChanged)
+        return isChanged ? result : nil
+    }
+
+    private func maskedAll(_ value: JSONValue, _ isChanged: inout Bool) -> JSONValue {
+        func mask(_ text: String) -> String {
+            let result = masked(text)
+            if result != text { isChanged = true }
+            return result
+        }
         switch value {
         case .null, .bool: return value
-        case .string(let text): return .string(masked(text))
-        case .number(let number): return masked(number.text) == number.text ? value : .string(masked(number.text))
-        case .array(let items): return .array(items.map(maskedAll))
+        case .string(let text): return .string(mask(text))
+        case .number(let number): return mask(number.text) == number.text ? value : .string(mask(number.text))
+        case .array(let items): return .array(items.map { maskedAll($0, &isChanged) })
         case .object(let object):
             var result = JSONObject()
-            for member in object.members { result.set(masked(member.key), maskedAll(member.value)) }
+            for member in object.members { result.set(mask(member.key), maskedAll(member.value, &isChanged)) }
             return .object(result)
         }
-    }
-
-    private static func ranges(of secret: [UInt8], in bytes: [UInt8]) -> [Range<Int>] {
-        bytes.withUnsafeBytes { buffer in
-            var (found, start) = ([Range<Int>](), 0)
-            while let base = buffer.baseAddress, start < buffer.count {
-                let offset = cjobs_find(base + start, buffer.count - start, secret, secret.count)
-                guard offset >= 0 else { break }
-                found.append(start + offset..<start + offset + secret.count)
-                start += offset + 1
-            }
-            return found
-        }
-    }
-
-    /// From where on the bytes are a beginning of the secret; their end if they are none.
-    private static func openStart(of secret: [UInt8], in bytes: [UInt8]) -> Int {
-        let starts = max(0, bytes.count - secret.count + 1)..<bytes.count
-        return starts.first { bytes[$0] == secret[0] && secret.starts(with: bytes[$0...]) } ?? bytes.count
     }
 }

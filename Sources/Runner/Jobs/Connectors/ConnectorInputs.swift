@@ -43,31 +43,39 @@ struct ConnectorInputs {
         }
     }
 
-    /// Messages show addresses encoded and without their query, and cut long texts.
+    /// Messages show addresses without their query, and cut long texts.
     private func hide(_ secret: String, isCredential: Bool) {
         let base = "http://host/"
         let encoded = URL(typed: base + secret).map { String($0.absoluteString.dropFirst(base.count)) } ?? secret
+        attempt.hide(secret, inData: isCredential)
         for form in [secret, encoded] {
-            attempt.hide(form, inData: isCredential)
             attempt.hide(String(form.prefix(64)), inData: isCredential && !form.hasPrefix("http"))
             if form.hasPrefix("http") { attempt.hide(String(form.prefix { $0 != "?" }), inData: false) }
         }
     }
 
-    /// Models also keep user names and addresses in secrets. Results rightly have those, in rows and in links.
+    /// Models also keep user names, accounts and addresses in secrets. Results rightly have those, in rows and links.
     private func isCredential(_ name: String, _ value: String) -> Bool {
+        // A long part of a path may be a key, as in the addresses of chat webhooks.
+        func hasKey(path: String) -> Bool {
+            path.split(separator: "/").contains { $0.utf8.count >= SecretMask.distinctiveBytes }
+        }
         if let url = URLComponents(string: value), ["http", "https"].contains(url.scheme) {
-            // A long part of a path may be a key, as in the addresses of chat webhooks.
-            return url.user != nil || url.query != nil || url.path.split(separator: "/").contains { $0.count >= 16 }
+            return url.user != nil || url.query != nil || hasKey(path: url.path)
         }
-        func count(_ text: String, in paths: [String]) -> Int {
-            paths.compactMap(traced.input).reduce(0) { $0 + $1.ranges(of: text).count }
-        }
-        let isHost = AllowedHosts.isHost(value) && count("@", in: connector.destinations) == 0
+        func texts(_ paths: [String]) -> [String] { paths.compactMap(traced.input) }
+        // Without queries and options, and only those without a login.
+        let addresses = texts(connector.destinations).map { String($0.prefix { !"?;#".contains($0) }) }
+            .filter { !$0.contains("@") && ($0.contains("/") || $0.contains(":")) }
+        let isCalledKey = ["KEY", "TOKEN", "PASS"].contains { name.uppercased().contains($0) }
+        let isName = !isCalledKey && !hasKey(path: value) && !value.contains { "?#@=".contains($0) }
         return tokens.contains { token, placeholder in
-            let asHost = isHost ? count("://" + token, in: connector.destinations) : 0
+            func count(_ text: String, in texts: [String]) -> Int { texts.reduce(0) { $0 + $1.ranges(of: text).count } }
+            let inAddresses =
+                isName || AllowedHosts.isHost(value) ? count((isName ? "" : "://") + token, in: addresses) : 0
             return placeholder.name == name
-                && count(token, in: connector.inputs) > count(token, in: OutboundConnector.namingInputs) + asHost
+                && count(token, in: texts(connector.inputs))
+                    > count(token, in: texts(OutboundConnector.namingInputs)) + inAddresses
         }
     }
 
@@ -135,7 +143,7 @@ struct ConnectorInputs {
                         + "into the model, or set the secret again with --host"
                 )
             }
-            for (host, port) in request.servers where (try? AllowedHosts(hosts).check(host: host, port: port)) == nil {
+            for (host, port) in request.servers where !AllowedHosts(hosts).contains(host: host, port: port) {
                 throw Self.refusal(
                     "The secret '\(name)' may not be sent to \(quoted("\(host):\(port)")). If it should, set it again "
                         + "with that --host"

@@ -66,7 +66,7 @@ package struct ConnectorJob {
                 let shown = JSONValue(members: [
                     "code": .string(error.code), "type": .string(error.failure.code),
                     "message": .string(context.attempt.secrets.masked(error.message)),
-                    "variables": context.attempt.secrets.masked(error.variables),
+                    "variables": context.attempt.masked(error.variables),
                 ])
                 scope.set("error", shown)
                 failure = error.failure
@@ -96,7 +96,7 @@ package struct ConnectorJob {
                 }
             try inputs.checkDestination(of: request, values)
             let result = try await request.run(context)
-            return context.attempt.secrets.masked(result)
+            return context.attempt.masked(result)
         } catch let failure as JobFailure {
             throw ConnectorError(failure: failure, code: failure.code, message: failure.text)
         }

@@ -60,17 +60,19 @@ struct Document: Sendable {
         let ending = MediaType.fileExtension(of: type.prefix { $0 != ";" }.lowercased()).map { "." + $0 } ?? ""
         let object = ObjectPath(collection: collection, name: "response-\(cluster.job.key)\(ending)")
         let draft = try context.files.target(object, contentType: type)
-        var (mask, waiting, size, maskedSize) = (context.attempt.secrets.forData, [UInt8](), 0, 0)
+        var (mask, waiting, size) = (context.attempt.secrets.forData, [UInt8](), 0)
         try await read { piece in
-            (size, maskedSize) = (size + piece.count, maskedSize + mask.pass(piece).count)
+            _ = mask.pass(piece)
+            size += piece.count
             guard size <= limit else { throw JobFailure.tooLarge("A stored response can have 1 GiB. Ask for less") }
             waiting += piece
             guard waiting.count >= 1 << 20 else { return }
             let bytes = exchange(&waiting, with: [])
             try await onOwnThread { try draft.write(bytes) }
         }
-        // Stars are shorter than what they replace. In a file they would be damage, so it is not stored at all.
-        guard maskedSize + mask.pass([], isLast: true).count == size else {
+        _ = mask.pass([], isLast: true)
+        // In a file, stars would be damage, so it is not stored at all.
+        guard !mask.hasMasked else {
             let text =
                 "The response contains a credential of the request, so it is not stored. Turn off 'storeResponse'"
             throw JobFailure("SECRET", text, isFinal: true)

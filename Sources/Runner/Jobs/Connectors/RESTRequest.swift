@@ -167,9 +167,8 @@ struct RESTRequest: ConnectorRequest {
             "document": document,
         ])
         guard status >= 400 else { return result }
-        // Masked as JSON, which a server may have escaped in its own way, and before it is cut.
-        let text = String(decoding: context.attempt.secrets.masked(body).contentBytes, as: UTF8.self)
-        let masked = context.attempt.secrets.masked(text)
+        // Masked before it is cut.
+        let masked = context.attempt.secrets.masked(String(decoding: body.contentBytes, as: UTF8.self))
         let said = body.isNull ? "" : ": " + String(decoding: masked.utf8.prefix(500), as: UTF8.self)
         throw ConnectorError(
             failure: response.failure("HTTP_\(status)", "The request was answered with \(status)\(said)"),

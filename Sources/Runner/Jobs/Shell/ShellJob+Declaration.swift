@@ -63,7 +63,6 @@ extension ShellJob: BuiltInJob {
     ]
 
     static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
-        let commands = AllowedCommands(context.allowances.commands)
-        return try await onOwnThread { try ShellJob(with, commands, context.folders).run(context.attempt) }
+        try await onOwnThread { try ShellJob(with, context.allowances).run(context.attempt) }
     }
 }

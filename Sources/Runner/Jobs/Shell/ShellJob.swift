@@ -16,7 +16,8 @@ struct ShellJob {
     private let format: String
     private let meanings: [String: String]
 
-    init(_ with: JobArguments, _ commands: AllowedCommands, _ folders: AllowedFolders) throws {
+    init(_ with: JobArguments, _ allowances: Allowances) throws {
+        let (commands, folders) = (AllowedCommands(allowances.commands), AllowedFolders(allowances.folders))
         let script = try with.text("script").map { [AllowedCommands.shell, "-c", $0, "sh"] }
         let command = try with.texts("command")
         guard let words = script ?? command, script == nil || command == nil, words.first?.isEmpty == false else {
@@ -35,7 +36,7 @@ struct ShellJob {
             environment: [],
             input: with["input"]?.contentBytes ?? []
         )
-        program.limits = try Self.limits(with)
+        program.limits = try Self.limits(with, allowances)
         format = try with.word("output")
         meanings = try Self.meanings(with)
         directory = try with.text("directory").map { path in
@@ -60,13 +61,16 @@ struct ShellJob {
         }
     }
 
-    private static func limits(_ with: JobArguments) throws -> cjobs_program {
+    private static func limits(_ with: JobArguments, _ allowances: Allowances) throws -> cjobs_program {
         let given = try with.object("limits")
         func limit(_ name: String) throws -> UInt64 { UInt64(try given?.integer(name) ?? 0) }
         var limits = cjobs_program()
-        (limits.memory_bytes, limits.file_bytes) = (
-            try limit("memoryMegabytes") << 20, try limit("fileMegabytes") << 20
+        let megabytes = try allowances.megabytes(
+            asked: given?.integer("memoryMegabytes"),
+            in: "'with.limits.memoryMegabytes'",
+            standard: nil
         )
+        (limits.memory_bytes, limits.file_bytes) = (UInt64(megabytes ?? 0) << 20, try limit("fileMegabytes") << 20)
         (limits.cpu_seconds, limits.open_files) = (try limit("cpuSeconds"), try limit("openFiles"))
         return limits
     }
@@ -113,6 +117,7 @@ struct ShellJob {
                     isFinal: meaning == "fail"
                 )
             }
+            if capture.dataMask.hasMasked, format != "none" { attempt.noteMaskedResult() }
             return JSONValue(members: [
                 "exitCode": .int(Int64(code)), "status": .string(meaning), "output": try output(capture),
                 "isOutputCut": .bool(capture.isCut && format == "text"),
@@ -148,6 +153,8 @@ struct ShellJob {
         private let attempt: Attempt
         private let limit: Int
         private var masks: [SecretMask]
+        /// For the output as a result, which loses less than the log does.
+        private(set) var dataMask: SecretMask
         private var progress: [UInt8] = []
         private(set) var output: [UInt8] = []
         private(set) var isCut = false
@@ -158,6 +165,7 @@ struct ShellJob {
             self.attempt = attempt
             self.limit = limit
             masks = KeptProgram.Outlet.allCases.map { _ in attempt.secrets }
+            dataMask = attempt.secrets.forData
         }
 
         mutating func receive(_ chunk: [UInt8], from outlet: KeptProgram.Outlet, isLast: Bool = false) {
@@ -165,8 +173,10 @@ struct ShellJob {
             switch outlet {
             case .output:
                 attempt.write(bytes, to: .output)
-                isCut = isCut || output.count + bytes.count > limit
-                output += bytes[..<min(bytes.count, limit - output.count)]
+                guard !isCut else { return }
+                let data = dataMask.pass(chunk, isLast: isLast)
+                isCut = output.count + data.count > limit
+                output += data[..<min(data.count, limit - output.count)]
             case .errors:
                 attempt.write(bytes, to: .errors)
                 errors.append(bytes[...], keepingLast: ShellJob.errorBytes)

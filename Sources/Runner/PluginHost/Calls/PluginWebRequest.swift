@@ -25,7 +25,7 @@ struct PluginWebRequest {
         let settings = context.attempt.connection?.settings ?? [:]
         if !["url", "tokenUrl"].contains(where: { URL(string: settings[$0] ?? "")?.origin == origin }) {
             let port = url.port ?? (url.scheme?.lowercased() == "https" ? 443 : 80)
-            guard (try? AllowedHosts(hosts).check(host: origin.host, port: port)) != nil else {
+            guard AllowedHosts(hosts).contains(host: origin.host, port: port) else {
                 throw JobFailure.notAllowed(
                     "The plug-in may not connect to \(quoted("\(origin.host):\(port)")). Add it to 'needs.hosts'"
                 )

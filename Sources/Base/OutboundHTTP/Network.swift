@@ -24,20 +24,21 @@ package struct Network: Hashable, Sendable {
     }
 
     /// Whether an address of 4 or 16 bytes is public, or in one of these networks.
-    static func permits(_ address: [UInt8], allowing allowed: [Network]) -> Bool {
+    package static func permits(_ address: [UInt8], allowing allowed: [Network]) -> Bool {
         let wide = widened(address)
         return allowed.contains { $0.contains(wide) } || !restricted.contains { $0.contains(wide) }
     }
 
     /// The same for an address in its usual spelling.
-    package static func permits(text: String, allowing allowed: [Network]) -> Bool {
+    static func permits(text: String, allowing allowed: [Network]) -> Bool {
         Network(text).map { permits($0.address, allowing: allowed) } ?? false
     }
 
-    static func refusal(of address: [UInt8]) -> ChannelFailure {
+    /// The usual spelling of an address of 4 or 16 bytes.
+    package static func text(of address: [UInt8]) -> String {
         var text = [CChar](repeating: 0, count: 64)
         inet_ntop(address.count == 4 ? AF_INET : AF_INET6, address, &text, 64)
-        return ChannelFailure("\(String(nullTerminated: text)) is not a public address; add it to 'allowedNetworks'")
+        return String(nullTerminated: text)
     }
 
     private func contains(_ other: [UInt8]) -> Bool {

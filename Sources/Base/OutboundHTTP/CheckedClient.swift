@@ -1,0 +1,160 @@
+import AsyncHTTPClient
+import Glibc
+import NIOCore
+import NIOHTTP1
+import NIOSSL
+
+/// Sends a node's requests to one URL, and only to addresses that the rules allow. Makes one attempt for each call.
+/// Connections stay open until `close`, which must be called.
+package actor CheckedClient {
+    private static let lookupLifetime = Duration.seconds(60)
+    private static let ignoredBytes = 64 << 10
+
+    private let target: WebTarget
+    private let rules: AddressRules
+    private let timeout: TimeAmount
+    private let connections: Int
+    /// Each connects only to the address that was checked, whatever the name resolves to by then.
+    private var clients: [String: HTTPClient] = [:]
+    /// The one that worked last comes first.
+    private var addresses: [String] = []
+    private var lookedUpAt = ContinuousClock.now
+
+    /// - Parameter timeout: for a response from one address.
+    package init(_ target: WebTarget, rules: AddressRules, timeout: Duration, connections: Int = 1) {
+        (self.target, self.rules, self.timeout, self.connections) = (target, rules, TimeAmount(timeout), connections)
+    }
+
+    /// Provides a client for the duration of `body`, which as a whole has to end within the timeout.
+    package static func with<Value: Sendable>(
+        _ target: WebTarget,
+        rules: AddressRules,
+        timeout: Duration,
+        _ body: @escaping @Sendable (CheckedClient) async throws -> Value
+    ) async throws -> Value {
+        let client = CheckedClient(target, rules: rules, timeout: timeout)
+        let result = await withThrowingTaskGroup(of: Value.self) { tasks in
+            tasks.addTask { try await body(client) }
+            tasks.addTask {
+                try await Task.sleep(for: timeout)
+                throw client.failure(HTTPClientError.deadlineExceeded)
+            }
+            defer { tasks.cancelAll() }
+            return await tasks.nextResult() ?? .failure(CancellationError())
+        }
+        await client.close()
+        return try result.get()
+    }
+
+    package func close() async { await closeClients(keeping: []) }
+
+    /// A POST, or without a body a GET, of whose response only the status counts.
+    ///
+    /// - Throws: unless the status is 2xx.
+    package func notify(_ body: [UInt8]?, headers: [(String, String)]) async throws(DeliveryFailure) {
+        let response = try await send(body, headers: headers)
+        await Self.drain(response)
+        try Self.check(response)
+    }
+
+    /// The body of the response to a GET.
+    package func download(limit: Int) async throws(DeliveryFailure) -> [UInt8] {
+        let response = try await send(nil, headers: [])
+        try Self.check(response)
+        do {
+            return Array(try await response.body.collect(upTo: limit).readableBytesView)
+        } catch is NIOTooManyBytesError {
+            throw DeliveryFailure("the response has more than \(limit) bytes")
+        } catch {
+            throw failure(error)
+        }
+    }
+
+    private func send(_ body: [UInt8]?, headers: [(String, String)]) async throws(DeliveryFailure) -> HTTPClientResponse
+    {
+        try await lookUp()
+        var request = HTTPClientRequest(url: target.url)
+        request.headers = HTTPHeaders(headers + [("User-Agent", "thalweg")])
+        if let body { (request.method, request.body) = (.POST, .bytes(ByteBuffer(bytes: body))) }
+        var last = DeliveryFailure("the name '\(target.host)' does not resolve")
+        for address in addresses {
+            do {
+                let response = try await client(for: address).execute(request, timeout: timeout)
+                if let place = addresses.firstIndex(of: address) { addresses.swapAt(0, place) }
+                return response
+            } catch {
+                last = failure(error)
+                if Task.isCancelled { break }
+            }
+        }
+        throw last
+    }
+
+    private func lookUp() async throws(DeliveryFailure) {
+        guard addresses.isEmpty || ContinuousClock.now - lookedUpAt > Self.lookupLifetime else { return }
+        lookedUpAt = .now
+        let found = try await rules.addresses(of: target.host)
+        // While the name service fails, the old addresses are the best guess.
+        guard !found.isEmpty else { return }
+        let kept = addresses.filter(found.contains)
+        addresses = kept + found.filter { !kept.contains($0) }
+        await closeClients(keeping: found)
+    }
+
+    private func closeClients(keeping kept: [String]) async {
+        let old = clients.filter { !kept.contains($0.key) }
+        for address in old.keys { clients[address] = nil }
+        for client in old.values { try? await client.shutdown() }
+    }
+
+    private func client(for address: String) -> HTTPClient {
+        if let known = clients[address] { return known }
+        var configuration = HTTPClient.Configuration.outbound(
+            connectTimeout: min(timeout, .seconds(5)),
+            connections: connections,
+            version: .http1Only,
+            authorities: rules.authorityFile.map { [$0] } ?? []
+        )
+        // Below the five seconds after which many servers close an idle connection.
+        configuration.connectionPool.idleTimeout = .seconds(4)
+        if !target.isLiteral { configuration.dnsOverride = [target.host: address] }
+        let client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+        clients[address] = client
+        return client
+    }
+
+    private static func check(_ response: HTTPClientResponse) throws(DeliveryFailure) {
+        let status = response.status.code
+        if (200..<300).contains(status) { return }
+        let hint = (300..<400).contains(status) ? "; redirects are not followed, so configure the final address" : ""
+        var failure = DeliveryFailure("the receiver answered \(status)\(hint)")
+        failure.status = status
+        failure.retryAfter = response.headers.first(name: "Retry-After").flatMap { UInt32($0) }.map { .seconds($0) }
+        throw failure
+    }
+
+    /// A connection can be used again only once its response is read. One that dawdles is given up.
+    private static func drain(_ response: HTTPClientResponse) async {
+        await withTaskGroup(of: Void.self) { tasks in
+            tasks.addTask { _ = try? await response.body.collect(upTo: ignoredBytes) }
+            tasks.addTask { try? await Task.sleep(for: .seconds(1)) }
+            await tasks.next()
+            tasks.cancelAll()
+        }
+    }
+
+    private nonisolated func failure(_ error: any Error) -> DeliveryFailure {
+        let reason =
+            switch error {
+            case let error as HTTPClientError where error == .deadlineExceeded: "the receiver did not respond in time"
+            case let error as HTTPClientError where error == .remoteConnectionClosed:
+                "the receiver closed the connection"
+            case let error as IOError: "cannot reach the receiver: \(String(cString: strerror(error.errnoCode)))"
+            case is NIOSSLError, is NIOSSLExtraError:
+                "TLS failed. Check the receiver's certificate, and add a private authority with "
+                    + rules.authoritySetting
+            default: "cannot reach the receiver: \(error)"
+            }
+        return DeliveryFailure(reason)
+    }
+}

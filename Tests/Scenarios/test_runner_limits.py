@@ -1,0 +1,128 @@
+"""What a shared runner allows each tenant, and limits that are checked before their cost."""
+
+import ftplib
+import json
+import subprocess
+import unittest
+import zipfile
+
+from connectors import Echo
+from ftps_nodes import PASSWORD, Nodes
+from harness import LONG, binary_under_test, start_thalweg, temporary_folder, wait_for
+
+
+class TenantTests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder, cls.server = temporary_folder(cls.addClassCleanup), Echo(cls.addClassCleanup)
+        for name in ("north", "south", "shared"):
+            (cls.folder / name).mkdir()
+        allowed = {
+            "allow-folder": [cls.folder / "shared", f"north={cls.folder}/north", f"south={cls.folder}/south"],
+            "allow-host": [f"north={cls.server.host}"],
+            "allow-command": ["north=/bin/sh", "/bin/sleep"],
+            "max-time": ["5m", "south=1s"],
+            "max-memory-megabytes": ["256", "north=512"],
+        }
+        options = [f"--runner-{name}={value}" for name, values in allowed.items() for value in values]
+        options += ["--runner", "--auth", "--multi-tenancy"]
+        cls.thalweg = thalweg = start_thalweg(cls.addClassCleanup, options=options, runner=False)
+        thalweg.api.call("POST", "/v2/setup/user", {"username": "ada", "password": PASSWORD})
+        thalweg.environment |= {"THALWEG_USER": "ada", "THALWEG_PASSWORD": PASSWORD}
+        token = json.loads(thalweg.cli("tokens", "create", "--name", "test", "--json").stdout)["token"]
+        del thalweg.environment["THALWEG_USER"], thalweg.environment["THALWEG_PASSWORD"]
+        thalweg.environment["THALWEG_TOKEN"] = token
+        for tenant in ("north", "south"):
+            thalweg.cli("tenants", "create", tenant)
+
+    def run_step(self, tenant, **step):
+        """The result of the step, or the message of its incident."""
+        bundle = {"name": "limited", "steps": [{"id": "step", "retry": {"attempts": 1}, **step}], "outputs": {"step": "=step"}}
+        end = self.thalweg.run_bundle(json.dumps(bundle), "--tenant", tenant, check=False)
+        return end["incidents"][0]["errorMessage"] if end.get("incidents") else end["outputs"]["step"]
+
+    def test_folders(self):
+        self.run_step("north", file={"action": "write", "path": "own.txt", "content": "of the north"})
+        self.assertEqual((self.folder / "north/own.txt").read_text(), "of the north")
+        self.assertIn("NOT_ALLOWED", self.run_step("south", file={"action": "read", "path": f"{self.folder}/north/own.txt"}))
+        (self.folder / "shared/all.txt").write_text("for all")
+        read = self.run_step("south", file={"action": "read", "path": f"{self.folder}/shared/all.txt"})
+        self.assertEqual(read["content"], "for all")
+
+    def test_hosts(self):
+        self.assertEqual(self.run_step("north", http={"url": self.server.url})["status"], 200)
+        self.assertIn("NOT_ALLOWED", self.run_step("south", http={"url": self.server.url}))
+        for tenant in ("north", "south"):
+            self.thalweg.cli("connections", "set", "shop", "--type", "http", "--setting", f"url={self.server.url}", "--tenant", tenant)
+            tried = self.thalweg.cli("connections", "test", "shop", "--tenant", tenant, check=False)
+            self.assertEqual(tried.returncode == 0, tenant == "north", tried)
+        self.assertEqual(len(self.server.requests), 2)
+
+    def test_commands_and_memory(self):
+        self.assertEqual(self.run_step("north", shell={"script": "ulimit -v"})["output"], str(512 << 10))
+        self.assertIn("NOT_ALLOWED", self.run_step("south", shell={"script": "true"}))
+        self.assertIn("512 MiB", self.run_step("north", shell={"script": "true", "limits": {"memoryMegabytes": 513}}))
+        self.assertIn("256 MiB", self.run_step("south", pdf={"html": "a", "saveTo": "a.pdf", "limits": {"memoryMegabytes": 512}}))
+
+    def test_time(self):
+        self.assertIn("TIMEOUT", self.run_step("south", shell={"command": ["/bin/sleep", "600"]}))
+        self.assertIn("300 s", self.run_step("north", shell={"script": "true"}, timeout="6m"))
+        self.assertIn("300 s", self.run_step("north", pdf={"html": "a", "saveTo": "a.pdf", "limits": {"seconds": 301}}))
+
+    def test_options_that_would_not_hold_are_refused(self):
+        for options, reason in [
+            (["--allow-folder=/srv/jobs", "--allow-folder=north=/srv/jobs/north"], "Other tenants could reach"),
+            (["--allow-folder=south=/srv", "--allow-folder=north=/srv/north"], "Other tenants could reach"),
+            (["--allow-folder=north=jobs"], "absolute paths"),
+            (["--allow-host==shop"], "a host like"),
+            (["--max-time=north=soon"], "a time limit"),
+            (["--max-memory-megabytes=1"], "a memory limit"),
+        ]:
+            command = [binary_under_test(), "runner", "--url", self.server.url, *options]
+            self.assertIn(reason, subprocess.run(command, capture_output=True, text=True, check=False, timeout=60).stderr)
+
+    def test_an_archive_has_32_levels_of_folders(self):
+        for levels in (32, 33):
+            with zipfile.ZipFile(self.folder / f"north/{levels}.zip", "w") as archive:
+                archive.writestr("d/" * levels + "deep.txt", "text")
+        self.assertEqual(self.run_step("north", file={"action": "extract", "path": "32.zip", "to": "out"})["files"], 1)
+        self.assertEqual(self.run_step("north", file={"action": "archive", "path": "out/d", "to": "again.zip"})["files"], 1)
+        with zipfile.ZipFile(self.folder / "north/again.zip") as archive:
+            self.assertEqual(archive.namelist(), ["d/" * 32 + "deep.txt"])
+        self.assertIn("TOO_LARGE", self.run_step("north", file={"action": "extract", "path": "33.zip", "to": "out"}))
+
+    @unittest.skipUnless(LONG, "long")
+    def test_a_workbook_over_its_limit_fails_its_job(self):
+        kinds = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
+        parts = [("worksheet", "sheet.xml"), ("sharedStrings", "texts.xml")]
+        relations = "".join(f'<Relationship Id="{kind}" Type="{kinds}/{kind}" Target="{name}"/>' for kind, name in parts)
+        with zipfile.ZipFile(self.folder / "north/large.xlsx", "w", zipfile.ZIP_DEFLATED, compresslevel=1) as book:
+            book.writestr("xl/workbook.xml", f'<workbook xmlns:r="{kinds}"><sheet name="A" r:id="worksheet"/></workbook>')
+            book.writestr("xl/_rels/workbook.xml.rels", f"<Relationships>{relations}</Relationships>")
+            book.writestr("xl/sheet.xml", "<worksheet/>")
+            with book.open("xl/texts.xml", "w") as texts:
+                texts.write(b"<sst>")
+                for _ in range(513):
+                    texts.write(b"<si><t>" + b"x" * (1 << 20) + b"</t></si>")
+        self.assertIn("512 MiB of distinct text", self.run_step("north", transform={"from": {"file": "large.xlsx"}}))
+
+
+class AddressRateTests(unittest.TestCase):
+    def test_ftps_counts_logins_and_operations(self):
+        nodes = Nodes(self.addCleanup)
+        nodes.stop()
+        nodes.options += ["--address-rate-limit", "1"]
+        nodes.restart_node(1)
+
+        def log_in():
+            try:
+                client = nodes.log_in()
+            except (ftplib.error_temp, ConnectionRefusedError) as refusal:
+                return str(refusal)
+            self.addCleanup(client.close)
+            return client
+
+        client = wait_for("a login", lambda: isinstance(result := log_in(), ftplib.FTP) and result)
+        wait_for("a refused operation", lambda: client.reply("CWD /").startswith("450 The address"))
+        wait_for("a refused login", lambda: str(log_in()).startswith("421 The address"))
+        wait_for("the next second", lambda: client.reply("CWD /").startswith("250"))
