@@ -9,8 +9,8 @@ from servers import RELEASES
 from workload import has_features
 
 LONG = "THALWEG_LONG" in os.environ
-# A fixture with feature data takes about 12 s of CPU. These two have replicas, a log to replay, groups and a backup.
-ALWAYS = {("folder", "cluster-killed"), ("backup", "groups-stopped")}
+# A fixture with feature data takes about 12 s of CPU for each node. These two have groups, a log to replay and a backup.
+ALWAYS = {("folder", "groups-killed"), ("backup", "single-stopped")}
 
 
 class FixtureTests(FixtureCase):

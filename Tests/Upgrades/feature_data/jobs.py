@@ -78,10 +78,10 @@ INPUTS = {
 
 
 @contextmanager
-def runner(site: Installation, api: Api, *options: str) -> Iterator[None]:
-    """A standalone runner, which is killed at the end."""
+def runner(site: Installation, api: Api, *options: str, lease: str = "10m") -> Iterator[None]:
+    """A standalone runner, which is killed at the end. With a long lease, a busy machine makes no job run twice."""
     (site.root / "files").mkdir(exist_ok=True)
-    command = [str(site.binary), "runner", "--url", api.url, "--camunda-connectors", *options]
+    command = [str(site.binary), "runner", "--url", api.url, "--camunda-connectors", "--lease", lease, *options]
     command += ["--allow-folder", str(site.root / "files"), "--allow-host", partner.HOST]
     log = site.root / "runner.log"
     with log.open("w") as output:

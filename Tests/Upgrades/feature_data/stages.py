@@ -17,7 +17,7 @@ def record(site: Installation, api: Api) -> Json:
     notes = {"accounts": accounts.record(api)}
     notes["cases"] = cases.start(api, notes["accounts"]["grace"])
     notes["migration"] = cases.begin_migration(api)
-    with jobs.runner(site, api, "--lease", "10s"):
+    with jobs.runner(site, api, lease="10s"):
         jobs.record_with_runner(site, api)
         notes["syncs"] = copies.begin(site, api)
     copies.settle(site, api, notes["syncs"])
