@@ -687,9 +687,9 @@ let targets: [Target] = [
         named: "ObjectsFeature",
         uses: [
             "Authentication", "ClusterTransport", "CObjectsConsole", "CommandLineClient", "Console", "COpenSSL",
-            "FeatureKit", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "JSON", "Node", "Objects", "ObjectsCommands",
-            "Outcomes", "RaftCore", "Records", "ReplicaCore", "StateMachine", "StateStore", argumentParser, logging,
-            nioCore, nioHTTP1, nioPosix,
+            "FeatureKit", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "Identity", "IdentityFeature", "JSON", "Node",
+            "Objects", "ObjectsCommands", "Outcomes", "RaftCore", "Records", "ReplicaCore", "StateMachine",
+            "StateStore", argumentParser, logging, nioCore, nioHTTP1, nioPosix,
         ]
     ),
     .library(
@@ -772,8 +772,8 @@ let targets: [Target] = [
         named: "ProcessEngine",
         .hot,
         uses: [
-            "BPMNModel", "ChangeRules", "DMN", "FEEL", "Forms", "Identifiers", "InstanceRecords", "JSON", "JSONSchema",
-            "Records", "ServiceDescriptions", "StateMachine",
+            "BPMNModel", "ChangeRules", "DMN", "FEEL", "Forms", "Hashing", "Identifiers", "InstanceRecords", "JSON",
+            "JSONSchema", "Records", "ServiceDescriptions", "StateMachine",
         ]
     ),
     .library(
@@ -865,7 +865,7 @@ let targets: [Target] = [
     .library(
         "Features/Subscriptions/Model",
         named: "Subscriptions",
-        uses: ["EventStream", "FEEL", "Identifiers", "JSON", "ProcessEngine", "Records", "StateMachine"]
+        uses: ["EventStream", "FEEL", "Identifiers", "Identity", "JSON", "ProcessEngine", "Records", "StateMachine"]
     ),
     .library(
         "Features/Shares",

@@ -74,8 +74,8 @@ def ceremony(name, *, added=(), rules="", region=False, ending=("register", "bil
 class Ceremonies(Thalweg):
     """A server with logins and three groups of instances. `api` is its administrator."""
 
-    def __init__(self, add_cleanup, nodes):
-        options = ["--auth"] + (["--groups", "3"] if nodes == 1 else [])
+    def __init__(self, add_cleanup, nodes, options=()):
+        options = ["--auth", *options] + (["--groups", "3"] if nodes == 1 else [])
         super().__init__(temporary_folder(add_cleanup), nodes, options, runner=False)
         add_cleanup(self.kill)
         self.boot()

@@ -287,10 +287,3 @@ class Permissions(Case):
         ]:
             with self.assertRaisesRegex(AssertionError, "400.*" + text):
                 site.deploy(self.model("faulty", rules=RULES.replace(old, new)))
-
-    def test_the_rules_do_not_stop_a_schedule_that_somebody_else_sets_off(self):
-        site.api.call(
-            "PUT", "/thalweg/v1/schedules/ruled", {"processDefinitionId": "ruled", "cron": "@yearly", "timeZone": "UTC"}
-        )
-        self.manager.call("POST", "/thalweg/v1/schedules/ruled/runs", {})
-        wait_for("the run", lambda: site.runs("ruled")[0]["processInstanceKey"])

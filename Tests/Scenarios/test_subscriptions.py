@@ -392,7 +392,7 @@ class Permissions(Case):
         self.assertEqual(numbers(receiver.wait_for(1)), [2])
         self.api.call("DELETE", "/v2/users/erp")
         self.publish(3)
-        wait_for("the hold", lambda: "no permissions" in (self.show()["failure"] or ""))
+        wait_for("the hold", lambda: "'erp' was deleted" in (self.show()["failure"] or ""))
         self.assertEqual(numbers(receiver.accepted), [2])
         self.subscribe(owner="ada", webhook={"url": receiver.url})
         wait_for("the event that was held", lambda: 3 in numbers(receiver.accepted))

@@ -13,7 +13,7 @@ import StateMachine
 package struct Share: Sendable {
     private static let permissions: [Permission] = [.readObject, .createObject, .deleteObject]
 
-    package static let need = RouteNeed.oneOf(permissions)
+    package static let need = RouteNeed.oneOf(permissions + [.useFolder])
 
     let call: Call
     /// Those of the WebDAV locks that the caller claims to hold.

@@ -59,6 +59,7 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(SubscriptionsVersionRecord.blank)
     try state.insert(PluginRecord.blank)
     try state.insert(PluginReportRecord.blank)
+    try state.insert(LeaseSecretRecord.blank)
 }
 
 /// Rows for the tables of feature level 1. Their digest is pinned, so rows of later levels go into `fillEverything`.

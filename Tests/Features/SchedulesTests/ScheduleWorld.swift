@@ -42,6 +42,8 @@ final class TestEngine: RunEngine {
         processID != "missing"
     }
 
+    func authorize(_ order: StartOrder, unknown: Set<String>, cancels: Bool, in transaction: Transaction) {}
+
     func send(_ order: StartOrder, for run: Key, in transaction: Transaction) -> Bool { false }
 
     func start(_ order: StartOrder, in transaction: Transaction) throws -> (instance: Key, state: RunState) {

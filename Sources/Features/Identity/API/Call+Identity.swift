@@ -1,7 +1,7 @@
 import Authentication
 import Gateway
-import HTTPAPI
-import Identity
+package import HTTPAPI
+package import Identity
 import JSON
 import StateMachine
 
@@ -25,7 +25,8 @@ extension Call {
         return identities
     }
 
-    func book() async throws(Problem) -> IdentityBook {
+    /// The identities that requests are checked against.
+    package func book() async throws(Problem) -> IdentityBook {
         try await self.identities().book(isStrict: self.gatekeeper?.settings.isStrict ?? false)
     }
 

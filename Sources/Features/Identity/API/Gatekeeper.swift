@@ -76,7 +76,7 @@ package final class Gatekeeper: Gate {
         call.note?.set(principal.access, isClient: principal.isClient)
         call.peer.noteAdmitted()
         if case .scoped(_, let scope) = proof { try scope.check(call.request) }
-        try need.check(principal.access)
+        try need.check(principal.routeAccess)
         try self.charge(principal)
         return Login(proof: proof, principal: principal, gate: self)
     }

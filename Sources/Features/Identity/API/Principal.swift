@@ -72,6 +72,8 @@ enum Proof: Sendable {
 /// Somebody's rights, as they follow from one book.
 struct Principal: Sendable {
     let access: Access
+    /// What the needs of routes are checked against.
+    let routeAccess: Access
     /// What they are, and are members of.
     let entities: [EntityID]
     let isClient: Bool
@@ -95,6 +97,8 @@ struct Principal: Sendable {
         let entities = book.closure(of: roots)
         let access = book.access(ofClosure: entities, subject: subject, userName: userName, hasTenants: hasTenants)
         self.access = access.with(roles: entities.filter { $0.kind == .role }.map(\.name))
+            .with(accountKey: proof.username.flatMap { book[EntityID(.user, $0)]?.accountKey })
+        self.routeAccess = access.with(grants: access.grantsWithFoldersApart)
         self.entities = entities
         self.isClient = userName == nil
         self.quotas = (access.isConfined ? access.tenants : []).compactMap { tenant in
@@ -117,7 +121,7 @@ extension Principal {
             tenants: hasTenants ? tenants : [defaultTenantID],
             isConfined: hasTenants
         )
-        (self.entities, self.isClient, self.quotas) = ([], true, [])
+        (self.routeAccess, self.entities, self.isClient, self.quotas) = (self.access, [], true, [])
     }
 }
 

@@ -60,13 +60,14 @@ struct IdentityEditor {
         try Self.checkRoom(book.entities.count, "users, groups, roles, tenants and mapping rules")
         var row = row
         row.key = transaction.newKey()
+        row.accountKey = row.entity.kind == .user && transaction.featureLevel >= 3 ? row.key : nil
         try save(row)
     }
 
     private func update(_ row: EntityRecord) throws {
         let known = try changeable(row.entity)
         var row = row
-        (row.key, row.quota) = (known.key, known.quota)
+        (row.key, row.quota, row.accountKey) = (known.key, known.quota, known.accountKey)
         if row.passwordHash.isEmpty {
             row.passwordHash = known.passwordHash
         } else {

@@ -24,9 +24,10 @@ struct FormRequest {
 
     /// What the user has entered.
     static func values(of call: Call) throws -> JSONObject {
-        guard let bytes = try call.object(allowed: ["values"], isRequired: false).json("values") else {
-            return JSONObject()
-        }
+        try call.object(allowed: ["values"], isRequired: false).json("values").map { try values($0) } ?? JSONObject()
+    }
+
+    static func values(_ bytes: [UInt8]) throws -> JSONObject {
         let value: JSONValue
         do { value = try JSONParser.parse(bytes) } catch { throw RequestObject.malformed(error) }
         guard let values = value.objectValue else {
@@ -67,6 +68,17 @@ struct FormRequest {
         }
     }
 
+    /// Whether a visible component has this file from the variables. A reference that the caller enters opens nothing.
+    func shows(file id: String, entered: JSONObject) async throws -> Bool {
+        guard JSONValue.object(self.variables).refers(to: id) else { return false }
+        for values in entered.members.isEmpty ? [entered] : [JSONObject(), entered] {
+            let resolved = try await self.resolve(values)
+            let isShown = resolved.components.contains { $0.refers(to: id) }
+            if isShown, !JSONValue.array(resolved.uploads).refers(to: id) { return true }
+        }
+        return false
+    }
+
     /// The variables that the request's values set.
     ///
     /// - Throws: `Problem` (400), which names the fields that break a rule.
@@ -78,5 +90,12 @@ struct FormRequest {
         }
         try await FormFiles(self.call, tenantID: self.tenantID).check(resolved.uploads)
         return self.form.generated?.submitted(resolved.variables) ?? resolved.variables
+    }
+}
+
+extension JSONValue {
+    fileprivate func refers(to documentID: String) -> Bool {
+        if self.objectValue?["documentId"] == .string(documentID) { return true }
+        return (self.objectValue?.members.map(\.value) ?? self.arrayValue ?? []).contains { $0.refers(to: documentID) }
     }
 }

@@ -63,9 +63,10 @@ enum InboxTaskRoutes {
             "Download an uploaded file for a task's form",
             needs: .login,
             audit: .userTask,
-            query: ["documentId": .name],
+            query: ["documentId": .name, "values?": .text],
             answers: [.other("*/*")],
-            note: "Needs the permission to read the task",
+            note:
+                "Needs the permission to read the task. The form must show the file, with the `values` (JSON) entered",
             handler: download
         ),
     ]
@@ -116,17 +117,11 @@ enum InboxTaskRoutes {
         let task = try await InboxTask(call)
         try task.requireOpen()
         guard let id = call.queryText("documentId") else { throw Problem.invalid("The query needs a 'documentId'") }
-        guard let variables = try await task.form()?.variables, JSONValue.object(variables).refers(to: id) else {
-            throw Problem.notFound("The task's form has no file \(Problem.quoted(id))")
+        let entered = try call.queryText("values").map { try FormRequest.values(Array($0.utf8)) } ?? JSONObject()
+        guard try await task.form()?.shows(file: id, entered: entered) == true else {
+            throw Problem.notFound("The task's form shows no file \(Problem.quoted(id))")
         }
         return try await FormFiles(call, tenantID: task.tenantID).download(id)
-    }
-}
-
-extension JSONValue {
-    fileprivate func refers(to documentID: String) -> Bool {
-        if self.objectValue?["documentId"] == .string(documentID) { return true }
-        return (self.objectValue?.members.map(\.value) ?? self.arrayValue ?? []).contains { $0.refers(to: documentID) }
     }
 }
 

@@ -46,10 +46,7 @@ extension Call {
     }
 
     func authorize(_ permission: Permission, on collection: String, tenantID: String) throws {
-        try self.authorize { access in
-            try access.require(tenant: tenantID)
-            try access.require(permission, on: collection)
-        }
+        try self.authorize { try $0.require(permission, inCollection: collection, tenantID: tenantID) }
     }
 
     /// What a transfer holds for as long as it lasts.

@@ -3,6 +3,8 @@ import Gateway
 import HTTPAPI
 import Hashing
 import Identifiers
+import Identity
+import IdentityFeature
 import JSON
 import NIOHTTP1
 import Objects
@@ -101,7 +103,7 @@ enum DocumentRoutes {
             linkPath + "/{objectKey}",
             "Download by a link",
             needs: .open,
-            query: ["until": .integer, "signature": .name],
+            query: ["until": .integer, "signature": .name, "issuer?": .key],
             answers: ObjectRoutes.content,
             handler: follow
         ),
@@ -259,10 +261,19 @@ enum DocumentRoutes {
     // MARK: Links
 
     /// By a secret of that one version: nothing is stored for a link, and it ends with what it leads to.
-    private static func signature(_ object: FoundObject, until: Int64) -> String {
-        Digest.hexadecimal(
-            Digest.signature(of: Array("\(object.key) \(until)".utf8), key: Array((object.text("secret") ?? "").utf8))
+    private static func signature(_ object: FoundObject, until: Int64, issuer: Key?) -> String {
+        let text = "\(object.key) \(until)" + (issuer.map { " \($0)" } ?? "")
+        return Digest.hexadecimal(
+            Digest.signature(of: Array(text.utf8), key: Array((object.text("secret") ?? "").utf8))
         )
+    }
+
+    /// The key of the local user who makes a link, with whose account it ends. Nodes before level 3 refuse such a link.
+    private static func issuer(_ call: Call) async throws -> Key? {
+        guard let name = call.access?.subject, await call.backend.status.clusterStatus().featureLevel >= 3 else {
+            return nil
+        }
+        return try await call.book()[EntityID(.user, name)]?.key
     }
 
     @Sendable
@@ -272,12 +283,13 @@ enum DocumentRoutes {
         let object = try await found(call)
         let scheme = call.backend.configuration.tls == nil ? "http" : "https"
         let origin = "\(scheme)://\(call.request.header("Host") ?? "localhost")"
+        let issuer = try await issuer(call)
+        let query =
+            "until=\(until)" + (issuer.map { "&issuer=\($0)" } ?? "")
+            + "&signature=\(signature(object, until: until, issuer: issuer))"
         var writer = JSONWriter()
         writer.beginObject()
-        writer.member(
-            "url",
-            "\(origin)\(linkPath)/\(object.key)?until=\(until)&signature=\(signature(object, until: until))"
-        )
+        writer.member("url", "\(origin)\(linkPath)/\(object.key)?\(query)")
         writer.member("expiresAt", DateTime.text(until))
         writer.endObject()
         return answer(writer, status: 201)
@@ -286,12 +298,15 @@ enum DocumentRoutes {
     @Sendable
     private static func follow(_ call: Call) async throws -> Response {
         let (key, until) = (try call.key("objectKey"), try call.queryNumber("until", in: 0...Int64.max) ?? 0)
-        try call.checkQuery(["until", "signature"])
-        let refusal = Problem.notFound("The link is invalid or has expired, or its object was deleted")
+        try call.checkQuery(["until", "signature", "issuer"])
+        let issuer = try call.queryNumber("issuer", in: 1...Int64.max).map { Key($0) }
+        let refusal = Problem.notFound("The link is invalid or has expired, or its object or its creator was deleted")
         guard until > SystemClock.now.rawValue, let given = call.queryText("signature") else { throw refusal }
         let row = try await call.seeingAll.queries { try await $0.row(.objectContent, key: key, consistency: $1) }
-        guard let object = row.map(FoundObject.init), SecretHash.areEqual(given, signature(object, until: until))
+        guard let object = row.map(FoundObject.init),
+            SecretHash.areEqual(given, signature(object, until: until, issuer: issuer))
         else { throw refusal }
+        if let issuer, try await !call.book().entities.contains(where: { $0.key == issuer }) { throw refusal }
         return try await call.content(of: object)
     }
 }

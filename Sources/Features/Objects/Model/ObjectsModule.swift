@@ -49,13 +49,6 @@ package struct ObjectObserver: Sendable {
     package init(stored: @escaping @Sendable (ObjectArrival, Transaction) throws -> Void) { self.stored = stored }
 }
 
-extension Permission {
-    /// All three are granted by the name of a collection; for file shares also by `COLLECTION/FOLDER`.
-    package static let createObject = Permission("DOCUMENT", "CREATE")
-    package static let readObject = Permission("DOCUMENT", "READ")
-    package static let deleteObject = Permission("DOCUMENT", "DELETE")
-}
-
 /// The bounds of the store (`docs/internals/objects.md`).
 package enum ObjectLimits {
     package static let objectBytes: Int64 = 5 << 30

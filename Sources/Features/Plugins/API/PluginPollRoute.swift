@@ -27,8 +27,9 @@ enum PluginPollRoute {
                 ]
             ],
         ],
-        gives: ["items": [["id digest": .text]], "revision": .text],
+        gives: ["items": [["id digest": .text]], "revision": .text, "ignored": [.text]],
         note: "For runners. A report is replaced only by one with the same `token`. "
+            + "`ignored` lists reported packages whose job types the caller may not work on. "
             + "Waits up to 30 s while `after` is the current `revision`",
         handler: poll
     )
@@ -42,14 +43,21 @@ enum PluginPollRoute {
             throw Problem.invalid("'token' must have at most \(tokenBytes) bytes")
         }
         let names = ["digest", "state", "reason", "sandboxed"]
+        var ignored: [JSONValue] = []
         if let given = try body.objects("states", allowed: names, limit: InstallPlugin.packageLimit) {
-            let states = try given.map { state -> JSONValue in
+            let hosted = try await hostedDigests(call)
+            let states = try given.compactMap { state -> JSONValue? in
                 guard let word = try state.word("state", of: PluginListing.runnerStates) else {
                     throw Problem.invalid("'state' is required")
                 }
+                let digest = Problem.shortened(try state.requiredString("digest"), to: 64)
+                guard hosted?.contains(digest) ?? true else {
+                    ignored.append(.string(digest))
+                    return nil
+                }
                 return JSONValue(members: [
-                    "digest": .string(Problem.shortened(try state.requiredString("digest"), to: 64)),
-                    "state": .string(word), "sandboxed": .bool(try state.bool("sandboxed") ?? false),
+                    "digest": .string(digest), "state": .string(word),
+                    "sandboxed": .bool(try state.bool("sandboxed") ?? false),
                     "reason": try state.string("reason").map { .string(String($0.unicodeScalars.prefix(800))) }
                         ?? .null,
                 ])
@@ -60,7 +68,23 @@ enum PluginPollRoute {
         let plugins = try await programs(call, after: after)
         call.services[PluginServices.self]?.note(plugins)
         let items = plugins.map { JSONValue(members: ["id": .string($0.manifest.id), "digest": .string($0.digest)]) }
-        return .json(JSONValue(members: ["items": .array(items), "revision": .string(revision(of: plugins))]))
+        let revision = revision(of: plugins)
+        return .json(
+            JSONValue(members: ["items": .array(items), "revision": .string(revision), "ignored": .array(ignored)])
+        )
+    }
+
+    /// The packages whose work the caller may take, and so may report on; nil for all.
+    private static func hostedDigests(_ call: Call) async throws -> Set<String>? {
+        guard let granted = call.access?.resources(.work) else { return nil }
+        let types = Set(granted.map { String($0.prefix { $0 != "@" }) })
+        // Functions have no job type of their own. They run within built-in jobs.
+        let runsFunctions = types.contains { $0.hasPrefix("thalweg:") && !$0.contains(".") }
+        let hosted = try await call.pluginRows().filter { row in
+            guard let manifest = try? PluginManifest(Array(row.manifest.utf8)) else { return false }
+            return !types.isDisjoint(with: manifest.jobTypes) || runsFunctions && !manifest.functions.isEmpty
+        }
+        return Set(hosted.map(\.digest))
     }
 
     /// The enabled plug-ins that have a program, once they differ from a revision or the wait is over.

@@ -26,8 +26,6 @@ private final class PluginCache: Sendable {
 
 /// The installed plug-ins. None of these checks a permission.
 extension Call {
-    /// The collection of the default tenant that has the packages.
-    private static let packageCollection = "thalweg-plugins"
     /// One package is unpacked at a time, which bounds memory, and away from the threads of connections.
     private static let packageLane = SlowLane("plugins", limit: 16)
 
@@ -78,7 +76,7 @@ extension Call {
     // MARK: Packages
 
     private static func objectName(_ id: String, _ digest: String) -> ObjectName {
-        ObjectName("\(id)-\(digest).zip", in: Self.packageCollection, tenantID: defaultTenantID)
+        ObjectName("\(id)-\(digest).zip", in: SystemCollections.pluginPackages, tenantID: defaultTenantID)
     }
 
     package func packageObject(_ id: String, digest: String) async throws -> FoundObject {

@@ -34,8 +34,9 @@ extension ModelBuilder {
             (object.isOptional, object.needsType) = (!input.isRequired, true)
             element.dataObjects.append(object)
         case "undoInterrupted" where element.kind == .process: element.undoesInterrupted = true
-        // What a model was compiled from.
-        case "bundle" where element.kind == .process: break
+        // What a model was compiled from. The engine needs to know only that it was.
+        case "bundle" where element.kind == .process:
+            element.extensionElements.append(ExtensionElement(name: "bundle", attributes: [:]))
         case let name where Self.rule(named: name)?.applies(element) == true: break
         case let name:
             self.report(

@@ -16,6 +16,7 @@ extension Module {
             Answer.DecisionResult.self,
         ],
         metrics: EngineCounters.all,
+        migrations: [LeaseSecretRecord.migration],
         featureLevel: 2,
         runtime: { _, environment in Engine(environment: environment.required(EngineEnvironment.self)) }
     )

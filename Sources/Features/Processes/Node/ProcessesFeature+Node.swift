@@ -19,6 +19,7 @@ extension ProcessesFeature {
             limits: limits,
             trappingElementIDs: Set(configuration?.options[EngineOptions.self]?.trapElement ?? [])
         )
+        environment[EngineEnvironment.self]?.leaseSeed = (0..<32).map { _ in UInt8.random(in: .min ... .max) }
     }
 
     package func nodeService(on node: NodeContext) -> (any NodeService)? { NodeChanges(node) }

@@ -71,10 +71,9 @@ package struct JobLeaseReference: Hashable, Sendable, FieldCoded {
         guard let job = try state.job(key) else {
             throw Rejection(.notFound, "Expected a job with key \(key), but there is none")
         }
-        let prefix = "\(key)-"
-        guard token.hasPrefix(prefix), let attempt = Int32(token.dropFirst(prefix.count)), attempt >= 1,
-            attempt <= job.activations
-        else { throw Rejection(.invalidState, "Expected a lease of job \(key), but got another text") }
+        guard let attempt = try state.attempt(ofLease: token, of: job) else {
+            throw Rejection(.invalidState, "Expected a lease of job \(key), but got another text")
+        }
         guard mayBeOver || job.state == .activated && attempt == job.activations else {
             throw Rejection(.invalidState, "Expected the present lease of job \(job.key), but got one that is over")
         }

@@ -7,6 +7,13 @@ package import StateMachine
 package protocol RunEngine: Sendable {
     func isDeployed(_ processID: String, version: Int32?, tenantID: String, in state: any GroupState) throws -> Bool
 
+    /// Checks the process's own rules for the caller, who has such runs started.
+    ///
+    /// - Parameters:
+    ///   - unknown: the variables that differ from run to run.
+    ///   - cancels: whether a run may cancel others.
+    func authorize(_ order: StartOrder, unknown: Set<String>, cancels: Bool, in transaction: Transaction) throws
+
     /// Has another group start the instance, if it belongs there. That group reports what becomes of it.
     ///
     /// - Returns: false if it is to be started here.

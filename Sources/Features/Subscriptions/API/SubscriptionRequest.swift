@@ -3,6 +3,8 @@ import BPMNModel
 import EventStream
 import Gateway
 import HTTPAPI
+import Identity
+import IdentityFeature
 import JSON
 import OutboundHTTP
 import StateMachine
@@ -42,7 +44,7 @@ enum SubscriptionRequest {
         if let url = settings.webhookURL { try await check(url, address, call) }
 
         var command = SaveSubscription(address, settings, cursor: try await call.position(from, field: "from").text)
-        command.owner = owner
+        if let owner { (command.owner, command.ownerAccountKey) = (owner, try await accountKey(of: owner, call)) }
         let key = try given.map(key) ?? SecretHash.randomBytes(32)
         if settings.webhookURL != nil {
             let context = EventSubscriptionRecord.secretContext(address)
@@ -57,6 +59,17 @@ enum SubscriptionRequest {
             result.set("secret", .string(secretPrefix + Base64.encode(key)))
         }
         return .json(JSONValue.object(result))
+    }
+
+    /// Nil for the accounts of an identity provider, which have only names.
+    private static func accountKey(of owner: String, _ call: Call) async throws -> Key? {
+        // The group refuses another name from them, so they do not learn which users exist.
+        if let access = call.access, !access.isAdministrator { return access.accountKey }
+        guard !owner.hasPrefix("client:"), !owner.hasPrefix("oidc:") else { return nil }
+        guard let user = try await call.book()[EntityID(.user, owner)] else {
+            throw Problem.invalid("There is no user \(Problem.quoted(owner)). Create the owner first")
+        }
+        return user.accountKey
     }
 
     private static func settings(_ body: RequestObject, _ webhook: RequestObject?) throws -> SubscriptionSettings {

@@ -13,6 +13,8 @@ package struct SaveSubscription: SubscriptionCommand {
     private var cursor: String
     /// Nil keeps the owner, or makes the caller the owner of a new one.
     package var owner: String?
+    /// Of that owner, if it is a local user.
+    package var ownerAccountKey: Key?
     /// The webhook's signing key, encrypted.
     package var secret: String?
     /// Whether `secret` is only for a webhook that has none yet.
@@ -29,6 +31,7 @@ package struct SaveSubscription: SubscriptionCommand {
         try visitor.field("owner", &owner)
         try visitor.field("secret", &secret)
         try visitor.field("keepsSecret", &keepsSecret)
+        try visitor.field("ownerAccountKey", &ownerAccountKey, since: 3)
     }
 
     package func authorize(_ access: Access, in state: any GroupState) throws {
@@ -55,8 +58,12 @@ package struct SaveSubscription: SubscriptionCommand {
         }
         let earlier = try transaction.state.eventSubscription(target)
         var row = try earlier ?? transaction.newSubscription(target)
-        if earlier == nil { (row.cursor, row.owner) = (cursor, transaction.access?.subject) }
-        (row.settings, row.owner) = (settings, owner ?? row.owner)
+        if earlier == nil {
+            row.cursor = cursor
+            row.setOwner(transaction.access)
+        }
+        if let owner { (row.owner, row.ownerAccountKey) = (owner, ownerAccountKey) }
+        row.settings = settings
         row.secret = settings.webhookURL == nil ? nil : keepsSecret ? row.secret ?? secret : secret
         if settings.webhookURL != nil, row.owner?.hasPrefix("oidc:") == true {
             throw Rejection(

@@ -9,6 +9,8 @@ package struct EventSubscriptionRecord: Hashable, Sendable {
     package var settings = SubscriptionSettings()
     /// The subject whose permissions apply; nil if it was created without login.
     package var owner: String?
+    /// The owner's `Access.accountKey`.
+    package var ownerAccountKey: Key?
     /// The webhook's signing key, encrypted.
     package var secret: String?
     /// The schedule whose trigger this is.
@@ -60,6 +62,7 @@ extension EventSubscriptionRecord: Record {
         try visitor.field("streamCursor", &cursor)
         try visitor.field("failure", &failure)
         try visitor.field("deadLetters", &deadLetters)
+        try visitor.field("ownerAccountKey", &ownerAccountKey, since: 3)
     }
 }
 

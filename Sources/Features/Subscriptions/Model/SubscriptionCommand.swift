@@ -1,5 +1,6 @@
 import EventStream
 package import Identifiers
+import Identity
 package import Records
 package import StateMachine
 
@@ -36,9 +37,11 @@ extension SubscriptionCommand {
 
 extension EventSubscriptionRecord {
     func isOpen(to access: Access, allowsOperators: Bool) -> Bool {
-        access.isAdministrator || owner?.hasSameBytes(as: access.subject) == true
-            || allowsOperators && access.allows(.updateSystem)
+        let isOwner = owner?.hasSameBytes(as: access.subject) == true && ownerAccountKey == access.accountKey
+        return access.isAdministrator || isOwner || allowsOperators && access.allows(.updateSystem)
     }
+
+    mutating func setOwner(_ access: Access?) { (owner, ownerAccountKey) = (access?.subject, access?.accountKey) }
 
     /// - Throws: a rejection if a node delivers its events.
     package func requirePulled() throws(Rejection) {
@@ -90,7 +93,8 @@ extension Transaction {
         }
         var row = try known ?? newSubscription(address)
         (row.settings, row.scheduleKey) = (settings, key)
-        (row.owner, row.savedAccess) = (access?.subject, access.map { [$0] } ?? [])
+        row.setOwner(access)
+        row.savedAccess = access.map { [$0] } ?? []
         if row != known { try save(&row) }
     }
 }

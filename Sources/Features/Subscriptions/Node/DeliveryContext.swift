@@ -77,12 +77,14 @@ final class OwnerAccess: Sendable {
         guard let book = await identities?.inForce(isStrict: true) else {
             throw DeliveryFailure("the owner's permissions cannot be confirmed")
         }
+        let client = "client:"
+        let root =
+            owner.hasPrefix(client) ? EntityID(.client, String(owner.dropFirst(client.count))) : EntityID(.user, owner)
+        guard root.kind == .client || book[root].map({ $0.accountKey == row.ownerAccountKey }) == true else {
+            throw DeliveryFailure("the owner '\(owner)' was deleted. Have an administrator name a new owner")
+        }
         let access = known.withLock { known in
             if let known, known.book === book { return known.access }
-            let client = "client:"
-            let root =
-                owner.hasPrefix(client)
-                ? EntityID(.client, String(owner.dropFirst(client.count))) : EntityID(.user, owner)
             let access = book.access(of: [root], subject: owner, hasTenants: hasTenants)
             known = (book, access)
             return access

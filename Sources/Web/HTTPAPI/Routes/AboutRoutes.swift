@@ -50,7 +50,8 @@ enum AboutRoutes {
         writer.stringsMember("tenantIds", access?.tenants ?? [defaultTenantID])
         writer.key("permissions")
         writer.beginArray()
-        let grants = (access?.grants ?? [:]).filter { $0.key != .roleMembership }
+        // The caller's roles and account travel as grants, but are no permissions.
+        let grants = (access?.grants ?? [:]).filter { $0.key.name != Permission.roleMembership.name }
         for (permission, ids) in grants.sorted(by: { $0.key.description < $1.key.description }) {
             writer.beginObject()
             writer.member("resourceType", permission.resourceType)

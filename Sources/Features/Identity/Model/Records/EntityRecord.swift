@@ -70,6 +70,8 @@ package struct EntityRecord: Hashable, Sendable {
     package var claimValue: String?
     /// Of a tenant that was given one.
     package var quota: TenantQuota?
+    /// Tells a user from earlier ones of the same name. Nil for one who was created before feature level 3.
+    package var accountKey: Key?
 
     package init(_ entity: EntityID, title: String? = nil, details: String? = nil) {
         self.entity = entity
@@ -93,5 +95,6 @@ extension EntityRecord: Record {
         try visitor.field("claimName", &claimName)
         try visitor.field("claimValue", &claimValue)
         try visitor.field("quota", &quota)
+        try visitor.field("accountKey", &accountKey, since: 3)
     }
 }

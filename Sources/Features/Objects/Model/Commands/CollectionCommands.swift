@@ -6,9 +6,8 @@ package import StateMachine
 extension Access {
     /// Its settings decide what is deleted.
     fileprivate func requireKeeping(_ collection: String, tenantID: String) throws {
-        try require(tenant: tenantID)
-        try require(.createObject, on: collection)
-        try require(.deleteObject, on: collection)
+        try require(.createObject, inCollection: collection, tenantID: tenantID)
+        try require(.deleteObject, inCollection: collection, tenantID: tenantID)
     }
 }
 

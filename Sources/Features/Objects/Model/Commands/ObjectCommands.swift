@@ -96,8 +96,7 @@ package struct StoreObject: CommandKind, FieldCoded {
     package var byteCount: Int { ObjectStored(draft).contentBytes + blob.chunks.utf8.count }
 
     package func authorize(_ access: Access, in state: any GroupState) throws {
-        try access.require(tenant: tenantID)
-        try access.require(.createObject, on: draft.name.collection)
+        try access.require(.createObject, inCollection: draft.name.collection, tenantID: tenantID)
     }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
@@ -203,8 +202,7 @@ package struct DeleteObject: CommandKind, FieldCoded {
     package var culprit: Culprit { .command(.command, name: "the deletion of an object") }
 
     package func authorize(_ access: Access, in state: any GroupState) throws {
-        try access.require(tenant: tenantID)
-        try access.require(.deleteObject, on: object.collection)
+        try access.require(.deleteObject, inCollection: object.collection, tenantID: tenantID)
     }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {

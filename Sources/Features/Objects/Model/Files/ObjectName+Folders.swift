@@ -46,20 +46,3 @@ extension ObjectName {
         if name.isEmpty { try CollectionRecord.check(name: collection) } else { try check() }
     }
 }
-
-extension Access {
-    /// The folders that a permission is granted for, each as `COLLECTION/` or `COLLECTION/PATH/`; nil for all.
-    package func folders(_ permission: Permission) -> [String]? {
-        resources(permission)?.map { $0.utf8.last == UInt8(ascii: "/") ? $0 : $0 + "/" }
-    }
-
-    package func allows(_ permission: Permission, at name: ObjectName) -> Bool {
-        let path = "\(name.collection)/\(name.name)".utf8
-        return belongs(to: name.tenantID) && folders(permission)?.contains { path.starts(with: $0.utf8) } ?? true
-    }
-
-    package func require(_ permission: Permission, at name: ObjectName) throws {
-        try require(tenant: name.tenantID)
-        guard allows(permission, at: name) else { throw refusal("the permission \(permission) \(name.quoted)") }
-    }
-}

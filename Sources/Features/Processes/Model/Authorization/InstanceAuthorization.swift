@@ -35,6 +35,14 @@ enum InstanceAction {
         }
     }
 
+    /// Whether it can end a call activity, and with it the instance that this has called.
+    fileprivate var canEndCalls: Bool {
+        switch self {
+        case .start, .variables: false
+        case .repeatNode, .rewind, .rebind, .terminate, .modify, .nodes, .flow: true
+        }
+    }
+
     /// Each variable and node may be allowed by another rule.
     fileprivate var objects: [String?] {
         switch self {
@@ -74,6 +82,10 @@ private struct PermissionRule {
             default: who == "*"
             }
         }
+    }
+
+    var condition: String? {
+        if case .feel(let source)? = element.expression("when") { source } else { nil }
     }
 
     func covers(_ action: InstanceAction, _ object: String?) -> Bool {
@@ -117,7 +129,7 @@ extension Execution {
         try authorize(actions, on: InstanceContext(record: record, process: try process(record.definitionKey)))
     }
 
-    /// - Parameter isAdHoc: whether the caller has supplied the target, which then must not alter the rules.
+    /// - Parameter isAdHoc: whether the caller has supplied the target, which then must not add rules either.
     func authorize(_ change: CheckedChange, _ options: ChangeOptions, isAdHoc: Bool) throws {
         let left = options.mappings.renamed + options.dropped
         try authorizeChange(of: change.instance, to: change.target, leaving: left, isAdHoc: isAdHoc)
@@ -129,6 +141,58 @@ extension Execution {
         else { return }
         let target = try process(definition)
         try authorizeChange(of: try instance(key), to: target, leaving: mappings.renamed, isAdHoc: false)
+    }
+
+    /// Start instructions skip steps, as a modification does, and runtime instructions cancel the instance.
+    func authorize(_ creation: Command.CreateInstance, of instance: InstanceContext) throws {
+        var actions = [InstanceAction.start]
+        if !creation.startElementIDs.isEmpty { actions.append(.modify) }
+        if !creation.lastElementIDs.isEmpty { actions.append(.terminate) }
+        try authorize(actions, on: instance)
+    }
+
+    /// For instances that start later on the caller's behalf. A rule counts only if its condition can be decided now.
+    ///
+    /// - Parameters:
+    ///   - unknown: the variables that are added only at each start.
+    ///   - cancels: whether running instances will be cancelled, too.
+    func authorize(planned creation: Command.CreateInstance, unknown: Set<String>, cancels: Bool) throws {
+        guard let access = restrictedCaller else { return }
+        let process = try process(wantedDefinition(creation.definition, tenantID: creation.tenantID).key)
+        guard let authorization = process.model.authorization else { return }
+        var variables = creation.variables
+        // An input may be among the unknown ones. Invalid inputs fail each start anyway.
+        do { variables = try withInputs(variables, of: process) } catch is StepFailure {}
+        let facts = InstanceFacts(starting: process, with: variables, in: self)
+        _ = try Self.allowing(.start, by: authorization, for: access, facts) { source in
+            try !changeCache.condition(source).mentions(unknown) && facts.holds(source)
+        }
+        if cancels { _ = try Self.allowing(.terminate, by: authorization, for: access, facts) { _ in false } }
+    }
+
+    /// Before an element ends because a caller steers its instance: the instances that have been called from within it
+    /// end too, so their own rules must allow that. All are checked now, because they may end in a later transaction.
+    func authorizeEnd(ofCallsIn record: ElementInstanceRecord, root: Key) throws {
+        guard checkedForCalls?.contains(record.key) == false,
+            try !state.rows(ProcessInstanceRecord.self).scan(ProcessInstanceRecord.root, [.key(root)], limit: 1).isEmpty
+        else { return }
+        var open = [record]
+        while let next = open.popLast() {
+            guard next.state != .terminating, checkedForCalls?.insert(next.key).inserted == true else { continue }
+            if next.activeChildren > 0 { open += try state.activeChildren(scope: next.key, after: nil, limit: .max) }
+            guard next.kind == .callActivity || next.kind == .serviceTask, let called = next.waitsFor,
+                try state.processInstance(called)?.state == .active, let process = try state.elementInstance(called)
+            else { continue }
+            do {
+                try authorize([.terminate], at: called)
+            } catch let denial as Rejection where denial.code == .forbidden {
+                throw Rejection(
+                    .forbidden,
+                    "\(denial.reason). That is the called instance \(called), which would end too"
+                )
+            }
+            open.append(process)
+        }
     }
 
     func authorize(_ modification: Command.ModifyInstance) throws {
@@ -154,14 +218,16 @@ extension Execution {
         isAdHoc: Bool
     ) throws {
         guard let access = restrictedCaller else { return }
-        if isAdHoc, instance.process.model.authorization != target.model.authorization {
+        let rules = instance.process.model.authorization
+        if isAdHoc || rules != nil, rules != target.model.authorization {
             throw Rejection(
                 .forbidden,
-                "DENIED: '\(access.subject)' may not change the authorization rules of an instance. Leave "
-                    + "thalweg:authorization as it is, or ask an administrator"
+                "DENIED: '\(access.subject)' may not change the authorization rules of an instance. Use a model with "
+                    + "the same thalweg:authorization, or ask an administrator"
             )
         }
-        guard instance.process.model.authorization != nil else { return }
+        // Without rules of its own, it may still have called instances that have some.
+        guard rules != nil else { return try authorize(.flow, on: instance) }
         let edits = ModelEdits(from: instance.process.model, to: target.model)
         var actions = [InstanceAction.nodes(edits.nodes)]
         if edits.changesFlow { actions.append(.flow) }
@@ -170,16 +236,15 @@ extension Execution {
     }
 
     private func authorize(_ actions: [InstanceAction], on instance: InstanceContext) throws {
-        guard let access = restrictedCaller, let authorization = instance.process.model.authorization else { return }
+        guard let access = restrictedCaller else { return }
+        if checkedForCalls == nil, actions.contains(where: \.canEndCalls) { checkedForCalls = [] }
+        guard let authorization = instance.process.model.authorization else { return }
         var decisions: [AuthorizationDecisionRecord] = []
         for action in actions where !action.objects.isEmpty {
             let facts = InstanceFacts(of: instance, in: self)
-            let rules = authorization.children(action.ruleKind).enumerated().map { place, element in
-                PermissionRule(name: element["id"] ?? "\(action.ruleKind)[\(place + 1)]", element: element)
-            }
             var decision = AuthorizationDecisionRecord(processInstanceKey: instance.key, time: now)
             (decision.actorID, decision.action) = (access.subject, action.word)
-            decision.rules = try Self.allowing(action, among: rules, for: access, facts)
+            decision.rules = try Self.allowing(action, by: authorization, for: access, facts, isTrue: facts.holds)
             decision.facts = facts.json
             decisions.append(decision)
         }
@@ -192,16 +257,19 @@ extension Execution {
     /// The names of the rules that together allow an action.
     private static func allowing(
         _ action: InstanceAction,
-        among rules: [PermissionRule],
+        by authorization: ExtensionElement,
         for access: Access,
-        _ facts: InstanceFacts
+        _ facts: InstanceFacts,
+        isTrue: (_ condition: String) throws -> Bool
     ) throws -> [String] {
+        let rules = authorization.children(action.ruleKind).enumerated().map { place, element in
+            PermissionRule(name: element["id"] ?? "\(action.ruleKind)[\(place + 1)]", element: element)
+        }
         let own = rules.indices.filter { rules[$0].names(access) }
         var verdicts: [Int: Bool] = [:]
         func holds(_ place: Int) throws -> Bool {
             if let known = verdicts[place] { return known }
-            guard case .feel(let source)? = rules[place].element.expression("when") else { return true }
-            let verdict = try facts.evaluate(source).value == .boolean(true)
+            let verdict = try rules[place].condition.map(isTrue) ?? true
             verdicts[place] = verdict
             return verdict
         }
@@ -237,6 +305,8 @@ extension Execution {
 
 extension InstanceFacts {
     private static let valueLimit = 1_000
+
+    fileprivate func holds(_ condition: String) throws -> Bool { try evaluate(condition).value == .boolean(true) }
 
     /// What the conditions have read. Large values are left out.
     fileprivate var json: [UInt8] {

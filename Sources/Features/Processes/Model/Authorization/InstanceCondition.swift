@@ -8,36 +8,70 @@ struct InstanceCondition {
     let expression: FEELExpression
     /// The functions that it calls. A variable may have the same name as one that it does not call.
     let functions: Set<String>
+    /// The engine's names that it uses inside a filter, where FEEL lets an entry of the items hide any name.
+    let namesInFilters: Set<String>
 
     init(_ source: String) throws(FEELSyntaxError) {
         expression = try FEELExpression(source)
-        let callees = source.split(separator: "(").dropLast().map { before in
-            let name = before.reversed().drop { $0.isWhitespace }.prefix { $0.isLetter || $0.isNumber || $0 == "_" }
-            return String(name.reversed())
+        let known: Set<String> = ["active", "completed", "inRegion", "actor"]
+        functions = Self.words(before: "(", in: source[...]).intersection(known)
+        let filters = source[..<(source.lastIndex(of: "]") ?? source.startIndex)].drop { $0 != "[" }
+        namesInFilters = Self.words(before: "(", in: filters).intersection(known)
+            .union(
+                Self.words(before: ".", in: filters).intersection([InstanceFacts.allName, ClusterVariableCache.name])
+            )
+    }
+
+    /// Whether it may read one of these variables, by its name or through `input`.
+    func mentions(_ names: Set<String>) -> Bool {
+        expression.source.split { !Self.isInWord($0) }.contains { names.contains(String($0)) }
+    }
+
+    private static func isInWord(_ character: Character) -> Bool {
+        character.isLetter || character.isNumber || character == "_"
+    }
+
+    private static func words(before sign: Character, in text: Substring) -> Set<String> {
+        let words = text.split(separator: sign, omittingEmptySubsequences: false).dropLast().map { before in
+            String(before.reversed().drop { $0.isWhitespace }.prefix(while: isInWord).reversed())
         }
-        functions = Set(callees).intersection(["active", "completed", "inRegion", "actor"])
+        return Set(words)
     }
 }
 
-/// What conditions read of one instance. It remembers what they asked for.
+/// What conditions read of one instance. It remembers what they asked for. No variable changes the meaning of `input`,
+/// `camunda` or a function, because whoever is checked may have supplied it.
 final class InstanceFacts: FEELScope {
+    static let allName = "input"
+
     private let execution: Execution
-    private let instance: InstanceContext
+    private let model: ProcessModel
+    private let instance: Key
+    /// The first variables of an instance that does not exist yet.
+    private let planned: VariableDocument?
     private let variables: VariableLookup
-    private var functions: Set<String> = []
+    private var condition: InstanceCondition?
+    private var hiddenName: String?
     private var failure: (any Error)?
     private(set) var active: [String]?
     private(set) var completed: [String]?
     private(set) var variablesRead = FEELContext()
 
-    init(of instance: InstanceContext, in execution: Execution) {
-        self.execution = execution
-        self.instance = instance
+    convenience init(of instance: InstanceContext, in execution: Execution) {
+        self.init(instance.process, instance: instance.key, planned: nil, execution)
+    }
+
+    convenience init(starting process: CompiledProcess, with variables: VariableDocument, in execution: Execution) {
+        self.init(process, instance: Key(0), planned: variables, execution)
+    }
+
+    private init(_ process: CompiledProcess, instance: Key, planned: VariableDocument?, _ execution: Execution) {
+        (self.execution, self.model, self.instance, self.planned) = (execution, process.model, instance, planned)
         variables = VariableLookup(
             execution: execution,
-            chain: [instance.key],
-            instance: instance.key,
-            tenantID: instance.record.tenantID,
+            chain: [instance],
+            instance: instance,
+            tenantID: process.definition.tenantID,
             overlay: [:]
         )
     }
@@ -45,7 +79,7 @@ final class InstanceFacts: FEELScope {
     /// A condition that exceeds a limit has the value null.
     func evaluate(_ source: String) throws -> (value: FEELValue, warning: String?) {
         let condition = try execution.changeCache.condition(source)
-        functions = condition.functions
+        (self.condition, hiddenName) = (condition, nil)
         let environment = execution.expressionEnvironment(condition.expression.usesRandomness)
         let result: FEELResult
         do {
@@ -56,13 +90,21 @@ final class InstanceFacts: FEELScope {
         }
         execution.expressionSteps += result.steps
         if let failure = failure ?? variables.failure { throw failure }
+        if let hiddenName {
+            return (.null, "A variable has an entry '\(hiddenName)', which hides that name in a filter")
+        }
         return (result.value, result.warnings.first)
     }
 
     func value(of name: String) -> FEELValue? {
         do {
-            if functions.contains(name) { return .function(try function(name)) }
-            let value = try variables.value(of: name) ?? (name == "input" ? allVariables() : nil)
+            if condition?.functions.contains(name) == true { return .function(try function(name)) }
+            let value: FEELValue?
+            switch name {
+            case ClusterVariableCache.name: value = try variables.clusterVariables()
+            case Self.allName: value = .context(FEELContext(try allVariables().map { ($0.name, try read($0.value)) }))
+            default: value = try variable(name)
+            }
             variablesRead[name] = value ?? .null
             return value
         } catch {
@@ -71,9 +113,36 @@ final class InstanceFacts: FEELScope {
         }
     }
 
-    private func allVariables() throws -> FEELValue {
-        let all = try execution.state.variables(scope: instance.key, processInstance: instance.key)
-        return .context(FEELContext(try all.map { ($0.name, try VariableConversion.value(of: $0.value)) }))
+    private func variable(_ name: String) throws -> FEELValue? {
+        if let planned {
+            return try planned.entries.first { $0.name.hasSameBytes(as: name) }.map { try read($0.value) }
+        }
+        let value = variables.value(of: name)
+        if let value { noteHiddenName(in: value) }
+        return value
+    }
+
+    private func allVariables() throws -> [VariableDocument.Entry] {
+        if let planned { return planned.entries }
+        return try execution.state.variables(scope: instance, processInstance: instance)
+            .map { VariableDocument.Entry(name: $0.name, value: $0.value) }
+    }
+
+    private func read(_ json: [UInt8]) throws -> FEELValue {
+        let value = try VariableConversion.value(of: json)
+        noteHiddenName(in: value)
+        return value
+    }
+
+    private func noteHiddenName(in value: FEELValue) {
+        guard let names = condition?.namesInFilters, !names.isEmpty else { return }
+        var open = [value]
+        while hiddenName == nil, let next = open.popLast() {
+            if case .list(let items) = next { open += items }
+            guard case .context(let context) = next else { continue }
+            hiddenName = context.entries.first { names.contains($0.key) }?.key
+            open += context.entries.map(\.value)
+        }
     }
 
     private func function(_ name: String) throws -> FEELFunction {
@@ -82,7 +151,7 @@ final class InstanceFacts: FEELScope {
             return FEELFunction(parameters: []) { _, _ in subject.map { .string($0) } ?? .null }
         }
         let ids = Set(try name == "completed" ? completedIDs() : activeIDs())
-        let model = instance.process.model
+        let model = model
         return FEELFunction(parameters: [FEELParameter(name: "id", type: .string)]) { evaluation, arguments in
             guard case .string(let id)? = arguments.first else { return .null }
             // Null, so that a misspelt id does not make `not(active(id))` true.
@@ -96,7 +165,7 @@ final class InstanceFacts: FEELScope {
 
     private func activeIDs() throws -> [String] {
         if let active { return active }
-        let records = try execution.activeElements(of: instance.key).records.dropFirst()
+        let records = try execution.activeElements(of: instance).records.dropFirst()
         execution.expressionSteps += records.count
         let ids = Set(records.filter { $0.state != .terminating }.map(\.elementID)).sorted()
         active = ids
@@ -105,7 +174,7 @@ final class InstanceFacts: FEELScope {
 
     private func completedIDs() throws -> [String] {
         if let completed { return completed }
-        let records = try execution.recentElements(of: instance.key)
+        let records = try execution.recentElements(of: instance)
         execution.expressionSteps += records.count
         let ids = Set(records.filter { $0.state == .completed }.map(\.elementID)).sorted()
         completed = ids

@@ -2,17 +2,37 @@ import BPMNModel
 import FEEL
 import Records
 
+extension ProcessModel {
+    var isBundle: Bool { elements[0][extension: "bundle"] != nil }
+
+    /// Of a bundle: every name that it reads or writes, except its inputs. A skipped or failed step leaves no variable,
+    /// so one that came with the start would be taken for its result.
+    func reservedVariables() -> Set<String> {
+        guard isBundle else { return [] }
+        var names: Set<String> = [ClusterVariableCache.name, "outputs"]
+        for index in elements.indices {
+            let use = ElementUse(index, in: self)
+            let all = use.entry + use.work + use.exit + use.loopEntry + use.loopExit
+            names.formUnion(all.reads.union(all.writes))
+        }
+        return names.subtracting(elements[0].inputs.map(\.name))
+    }
+}
+
 extension Execution {
     /// The first variables of an instance, checked and with the defaults of the inputs that its process declares.
     ///
     /// - Throws: `StepFailure`, with a line for each input that is missing or wrong.
     func withInputs(_ given: VariableDocument, of process: CompiledProcess) throws -> VariableDocument {
         let inputs = process.model.elements[0].inputs
-        guard !inputs.isEmpty else {
-            try checkTypes(ofFirst: given, in: process)
-            return given
-        }
         var document = given
+        if !process.reservedVariables.isEmpty {
+            document.entries.removeAll { process.reservedVariables.contains($0.name) }
+        }
+        guard !inputs.isEmpty else {
+            try checkTypes(ofFirst: document, in: process)
+            return document
+        }
         var earlier = FEELContext()
         var faults: [String] = []
         for input in inputs {

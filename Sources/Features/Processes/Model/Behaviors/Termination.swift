@@ -15,6 +15,7 @@ extension Execution {
         guard let record = try state.elementInstance(key), !record.state.isFinal else { return }
         try liftQuarantine(ofInstance: record.processInstanceKey)
         var active = try located(record)
+        try authorizeEnd(ofCallsIn: record, root: active.instance.record.rootInstanceKey)
         if record.key == active.instance.record.rootInstanceKey { try abandonRegions(underRoot: key) }
         if active.instance.isSuspended, record.scopeKey == nil {
             try endSuspension(of: active.instance, beforeEnd: true)

@@ -5,7 +5,7 @@ import Records
 /// What expressions see under the name `camunda`, by tenant. Reading all cluster variables for each expression would
 /// cost far more than the expression.
 final class ClusterVariableCache {
-    /// An instance's own variable of this name hides the cluster's.
+    /// An instance's own variable of this name hides the cluster's, except in bundles and in the conditions of rules.
     static let name = "camunda"
     private static let tenantLimit = 64
 

@@ -37,6 +37,8 @@ final class CompiledProcess {
     let typedVariables: Set<TextID>
     /// By the id of the element.
     let jobPolicies: [TextID: JobPolicy]
+    /// The names that the first variables of an instance cannot have.
+    private(set) lazy var reservedVariables = model.reservedVariables()
 
     /// - Parameter model: in the order of the definition's layout.
     init(definition: DefinitionRecord, model: ProcessModel, isLaidOut: Bool = false) {

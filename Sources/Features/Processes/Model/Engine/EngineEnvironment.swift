@@ -128,6 +128,8 @@ package struct EngineEnvironment: Sendable {
     /// or `receive:` and the id of a process: where it is deployed, or taken over by the group of instances.
     package var trappingElementIDs: Set<String>
     package var observer: (any EngineObserver)?
+    /// Random bytes from which a group derives its `LeaseSecretRecord`, once. Without any, lease tokens are unsigned.
+    package var leaseSeed: [UInt8] = []
 
     package init(
         modelReader: any ModelReader,

@@ -31,16 +31,25 @@ final class VariableLookup: FEELScope {
                 if let found = try execution.state.variable(name, scope: scope, processInstance: instance),
                     let value = try execution.currentValue(of: found)
                 {
+                    if name == ClusterVariableCache.name, try isInBundle() { break }
                     return try VariableConversion.value(of: value)
                 }
             }
-            guard name == ClusterVariableCache.name else { return nil }
-            return try execution.transaction.runtime(Engine.self).clusterVariables
-                .value(for: tenantID, in: execution.state, of: execution.group)
+            return name == ClusterVariableCache.name ? try clusterVariables() : nil
         } catch {
             failure = error
         }
         return nil
+    }
+
+    func clusterVariables() throws -> FEELValue {
+        try execution.transaction.runtime(Engine.self).clusterVariables
+            .value(for: tenantID, in: execution.state, of: execution.group)
+    }
+
+    private func isInBundle() throws -> Bool {
+        try execution.state.processInstance(instance).map { try execution.process($0.definitionKey).model.isBundle }
+            ?? false
     }
 }
 

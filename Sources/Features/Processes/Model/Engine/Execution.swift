@@ -40,6 +40,8 @@ package final class Execution {
     var pendingResult: LoopInstanceRecord?
     /// What other groups are told behind all that the steps of this command tell them, however those end.
     var closingTransfers: [(target: GroupID, content: Transfer)] = []
+    /// The elements whose called instances the caller may end. Nil unless a restricted caller steers an instance.
+    var checkedForCalls: Set<Key>?
     private var haveIncidentsChanged = false
     let slotCache: SlotCache
     let changeCache: ChangeCache

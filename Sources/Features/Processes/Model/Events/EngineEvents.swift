@@ -9,7 +9,7 @@
 /// 330 to 359 loops and compensation, 360 to 399 changes of running instances, 420 to 439 operations on many instances,
 /// 460 to 469 what searches alone look for, 470 to 499 what groups do for each other.
 /// 760 to 769: regions.
-/// 870 to 879: permissions, rewinds and migrations by rule.
+/// 870 to 879: permissions, lease tokens, rewinds and migrations by rule.
 /// 540 to 559: parallel events, linked resources, runtime instructions, options of suspensions, business ids.
 /// 560 to 569: settings of the cluster. 700 to 719: decisions. 720 to 729: data types.
 package enum EngineEvents {

@@ -3,7 +3,7 @@ package import Records
 
 extension EngineEvents {
     static let jobs: [any EventKind.Type] = [
-        JobCreated.self, JobActivated.self, JobEnded.self, JobChanged.self, JobDenied.self,
+        JobCreated.self, JobActivated.self, JobEnded.self, JobChanged.self, JobDenied.self, LeaseSecretCreated.self,
     ]
 
     static let userTasks: [any EventKind.Type] = [

@@ -35,8 +35,8 @@ extension Execution {
             variables: variables,
             starts: starts
         )
-        // A schedule may start its run within the command of anybody.
-        if transaction.access != nil, transaction.request == request { try authorize(.start, on: try instance(key)) }
+        // A schedule may start its run within the command of anybody. Whoever saves or runs it is checked before.
+        if transaction.access != nil, transaction.request == request { try authorize(command, of: try instance(key)) }
         if !command.lastElementIDs.isEmpty { try terminate(try instance(key), after: command.lastElementIDs) }
         if !placements.isEmpty {
             var elements = try activeElements(of: key)

@@ -125,7 +125,7 @@ extension Execution {
             tags: record.tags,
             priority: job.priority,
             businessID: record.businessID,
-            lease: command.withLease ? JobLease.text(job.key, activations: job.activations) : nil,
+            lease: command.withLease ? try state.leaseToken(of: job.key, attempt: job.activations) : nil,
             activation: job.activations,
             role: job.role,
             userTask: job.role.isTaskListener ? try listenedTask(of: job) : nil
@@ -384,17 +384,11 @@ extension Execution {
 
     private func checkLease(_ lease: String?, of job: JobRecord) throws {
         guard let lease else { return }
-        let expected = JobLease.text(job.key, activations: job.activations)
-        guard lease == expected, job.state == .activated else {
+        guard try state.attempt(ofLease: lease, of: job) == job.activations, job.state == .activated else {
             throw Rejection(
                 .invalidState,
                 "The lease of job \(job.key) is no longer valid, because the job was activated again"
             )
         }
     }
-}
-
-/// The token that tells one activation of a job from the next.
-enum JobLease {
-    static func text(_ key: Key, activations: Int32) -> String { "\(key)-\(activations)" }
 }

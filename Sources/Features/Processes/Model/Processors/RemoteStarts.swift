@@ -22,6 +22,16 @@ extension Engine {
         return try execution.send(start)
     }
 
+    /// Checks the model's rules for a caller who has runs started, now or later.
+    package static func authorize(
+        runs creation: Command.CreateInstance,
+        unknown: Set<String>,
+        cancels: Bool,
+        in transaction: Transaction
+    ) throws {
+        try Execution(transaction).authorize(planned: creation, unknown: unknown, cancels: cancels)
+    }
+
     /// Has another group cancel one of its instances, unless that has ended by then.
     package static func cancel(_ instance: Key, inGroup group: GroupID, from transaction: Transaction) throws {
         try Execution(transaction).tell(group, .cancellation(instance))

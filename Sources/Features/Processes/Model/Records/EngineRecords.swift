@@ -18,7 +18,7 @@ package enum EngineRecords {
         RemoteSubscriptionRecord.self, MessageDeliveryRecord.self, ClusterLayoutRecord.self,
         ClusterVariableRecord.self, GlobalListenerRecord.self, EngineOptionsRecord.self,
         SlotTableRecord.self, SlotMoveRecord.self, SlotLockRecord.self, WatchedNameRecord.self, TypeArrivalRecord.self,
-        DecisionInstanceRecord.self,
+        DecisionInstanceRecord.self, LeaseSecretRecord.self,
     ]
 
     /// What of them can be searched.

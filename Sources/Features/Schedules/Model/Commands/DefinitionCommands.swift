@@ -76,6 +76,7 @@ package struct SaveSchedule: ScheduleCommand {
             if schedule.progress.state != .broken || wasWatched { schedule.progress.settled = transaction.now.seconds }
         }
         try schedule.replace(by: row)
+        try schedule.authorizeLaterRuns()
         try schedule.redefineWatch(as: wanted.trigger as? any WatchedTrigger, earlierSource: earlier?.source)
         try schedule.subscribe(for: wanted.trigger as? EventTrigger, earlierSource: earlier?.source)
         try schedule.replan()

@@ -99,9 +99,11 @@ package struct RunSchedule: ScheduleCommand {
         }
         var run = schedule.run("manual-\(transaction.newKey())", cause: .manual, at: transaction.now)
         run.variables = variables
+        let order = try schedule.order(for: run)
+        try schedule.authorize(order)
         run = try schedule.enqueue(run)
         // It stays in this group, because the answer names its instance.
-        let instance = try schedule.start(run, as: schedule.order(for: run))
+        let instance = try schedule.start(run, as: order)
         try schedule.save()
         return .content(ScheduleAnswer(key: run.key, instance: instance))
     }
@@ -135,6 +137,7 @@ package struct BackfillSchedule: ScheduleCommand {
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         let schedule = try schedule(in: transaction)
         guard let timetable = try schedule.plan()?.timetable else { throw Rejection.needsTimes }
+        try schedule.authorizeLaterRuns()
         let first = try timetable.instant(from, named: "from")
         let last = min(try timetable.instant(until, named: "until"), transaction.now.seconds)
         guard first <= last else { throw Rejection.invalid("Expected 'from' in the past and before 'until'") }

@@ -221,6 +221,20 @@ final class LiveSchedule {
         return value
     }
 
+    /// Checks the process's own rules for a caller who starts this run.
+    func authorize(_ order: StartOrder) throws {
+        try transaction.runtime(Scheduler.self).engine.authorize(order, unknown: [], cancels: false, in: transaction)
+    }
+
+    /// The same for a caller who decides about runs to come. Those start unchecked.
+    func authorizeLaterRuns() throws {
+        guard transaction.access != nil else { return }
+        let order = try order(for: run("", cause: .manual, at: now))
+        let unknown: Set<String> = [ScheduleDefinition.runVariable, Triggers.variable]
+        try transaction.runtime(Scheduler.self).engine
+            .authorize(order, unknown: unknown, cancels: row.limits.cancelsOthers, in: transaction)
+    }
+
     func order(for run: RunRecord) throws -> StartOrder {
         let definition = try ScheduleDefinition(row.definition)
         var variables = definition.variables

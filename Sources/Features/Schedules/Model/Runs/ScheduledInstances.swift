@@ -23,6 +23,10 @@ struct ScheduledInstances: RunEngine {
         return try state.definition(processID: processID, version: version, tenantID: tenantID) != nil
     }
 
+    func authorize(_ order: StartOrder, unknown: Set<String>, cancels: Bool, in transaction: Transaction) throws {
+        try Engine.authorize(runs: creation(order), unknown: unknown, cancels: cancels, in: transaction)
+    }
+
     func send(_ order: StartOrder, for run: Key, in transaction: Transaction) throws -> Bool {
         let creation = creation(order)
         if let refusal = creation.sizeRefusal { throw refusal }

@@ -55,7 +55,7 @@ extension WatchedTrigger {
         // Whoever may deploy can have a job use the connection and write objects anyway.
         guard !caller.allows(.deploy) else { return }
         try caller.require(.useConnection, on: access.connection)
-        if let collection { try caller.require(.createObject, on: collection) }
+        if let collection { try caller.require(.createObject, inCollection: collection, tenantID: tenantID) }
     }
 
     /// Why the trigger of a process cannot use the connection, which is nil if it is missing.

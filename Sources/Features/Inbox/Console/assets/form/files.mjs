@@ -20,7 +20,15 @@ function pathOf(file, draft) {
     return `/v2/documents/${encodeURIComponent(documentId)}?${new URLSearchParams({ storeId, contentHash })}`;
 }
 
-const save = async (path, name) => saveFile(await download(path), name);
+/** A task opens only the files that its form shows, which may depend on what has been entered. */
+function load(path, draft) {
+    return download(path).catch(error => {
+        if (error.status !== 404 || !path.startsWith(draft.path)) throw error;
+        return download(`${path}&values=${encodeURIComponent(JSON.stringify(draft.values))}`);
+    });
+}
+
+const save = async (path, name, draft) => saveFile(await load(path, draft), name);
 
 const dataAddress = blob =>
     new Promise((resolve, reject) => {
@@ -32,7 +40,7 @@ function preview(file, path, name, draft, maxHeight) {
     const [kind] = String(file.metadata?.contentType).replace('application/json', 'text').split('/');
     if (!path || !(file.metadata?.size <= previewBytes[kind])) return undefined;
     const view = draft.viewOf(path);
-    view.loading ??= download(path)
+    view.loading ??= load(path, draft)
         .then(blob => (kind === 'image' ? dataAddress(blob) : blob.text()))
         // The name stays, and a download says what is wrong.
         .then(content => (view.content = content), () => {})
@@ -54,7 +62,7 @@ export function fileList(files, draft, { action, hasPreviews, maxHeight }) {
         const name = String(file.metadata?.fileName ?? file.documentId);
         const path = !draft.uploaded.has(file.documentId) && pathOf(file, draft);
         const label = t('input.download', { name });
-        const onclick = () => save(path, name).catch(error => draft.console.tell(problemText(error), true));
+        const onclick = () => save(path, name, draft).catch(error => draft.console.tell(problemText(error), true));
         return h(
             'li',
             { key: file.documentId },

@@ -1,0 +1,58 @@
+import Hashing
+import Identifiers
+package import Records
+
+/// The secret with which a group signs lease tokens. It is one row, so that an activation stores nothing for its token.
+package struct LeaseSecretRecord: Record, Hashable {
+    package static let table = Table(number: 264, name: "lease_secret", key: ["id"], since: 3)
+    package static let blank = Self()
+
+    package var id = Key(1)
+    var secret: [UInt8] = []
+    /// Jobs up to this key counter are older than the secret. Their tokens are unsigned, so open leases stay valid.
+    var lastUnsignedCounter: Int64 = 0
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("id", &id)
+        try visitor.blob("secret", &secret)
+        try visitor.field("lastUnsignedCounter", &lastUnsignedCounter)
+    }
+
+    static let migration = Migration(level: 3, "create the secret that signs lease tokens") { transaction in
+        let seed = try transaction.runtime(Engine.self).environment.leaseSeed
+        guard !seed.isEmpty, transaction.group != EngineGroups.cluster,
+            try transaction.state.rows(LeaseSecretRecord.self).get(blank.id) == nil
+        else { return }
+        let secret = Digest.signature(of: Array("\(transaction.group)".utf8), key: seed)
+        let row = LeaseSecretRecord(secret: secret, lastUnsignedCounter: transaction.keyCounter)
+        try transaction.emit(LeaseSecretCreated(row))
+    }
+}
+
+struct LeaseSecretCreated: InsertsRow {
+    static let number: UInt64 = 878
+    static let since: FeatureLevel = 3
+    var row: LeaseSecretRecord
+    init(_ row: LeaseSecretRecord) { self.row = row }
+}
+
+extension RecordStore {
+    /// `JOBKEY-SIGNATURE-ATTEMPT`. Runners read the attempt from its end.
+    func leaseToken(of job: Key, attempt: Int32) throws -> String {
+        let unsigned = "\(job)-\(attempt)"
+        guard let row = try rows(LeaseSecretRecord.self).get(LeaseSecretRecord.blank.id),
+            job.counter > row.lastUnsignedCounter
+        else { return unsigned }
+        let signature = Digest.signature(of: Array(unsigned.utf8), key: row.secret).prefix(16)
+        return "\(job)-\(Digest.hexadecimal(Array(signature)))-\(attempt)"
+    }
+
+    /// Which activation of the job has handed out this token; nil if none has.
+    package func attempt(ofLease token: String, of job: JobRecord) throws -> Int32? {
+        guard let attempt = token.split(separator: "-").last.flatMap({ Int32($0) }),
+            attempt >= 1, attempt <= job.activations
+        else { return nil }
+        let expected = try leaseToken(of: job.key, attempt: attempt)
+        return Digest.areEqual(Array(token.utf8), Array(expected.utf8)) ? attempt : nil
+    }
+}
