@@ -315,6 +315,7 @@ let targets: [Target] = [
     .clang("Runner/CJobs"),
     .clang("Runner/CMIME"),
     .clang("Runner/CPDFRenderer", exclude: ["renderer.py"]),
+    .clang("Runner/CSSH"),
     .library("Runner/ConnectorKit", uses: ["BPMNModel", "FEEL", "JSON", "Rows"]),
     .library("Runner/Databases", uses: ["CSQLite", "FEEL", "JobKit", "JobSchema", "JSON", "ProcessKit", "Rows"]),
     .library("Runner/DatabaseSync", uses: ["Databases", "Hashing", "JobKit", "JobSchema", "JSON"]),
@@ -355,8 +356,11 @@ let targets: [Target] = [
         ]
     ),
     .library("Runner/PluginManifest", uses: ["JSON", "JSONSchema"]),
-    .library("Runner/RemoteFiles", uses: ["CCurl", "Hashing", "JobKit", "JSON", "ProcessKit", "XMLReading"]),
-    .library("Runner/Rows", uses: ["CExpat", "Checksum", "DMN", "FEEL", "JobKit", "JobSchema", "JSON", "JSONSchema"]),
+    .library("Runner/RemoteFiles", uses: ["CCurl", "CSSH", "Hashing", "JobKit", "JSON", "ProcessKit", "XMLReading"]),
+    .library(
+        "Runner/Rows",
+        uses: ["CExpat", "Checksum", "CZlib", "DMN", "FEEL", "JobKit", "JobSchema", "JSON", "JSONSchema"]
+    ),
     .library(
         "Runner/Runner",
         uses: [

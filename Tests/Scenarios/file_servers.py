@@ -29,6 +29,11 @@ if flavour == "implicit":
 if flavour == "scripted":
     handler.ftp_LIST = lambda self, path: self.push_dtp_data(open(f"{home}/listing", "rb").read())
     handler.ftp_MLSD = lambda self, path: self.ftp_LIST(path) if path.endswith("mlsd") else self.respond("500 Unknown")
+if flavour == "picky":
+    store = handler.ftp_STOR
+    handler.ftp_STOR = lambda self, path: (
+        self.respond("553 No") if "/." in path or ".part" in path else store(self, path)
+    )
 if flavour == "old":
     handler.proto_cmds = {name: rule for name, rule in handler.proto_cmds.items() if name not in ("MLSD", "MLST")}
 FTPServer(("127.0.0.1", int(port)), handler).serve_forever()
@@ -95,13 +100,19 @@ class FileServer(Server):
 
 
 class OpenSSH(FileServer):
+    """`configuration` has lines for sshd_config that override the usual ones. It may name the keys `rsa` and `ecdsa`."""
+
     kind = "sftp"
 
-    def __init__(self, folder):
+    def __init__(self, folder, configuration=""):
         super().__init__(folder)
         self.make_key("host")
         self.make_key("user", passphrase=PASSWORD)
+        host_keys = ["host"] + [kind for kind in ("rsa", "ecdsa") if f"HostKey {kind}" in configuration]
+        for kind in host_keys[1:]:
+            self.make_key(kind, kind=kind)
         (folder / "sshd_config").write_text(
+            configuration.replace("HostKey ", f"HostKey {folder}/") + "\n"
             f"ListenAddress 127.0.0.1:{self.port}\nHostKey {folder}/host\nAuthorizedKeysFile {folder}/user.pub\n"
             "PidFile none\nStrictModes no\nUsePAM no\nSubsystem sftp internal-sftp\nForceCommand internal-sftp\n"
             "DisableForwarding yes\n"
@@ -111,7 +122,8 @@ class OpenSSH(FileServer):
         hashed = subprocess.check_output(["openssl", "passwd", "-6", PASSWORD], text=True).strip()
         (folder / "passwd").write_text(f"partner:{hashed}:{uid}:{os.getegid()}::{self.home}:/bin/sh\n")
         (folder / "group").write_text(f"partner:x:{os.getegid()}:\n")
-        shutil.chown(folder / "host", uid)
+        for name in host_keys:
+            shutil.chown(folder / name, uid)
         # That user may be unable to enter the project's folder.
         shutil.copy(program("sshd"), folder)
         for name in ("libwrap.so.0", "libnsl.so.2", "libnss_wrapper.so"):
@@ -124,12 +136,36 @@ class OpenSSH(FileServer):
         self.settings["hostKey"] = self.fingerprint("host")
         self.secrets = {"privateKey": (folder / "user").read_text(), "passphrase": PASSWORD}
 
-    def make_key(self, name, passphrase=""):
-        command = [program("ssh-keygen"), "-q", "-t", "ed25519", "-a", "1", "-N", passphrase, "-f", self.folder / name]
-        subprocess.run(command, check=True)
+    def make_key(self, name, passphrase="", kind="ed25519", options=()):
+        command = [program("ssh-keygen"), "-q", "-t", kind, "-a", "1", "-N", passphrase, "-f", self.folder / name]
+        subprocess.run([*command, *options, *["-b", "2048"] * (kind == "rsa")], check=True)
 
     def fingerprint(self, name):
         return subprocess.check_output(["ssh-keygen", "-lf", self.folder / f"{name}.pub"], text=True).split()[1]
+
+
+class Vsftpd(FileServer):
+    """It runs without privileges, and so has only the anonymous account, which may read."""
+
+    kind = "ftps"
+
+    def __init__(self, folder):
+        super().__init__(folder)
+        certificate, key = make_certificate(folder)
+        uid = os.geteuid() or 65534
+        settings = f"""listen=YES listen_address=127.0.0.1 listen_port={self.port} run_as_launching_user=YES
+            anonymous_enable=YES anon_root={self.home} ssl_enable=YES allow_anon_ssl=YES require_ssl_reuse=NO
+            rsa_cert_file={certificate} rsa_private_key_file={key} seccomp_sandbox=NO ftp_username=nobody"""
+        (folder / "vsftpd.conf").write_text("\n".join(settings.split()) + "\n")
+        for file in (key, folder / "vsftpd.conf"):
+            shutil.chown(file, uid)
+        shutil.copy(program("vsftpd"), folder)
+        for name in ("libwrap.so.0", "libnsl.so.2"):
+            shutil.copy(next(TOOLS.glob(f"usr/lib/*/{name}")), folder)
+        command, environment = [folder / "vsftpd", folder / "vsftpd.conf"], {"LD_LIBRARY_PATH": folder}
+        Server.__init__(self, command, self.port, folder / "log", env=environment, user=uid)
+        self.settings = {"url": f"ftps://127.0.0.1:{self.port}", "user": "anonymous", "ca": certificate.read_text()}
+        self.secrets = {"password": "anonymous@"}
 
 
 class PythonServer(FileServer):
@@ -145,7 +181,10 @@ class PythonServer(FileServer):
 
 
 class Pyftpdlib(PythonServer):
-    """The flavour `old` has no MLSD, `plain` no TLS, and `implicit` no AUTH. `scripted` lists what is in `listing`."""
+    """The flavour `old` has no MLSD, `plain` no TLS, and `implicit` no AUTH. `scripted` lists what is in `listing`.
+
+    `picky` refuses hidden files and the ending `.part`.
+    """
 
     kind, script, url = "ftps", FTPS, "ftps://127.0.0.1:{}"
 

@@ -111,8 +111,8 @@ class Nodes(Thalweg):
         """The remote is called `:ftp:`."""
         password = self.tool(program("rclone"), "obscure", self.token if user == "ada" else PASSWORD).strip()
         options = ["--ftp-host", "127.0.0.1", "--ftp-port", self.ports[node], "--ftp-explicit-tls", "--ftp-user", user]
-        options += ["--ftp-pass", password, "--ca-cert", self.certificate, "--config", "", "--retries", "1"]
-        return self.tool(program("rclone"), *options, *arguments)
+        options += ["--ftp-pass", password, "--config", "", "--retries", "1"]
+        return self.tool("env", f"SSL_CERT_FILE={self.certificate}", program("rclone"), *options, *arguments)
 
     def tool(self, *command):
         result = subprocess.run(
@@ -131,5 +131,4 @@ class Nodes(Thalweg):
     @property
     def tool_environment(self):
         """Without proxies and the user's own settings."""
-        home = str(self.root)
-        return {"PATH": os.environ["PATH"], "HOME": home, "LANG": "C.UTF-8", "SSL_CERT_FILE": str(self.certificate)}
+        return {"PATH": os.environ["PATH"], "HOME": str(self.root), "LANG": "C.UTF-8"}

@@ -3,6 +3,7 @@
 import filecmp
 import ftplib
 import random
+import re
 import socket
 import subprocess
 import unittest
@@ -331,6 +332,17 @@ class Clients(Case):
         nodes.rclone("purge", f":ftp:{self.collection}/sub folder")
         self.assertEqual(self.client.nlst(), ["Größe.txt", "empty"])
 
+    def test_rclone_uploads_once_to_an_account_that_cannot_read(self):
+        self.create_user("sender", {self.collection: "CREATE"})
+        self.client.put("private", b"private")
+        nodes.rclone("copy", self.tree, f":ftp:/{self.collection}", user="sender")
+        versions = nodes.api.search("/thalweg/v1/objects", collection=self.collection)
+        self.assertEqual([found["version"] for found in versions], [1] * 4)
+        with nodes.log_in("sender") as sender:
+            wait_for("the end of rclone's sessions", lambda: sender.nlst() == [])
+            sender.put("own", b"own")
+            self.assertEqual(sender.nlst(), ["own"])
+
     def test_curl_resumes(self):
         connection = self.client.transfercmd("STOR large")
         connection.sendall(CONTENT[:1_000_000])
@@ -395,6 +407,23 @@ class Limits(unittest.TestCase):
             self.assertRegex(client.reply(), "^42[56] ")
             self.assertRegex(client.reply(), "^421 .*shutting down")
 
+    def test_the_closing_alert_can_be_made_optional(self):
+        own = Nodes(self.addCleanup, options=["--ftps-allow-missing-close-notify"])
+        client, crashing = self.enterContext(own.log_in()), own.log_in()
+        client.mkd("a")
+        for sender, name in ((crashing, "crashed"), (client, "whole")):
+            connection = sender.transfercmd(f"STOR a/{name}")
+            connection.sendall(CONTENT)
+            with socket.socket(fileno=connection.detach()) as plain:
+                plain.shutdown(socket.SHUT_WR)
+                crashing.close()
+                # Closing with unread bytes would reset the connection.
+                with suppress(ConnectionResetError):
+                    while plain.recv(4096):
+                        pass
+        self.assertRegex(client.reply(), "^226 ")
+        self.assertEqual((client.nlst("a"), client.get("a/whole")), (["whole"], CONTENT))
+
     def test_bad_options(self):
         thalweg = Thalweg(temporary_folder(self.addCleanup))
         tls = ["--tls-cert", str(nodes.certificate), "--tls-key", str(nodes.root / "server.key")]
@@ -422,9 +451,19 @@ class Cluster(unittest.TestCase):
         nodes.create_user("acme", {"acme/in": "CREATE", "acme/out": "READ"})
         nodes.cli("deploy", example / "order-totals.bundle.yaml")
         nodes.cli("schedules", "apply", example / "schedule.yaml")
-        nodes.lftp(f"put {example}/order.csv -o /acme/in/order.csv", user="acme", node=1)
+        # The guide's commands as they are printed, with this cluster's addresses.
+        guide = (PROJECT / "docs/guides/ftps.md").read_text()
+        upload, fetch = re.search(r"^(lftp -u [^\n]*)\n(.*?)```", guide, re.DOTALL | re.MULTILINE).groups()
+        for name, file in (("ca.pem", nodes.certificate), ("order.csv", example / "order.csv")):
+            (nodes.files / name).write_bytes(file.read_bytes())
+
+        def run(command, node):
+            command = command.replace(f"node{node}.example.com", "127.0.0.1").replace("2121", str(nodes.ports[node]))
+            return nodes.tool("env", f"PASSWORD={PASSWORD}", "sh", "-c", command)
+
+        run(upload, 1)
         wait_for("the run", lambda: nodes.runs("acme-orders", state="COMPLETED"))
-        result = nodes.rclone("cat", ":ftp:/acme/out/order.csv", user="acme", node=2)
+        result = run(fetch, 2)
         self.assertEqual(result, "article,total\nbolt,12.5\nnut,8\n")
         self.assertEqual(len(nodes.runs("acme-orders")), 1)
 

@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 from database_jobs import Job, deploy_models
-from file_servers import PASSWORD, OpenSSH, Pyftpdlib, WsgiDAV, children, peak_megabytes
+from file_servers import PASSWORD, OpenSSH, Pyftpdlib, Vsftpd, WsgiDAV, children, peak_megabytes
 from harness import LONG, SEED, start_thalweg, temporary_folder, wait_for
 
 READER = """
@@ -43,6 +43,10 @@ def arrivals(node, schedule, count):
 
     keys = sorted(int(run["processInstanceKey"]) for run in wait_for(f"{count} runs of {schedule}", completed))
     return [variable(node, str(key), "trigger") | {"content": variable(node, str(key), "arrived")["content"]} for key in keys]
+
+
+def await_error(schedule, text):
+    wait_for("the error", lambda: text in str(thalweg.api.call("GET", f"/thalweg/v1/schedules/{schedule}")))
 
 
 def runner_memory():
@@ -168,6 +172,23 @@ class EveryProtocol:
         self.assertEqual([run["content"] for run in arrivals(thalweg, schedule, 2)], ["first", "second"])
         wait_for("the move", lambda: self.names("outbox") == [".c.csv", "b.csv.part", "d.txt", "done"])
 
+    def test_a_temporary_name_can_be_chosen(self):
+        for number, name in enumerate(["{name}.filepart", "staging/{id}", "none"]):
+            connection = self.connect("named", self.server, temporaryName=name)
+            self.job("upload", self.local(name.encode()), to="named/a", connection=connection)
+            self.assertEqual(((self.home / "named/a").read_text(), self.names("named")), (name, ["a"]))
+            self.assertEqual((self.home / "staging").exists(), number > 0)
+
+
+class UnreadableNames:
+    def test_a_trigger_shows_a_name_that_is_not_utf8_and_takes_the_others(self):
+        self.server.put(os.fsdecode(b"cp1252/M\xe4rz.csv"), b"march")
+        self.server.put("cp1252/Mai.csv", b"may")
+        self.fails("^BAD_CONTENT.*not UTF-8", "list", "cp1252", pattern="März*")
+        schedule = self.watch("cp1252", path="cp1252", pattern="*.csv")
+        self.assertEqual(arrivals(thalweg, schedule, 1)[0]["content"], "may")
+        await_error(schedule, "not UTF-8")
+
 
 class Interruptions:
     @unittest.skipUnless(LONG, "long tier")
@@ -205,8 +226,54 @@ class Certificates:
         self.assertRegex(text, "UNTRUSTED.*certificate.*'ca'")
 
 
-class SFTP(EveryProtocol, Interruptions, Case):
+class SFTP(EveryProtocol, UnreadableNames, Interruptions, Case):
     kind = (OpenSSH,)
+
+    def test_any_host_key_is_enough_and_every_kind_of_user_key_works(self):
+        strict = "HostKey rsa\nHostKey ecdsa\nCiphers aes256-ctr\nMACs hmac-sha2-512-etm@openssh.com"
+        server = self.start_server(OpenSSH, strict)
+        for host, kind, options in [("host", "rsa", []), ("ecdsa", "rsa", ["-m", "PEM"]), ("rsa", "ecdsa", [])]:
+            server.make_key(f"for-{host}", PASSWORD, kind, options)
+            (server.folder / "user.pub").write_text((server.folder / f"for-{host}.pub").read_text())
+            secrets = {"privateKey": (server.folder / f"for-{host}").read_text(), "passphrase": PASSWORD}
+            self.job("list", ".", connection=self.connect("keys", server, secrets, hostKey=server.fingerprint(host)))
+        locked = self.connect("keys", server, {"privateKey": secrets["privateKey"]})
+        self.fails("^LOGIN.*'passphrase'", "list", ".", connection=locked)
+        stranger = self.connect("keys", server, hostKey=server.fingerprint("user"))
+        message = self.fails("^UNTRUSTED", "list", ".", connection=stranger)
+        self.assertEqual(message.count("SHA256:"), 4)
+
+    def test_old_algorithms_work_and_a_missing_one_is_named(self):
+        old = "HostKey rsa\nHostKeyAlgorithms ssh-rsa\nKexAlgorithms diffie-hellman-group14-sha1\nCiphers aes128-cbc\n"
+        server = self.start_server(OpenSSH, old + "MACs hmac-sha1")
+        self.job("list", ".", connection=self.connect("old", server, hostKey=server.fingerprint("rsa")))
+        server = self.start_server(OpenSSH, "Ciphers aes128-ctr\nMACs umac-64@openssh.com")
+        self.fails("^NOT_SUPPORTED.*umac-64", "list", ".", connection=self.connect("odd", server))
+
+    def test_a_server_that_forbids_renaming(self):
+        server = self.start_server(OpenSSH, "ForceCommand internal-sftp -P rename,posix-rename")
+        connection = self.connect("fixed", server)
+        self.fails("'temporaryName' to none", "upload", self.local(b"a"), to="a", connection=connection)
+        self.job("upload", self.local(b"b"), to="b", connection=self.connect("fixed", server, temporaryName="none"))
+        self.assertEqual({file.name: file.read_bytes() for file in server.home.iterdir()}, {"b": b"b"})
+
+    def test_random_responses_end_in_a_result_or_a_failure(self):
+        server = self.start_server(OpenSSH, "ForceCommand cat responses -")
+        connection, generator = self.connect("random", server), random.Random(SEED)
+        name = b"\0\0\0\1" + b"\0\0\0\1a" * 2 + b"\x80\0\0\x0f" + bytes(16) + b"\0\0\x81\xa4" + bytes(12)
+        sound = [b"\2\0\0\0\3", b"f\0\0\0\1\0\0\0\1h", b"h\0\0\0\2" + name]
+        sound += [b"e\0\0\0\3\0\0\0\1", b"e\0\0\0\4" + bytes(4)]
+        for number in range(300 if LONG else 6):
+            packets = [bytearray(packet) for packet in sound]
+            for packet in generator.choices(packets, [1, 1, 6, 1, 1], k=min(number, 2)):
+                place = generator.randrange(len(packet) + 1)
+                packet[place : place + generator.randrange(4)] = generator.randbytes(generator.randrange(3))
+            server.put("responses", b"".join(len(packet).to_bytes(4, "big") + packet for packet in packets))
+            job = self.start("list", ".", connection=connection)
+            ending = wait_for("the job", job.has_ended)[0]
+            self.assertRegex(ending.get("errorMessage", "done"), "^(done|BAD_CONTENT|FILE|NOT_FOUND|DISK_FULL)")
+            if number == 0:
+                self.assertEqual([file["name"] for file in job.result()["files"]], ["a"])
 
     def test_an_unknown_host_key_is_shown_before_any_login(self):
         self.server.make_key("other")
@@ -245,7 +312,7 @@ class SFTP(EveryProtocol, Interruptions, Case):
         self.fails("^TOO_LARGE.*5 GiB", "download", "odd/a", to="object://fetched/a")
         schedule = self.watch("odd", path="odd")
         self.assertEqual(arrivals(thalweg, schedule, 1)[0]["content"], "{broken")
-        wait_for("the error", lambda: "5 GiB" in str(thalweg.api.call("GET", f"/thalweg/v1/schedules/{schedule}")))
+        await_error(schedule, "5 GiB")
 
     def test_duplicates_by_content(self):
         for name, content in (("a", b"same"), ("a (1)", b"same"), ("b", b"other")):
@@ -298,8 +365,29 @@ class SFTP(EveryProtocol, Interruptions, Case):
         self.assertEqual(len(self.names("stay")), 10)
 
 
-class FTPS(EveryProtocol, Interruptions, Certificates, Case):
+class FTPS(EveryProtocol, UnreadableNames, Interruptions, Certificates, Case):
     kind = (Pyftpdlib,)
+
+    def test_a_server_that_refuses_the_usual_temporary_name(self):
+        server = self.start_server(Pyftpdlib, "picky")
+        self.job("upload", self.local(b"a"), to="a", connection=self.connect("picky", server))
+        chosen = self.connect("picky", server, temporaryName="{name}.part")
+        self.fails("^FILE.*553.*'b.part'.*'temporaryName'", "upload", self.local(b"b"), to="b", connection=chosen)
+        self.assertEqual({file.name: file.read_bytes() for file in server.home.iterdir()}, {"a": b"a"})
+
+    def test_vsftpd_does_not_pass_off_a_missing_or_closed_folder_as_empty(self):
+        server = self.start_server(Vsftpd)
+        connection = self.connect("vsftpd", server)
+        (server.home / "empty").mkdir()
+        (server.home / "closed").mkdir(0o111)
+        self.assertEqual(self.job("list", "empty", connection=connection), {"files": []})
+        self.fails("^FILE.*may read", "list", "closed", connection=connection)
+        self.fails("^NOT_FOUND", "list", "empty/none", connection=connection)
+        schedule = self.watch("missing", connection=connection, path="none")
+        await_error(schedule, "no such folder")
+        server.home.chmod(0o111)
+        self.addCleanup(server.home.chmod, 0o777)
+        self.fails("^FILE.*failed to open directory", "list", ".", connection=connection)
 
     def test_a_server_without_tls_gets_no_password(self):
         plain = self.start_server(Pyftpdlib, "plain")
@@ -380,6 +468,7 @@ class Refusals(Case):
             ("sftp", {"url": "sftp://localhost", "user": "a"}, {}, "'password' or 'privateKey'"),
             ("sftp", {"url": "sftp://localhost", "user": "a", "hostKey": "12:34"}, {}, "SHA256:"),
             ("sftp", {"url": "sftp://localhost", "user": "a"}, {"privateKey": "/id_rsa"}, "content of a private key"),
+            ("ftps", {"url": "ftps://localhost", "temporaryName": "upload.tmp"}, {}, "must be none, or a name with"),
             ("ftps", {"url": "ftps://localhost", "tls": "false"}, {}, "without TLS is not supported"),
             ("ftps", {"url": "ftps://localhost", "user": "a\r\nNOOP"}, {"password": "secret"}, "control characters"),
             ("webdav", {"url": "https://localhost", "ca": "ca.pem"}, {}, "not its path"),

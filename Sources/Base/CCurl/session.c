@@ -5,8 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 struct ccurl_session {
     CURL *handle;
@@ -15,9 +13,8 @@ struct ccurl_session {
     struct curl_slist *headers, *commands;
     const struct ccurl_request *request;
     int64_t offset;
-    /* A file in memory with the private key, which libcurl takes only by path; or -1. */
-    int key_file;
-    bool has_password, has_key;
+    /* Whether the server has refused the request in a reply that libcurl takes for a success. */
+    bool is_refused;
     char error[CCURL_ERROR_BYTES], refusal[CCURL_ERROR_BYTES];
 };
 
@@ -29,29 +26,14 @@ struct ccurl_session *ccurl_session_open(void)
     CURL *handle = ccurl_load() ? libcurl.easy_init() : NULL;
     struct ccurl_session *session = handle ? malloc(sizeof *session) : NULL;
     if (session)
-        *session = (struct ccurl_session){.handle = handle, .key_file = -1};
+        *session = (struct ccurl_session){.handle = handle};
     return session;
 }
 
 void ccurl_session_close(struct ccurl_session *session)
 {
     libcurl.easy_cleanup(session->handle);
-    if (session->key_file >= 0)
-        close(session->key_file);
     free(session);
-}
-
-static void set_private_key(struct ccurl_session *session, const char *text)
-{
-    if (session->key_file < 0) {
-        session->key_file = memfd_create("key", MFD_CLOEXEC);
-        if (session->key_file < 0 || dprintf(session->key_file, "%s\n", text) < 0)
-            session->code = CURLE_OUT_OF_MEMORY;
-    }
-    char path[32];
-    snprintf(path, sizeof path, "/proc/self/fd/%d", session->key_file);
-    SET(SSH_PRIVATE_KEYFILE, path);
-    session->has_key = true;
 }
 
 void ccurl_session_set(struct ccurl_session *session, enum ccurl_text part, const char *text)
@@ -64,9 +46,7 @@ void ccurl_session_set(struct ccurl_session *session, enum ccurl_text part, cons
     case CCURL_HEADER: session->headers = libcurl.slist_append(session->headers, text); break;
     case CCURL_COMMAND: session->commands = libcurl.slist_append(session->commands, text); break;
     case CCURL_USER: SET(USERNAME, text); break;
-    case CCURL_PASSWORD: SET(PASSWORD, text); session->has_password = true; break;
-    case CCURL_PRIVATE_KEY: set_private_key(session, text); break;
-    case CCURL_PASSPHRASE: SET(KEYPASSWD, text); break;
+    case CCURL_PASSWORD: SET(PASSWORD, text); break;
     /* The system's folder of certificates stays trusted. */
     case CCURL_AUTHORITIES: SET(CAINFO_BLOB, &blob); break;
     }
@@ -82,7 +62,11 @@ static size_t note_reply(char *bytes, size_t size, size_t count, void *data)
 {
     struct ccurl_session *session = data;
     size_t length = size * count;
-    if (length > 3 && (bytes[0] == '4' || bytes[0] == '5') && bytes[3] == ' ')
+    /* vsftpd reports a folder that it may not read as a success. */
+    static const char unreadable[] = "226 Transfer done (but failed to open directory)";
+    bool is_unreadable = length >= strlen(unreadable) && !memcmp(bytes, unreadable, strlen(unreadable));
+    session->is_refused |= is_unreadable;
+    if (is_unreadable || (length > 3 && (bytes[0] == '4' || bytes[0] == '5') && bytes[3] == ' '))
         snprintf(session->refusal, sizeof session->refusal, "%.*s", (int) length, bytes);
     return length;
 }
@@ -108,13 +92,6 @@ static int progress(void *data, curl_off_t to_receive, curl_off_t received, curl
 {
     const struct ccurl_request *request = ((struct ccurl_session *) data)->request;
     return !request->goes_on(request->context);
-}
-
-static int check_key(CURL *handle, const struct curl_khkey *known, const struct curl_khkey *found,
-                     enum curl_khmatch match, void *data)
-{
-    const struct ccurl_request *request = ((struct ccurl_session *) data)->request;
-    return request->trusts(request->context, found->key, found->len) ? CURLKHSTAT_FINE : CURLKHSTAT_REJECT;
 }
 
 static int close_on_exec(void *data, curl_socket_t socket, curlsocktype purpose)
@@ -145,12 +122,6 @@ static void configure(struct ccurl_session *session, const struct ccurl_request 
     SET(FTP_SKIP_PASV_IP, 1L);
     SET(FTP_FILEMETHOD, (long) CURLFTPMETHOD_NOCWD);
     SET(HTTPAUTH, request->uses_digest ? CURLAUTH_DIGEST : CURLAUTH_BASIC);
-    /* The key is checked only if there is a file of known hosts. The agent and the runner's own keys are not used. */
-    SET(SSH_KNOWNHOSTS, "/dev/null");
-    SET(SSH_KEYFUNCTION, check_key);
-    SET(SSH_KEYDATA, session);
-    SET(SSH_AUTH_TYPES, (long) ((session->has_key ? CURLSSH_AUTH_PUBLICKEY : 0)
-                                | (session->has_password ? CURLSSH_AUTH_PASSWORD | CURLSSH_AUTH_KEYBOARD : 0)));
 
     SET(HTTPHEADER, session->headers);
     SET(QUOTE, session->commands);
@@ -185,7 +156,7 @@ static enum ccurl_outcome outcome(CURLcode code)
     case CURLE_USE_SSL_FAILED: return CCURL_NO_TLS;
     case CURLE_REMOTE_DISK_FULL: return CCURL_DISK_FULL;
     case CURLE_QUOTE_ERROR: case CURLE_REMOTE_ACCESS_DENIED: case CURLE_UPLOAD_FAILED: case CURLE_FTP_COULDNT_RETR_FILE:
-    case CURLE_FTP_COULDNT_USE_REST: case CURLE_REMOTE_FILE_EXISTS: case CURLE_SSH:
+    case CURLE_FTP_COULDNT_USE_REST: case CURLE_REMOTE_FILE_EXISTS:
         return CCURL_REFUSED;
     case CURLE_UNSUPPORTED_PROTOCOL: case CURLE_UNKNOWN_OPTION: case CURLE_NOT_BUILT_IN: return CCURL_UNSUPPORTED;
     default: return CCURL_NETWORK;
@@ -196,8 +167,11 @@ struct ccurl_response ccurl_session_perform(struct ccurl_session *session, const
 {
     session->request = request;
     session->offset = session->error[0] = session->refusal[0] = 0;
+    session->is_refused = false;
     configure(session, request);
     CURLcode code = session->code ? session->code : libcurl.easy_perform(session->handle);
+    if (!code && session->is_refused)
+        code = CURLE_REMOTE_ACCESS_DENIED;
     if (code && !session->error[0])
         snprintf(session->error, sizeof session->error, "%s", libcurl.easy_strerror(code));
     long status = 0;
@@ -210,7 +184,6 @@ struct ccurl_response ccurl_session_perform(struct ccurl_session *session, const
     libcurl.slist_free_all(session->headers);
     libcurl.slist_free_all(session->commands);
     session->headers = session->commands = NULL;
-    session->has_password = session->has_key = false;
     session->code = CURLE_OK;
     return (struct ccurl_response){outcome(code), status, size, modified, session->error, session->refusal};
 }

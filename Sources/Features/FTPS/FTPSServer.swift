@@ -13,6 +13,8 @@ package struct FTPSSettings: Sendable {
     let publicAddress: String?
     let tls: ServerTLS
     let idleTimeout: TimeAmount
+    /// Whether an upload counts as complete if its connection is closed without TLS's closing alert.
+    let allowsMissingCloseNotify: Bool
     let sessionLimit: Int
     let sessionsPerAddress: Int
 
@@ -24,10 +26,12 @@ package struct FTPSSettings: Sendable {
         publicAddress: String?,
         tls: ServerTLS,
         idleSeconds: Int,
+        allowsMissingCloseNotify: Bool,
         limits: HTTPAPIConfiguration.Limits
     ) {
         (self.host, self.port, self.passivePorts, self.publicAddress) = (host, port, passivePorts, publicAddress)
         (self.tls, idleTimeout) = (tls, .seconds(Int64(idleSeconds)))
+        self.allowsMissingCloseNotify = allowsMissingCloseNotify
         sessionLimit = min(1_000, limits.connectionCount)
         sessionsPerAddress = min(100, limits.connectionsPerAddress)
     }
@@ -43,6 +47,7 @@ package struct FTPSSettings: Sendable {
 package final class FTPSServer: Service {
     private let settings: FTPSSettings
     private let backend: Backend
+    private let uploads = RecentUploads()
     /// By the client's network.
     private let sessions = Mutex<(all: Int, byAddress: [String: Int])>((0, [:]))
 
@@ -83,7 +88,7 @@ package final class FTPSServer: Service {
             return
         }
         await withTaskCancellationOrGracefulShutdownHandler {
-            await FTPSession(control, settings, backend).run()
+            await FTPSession(control, settings, backend, uploads).run()
         } onCancelOrGracefulShutdown: {
             control.interrupt(.shutdown)
         }

@@ -59,6 +59,7 @@ extension FTPSession {
         let upload = try await share.beginUpload(to: path, options)
         let link = try await connect(isUnique ? "FILE: \(name)" : "Send the file")
         try await upload.receive(from: DataReader(link, stallTimeout: settings.stallTimeout))
+        uploads.add(path, by: share.subject, in: self)
     }
 
     private func list(_ command: FTPCommand, _ share: Share, _ connect: Connect) async throws {
@@ -86,11 +87,16 @@ extension FTPSession {
             if buffer.readableBytes > 0 { try await link.send(buffer, within: limit) }
         }
         if entry.isFolder { try await share.list(entry, write) } else { try await write([entry]) }
+        if entry.isFolder, !share.showsFiles(of: entry) {
+            for path in uploads.paths(in: entry.path, by: share.subject) {
+                if let own = try await share.entry(at: path) { try await write([own]) }
+            }
+        }
         await link.finish(within: limit)
     }
 }
 
-/// The content of an upload. It ends regularly only with TLS's closing alert.
+/// The content of an upload. It throws unless its connection ends regularly.
 private final class DataReader: ByteSource {
     private let link: Link
     private let stallTimeout: TimeAmount

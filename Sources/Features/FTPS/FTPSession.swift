@@ -13,6 +13,7 @@ final class FTPSession {
 
     let control: Link
     let settings: FTPSSettings
+    let uploads: RecentUploads
     var folder = SharePath.root
     var facts = Listing.Fact.allCases
     /// What RNFR has named, for the next command only.
@@ -27,13 +28,16 @@ final class FTPSession {
     private var failedLogins = 0
     private var login: ShareSession?
 
-    init(_ control: Link, _ settings: FTPSSettings, _ backend: Backend) {
-        (self.control, self.settings, self.backend) = (control, settings, backend)
+    init(_ control: Link, _ settings: FTPSSettings, _ backend: Backend, _ uploads: RecentUploads) {
+        (self.control, self.settings, self.backend, self.uploads) = (control, settings, backend, uploads)
     }
 
     /// Returns when the connection is to be closed.
     func run() async {
-        defer { passive = nil }
+        defer {
+            passive = nil
+            uploads.forget(self)
+        }
         let loginDeadline = NIODeadline.now() + settings.connectTimeout
         do {
             try await send(Reply(220, "Thalweg is ready. Start with AUTH TLS"))

@@ -25,11 +25,15 @@ final class Link: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     static let lineBytes = 4_096
+    /// A client that crashes closes its control connection too, which must get the time to interrupt the upload.
+    private static let crashWait = TimeAmount.milliseconds(500)
 
     let channel: any Channel
     /// Called on the event loop when the client sends ABOR, or the connection ends.
     private var onInterrupt: (@Sendable () -> Void)?
     private let role: Role
+    private let allowsMissingCloseNotify: Bool
+    private var isAwaitingCrash = false
     private var queue = CircularBuffer<ByteBuffer>()
     private var queuedBytes = 0
     private var unfinishedLine = ByteBuffer()
@@ -40,8 +44,8 @@ final class Link: ChannelDuplexHandler, @unchecked Sendable {
     private var waiter: (() -> Bool)?
 
     /// Must be called on the event loop.
-    init(_ channel: any Channel, _ role: Role) throws {
-        (self.channel, self.role) = (channel, role)
+    init(_ channel: any Channel, _ role: Role, allowsMissingCloseNotify: Bool = false) throws {
+        (self.channel, self.role, self.allowsMissingCloseNotify) = (channel, role, allowsMissingCloseNotify)
         try channel.pipeline.syncOperations.addHandler(self)
     }
 
@@ -184,9 +188,14 @@ final class Link: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        settle(.failure(.broken))
+        if allowsMissingCloseNotify, isSecure, case NIOSSLError.uncleanShutdown = error {
+            isAwaitingCrash = true
+            channel.eventLoop.scheduleTask(in: Self.crashWait) { self.settle(.success(())) }
+        } else {
+            settle(.failure(.broken))
+        }
         context.close(promise: nil)
     }
 
-    func channelInactive(context: ChannelHandlerContext) { settle(.failure(.broken)) }
+    func channelInactive(context: ChannelHandlerContext) { if !isAwaitingCrash { settle(.failure(.broken)) } }
 }

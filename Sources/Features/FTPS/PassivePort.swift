@@ -74,7 +74,7 @@ final class PassivePort: @unchecked Sendable {
             address == control.channel.remoteAddress?.ipAddress
         else { throw Link.Failure.aborted }
         try channel.pipeline.syncOperations.addHandler(settings.tls.makeHandler())
-        let link = try Link(channel, .data)
+        let link = try Link(channel, .data, allowsMissingCloseNotify: settings.allowsMissingCloseNotify)
         self.link = link
         connected.succeed(link)
     }

@@ -7,6 +7,9 @@ import Records
 import StateMachine
 
 extension Share {
+    /// Whether `list` shows the files of a folder to the caller.
+    package func showsFiles(of folder: ShareEntry) -> Bool { folder.object.map { allows(.readObject, at: $0) } ?? true }
+
     /// Lists a folder in batches, so that one of any size takes little memory. Objects whose names are no valid paths
     /// are left out.
     package func list(_ folder: ShareEntry, withProperties: Bool = false, _ take: ([ShareEntry]) async throws -> Void)

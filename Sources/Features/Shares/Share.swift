@@ -22,6 +22,9 @@ package struct Share: Sendable {
     /// - Parameter call: admitted to `need`.
     package init(_ call: Call) { self.call = call }
 
+    /// Who is calling; nil on a node without logins.
+    package var subject: String? { call.access?.subject }
+
     // MARK: Names
 
     /// The tenant of collections without `@TENANT`: the default one, unless the caller has only one other.

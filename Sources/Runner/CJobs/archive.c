@@ -14,7 +14,7 @@
     DO(read_support_format_zip) DO(read_support_format_tar) DO(read_support_filter_gzip) DO(read_open_fd) \
     DO(read_next_header) DO(read_data) DO(entry_new) DO(entry_free) DO(entry_set_pathname) DO(entry_set_size) \
     DO(entry_set_mode) DO(entry_set_mtime) DO(entry_pathname) DO(entry_filetype) DO(entry_hardlink) \
-    DO(write_set_options)
+    DO(write_set_options) DO(write_set_passphrase) DO(read_add_passphrase)
 
 #define DECLARE(name) static __typeof__(&archive_##name) a_##name;
 FUNCTIONS(DECLARE)
@@ -58,7 +58,8 @@ static struct cjobs_archive *opened(struct archive *archive, bool is_open)
     return is_open ? (struct cjobs_archive *) archive : NULL;
 }
 
-struct cjobs_archive *cjobs_archive_create(int file, enum cjobs_format format)
+struct cjobs_archive *cjobs_archive_create(int file, enum cjobs_format format, const char *encryption,
+                                           const char *password)
 {
     struct archive *archive = a_write_new();
     bool is_zip = format == CJOBS_ZIP || format == CJOBS_ZIP32;
@@ -66,6 +67,8 @@ struct cjobs_archive *cjobs_archive_create(int file, enum cjobs_format format)
         && (is_zip ? a_write_set_format_zip : a_write_set_format_pax_restricted)(archive) == ARCHIVE_OK
         && (format != CJOBS_ZIP32 || a_write_set_options(archive, "zip:!zip64") == ARCHIVE_OK)
         && (format != CJOBS_TAR_GZIP || a_write_add_filter_gzip(archive) == ARCHIVE_OK)
+        && (!password || (a_write_set_options(archive, encryption) == ARCHIVE_OK
+                          && a_write_set_passphrase(archive, password) == ARCHIVE_OK))
         && a_write_open_fd(archive, file) == ARCHIVE_OK);
 }
 
@@ -94,11 +97,12 @@ bool cjobs_archive_finish(struct cjobs_archive *archive)
     return a_write_close(ARCHIVE) == ARCHIVE_OK;
 }
 
-struct cjobs_archive *cjobs_archive_open(int file)
+struct cjobs_archive *cjobs_archive_open(int file, const char *password)
 {
     struct archive *archive = a_read_new();
     return opened(archive, archive && a_read_support_format_zip(archive) == ARCHIVE_OK
         && a_read_support_format_tar(archive) == ARCHIVE_OK && a_read_support_filter_gzip(archive) == ARCHIVE_OK
+        && (!password || a_read_add_passphrase(archive, password) == ARCHIVE_OK)
         && a_read_open_fd(archive, file, 1 << 16) == ARCHIVE_OK);
 }
 

@@ -1,17 +1,15 @@
 import CCurl
 import Foundation
-import Hashing
 import JobKit
 
-/// Sends requests to one server through libcurl, over one connection. Requests block.
-/// It may move between threads, but only one uses it at a time.
-final class CurlSession: @unchecked Sendable {
+/// Sends the requests of FTPS and WebDAV through libcurl.
+final class CurlSession: RemoteSession, @unchecked Sendable {
     struct Request {
         var url: String
         var method: String?
         var headers: [String] = []
         var body: String?
-        /// Commands of FTP or SFTP. The failure of one that begins with `*` is ignored.
+        /// Commands of FTP. The failure of one that begins with `*` is ignored.
         var commands: [String] = []
         var hasContent = true
         var upload: FileSource?
@@ -23,29 +21,19 @@ final class CurlSession: @unchecked Sendable {
         let modified: Int64?
     }
 
-    typealias Receiver = (UnsafeRawBufferPointer) throws -> Void
-
-    /// How long a server may send and accept nothing.
-    static let silenceSeconds = 120
-    static let listingBytes = 32 << 20
-
-    let server: RemoteServer
     /// The last status of HTTP or FTP, also after a failure.
     private(set) var status = 0
     private let handle: OpaquePointer
-    private let attempt: Attempt
     private let authorities: String
-    /// Until then, requests go on although the attempt has been stopped.
-    private var graceEnd: Int64?
 
-    init(_ server: RemoteServer, _ context: JobContext) throws {
-        try AllowedHosts(context.allowances.hosts).check(host: server.host, port: server.port)
+    override init(_ server: RemoteServer, _ context: JobContext) throws {
         let trusted = try context.allowances.authorities.map { try String(contentsOfFile: $0, encoding: .utf8) }
         authorities = (trusted + [server.settings["ca"]].compactMap { $0 }).joined(separator: "\n")
         guard let handle = ccurl_session_open() else {
             throw JobFailure.unsupported("libcurl is not installed on this runner. Install the package libcurl4")
         }
-        (self.server, self.handle, attempt) = (server, handle, context.attempt)
+        self.handle = handle
+        try super.init(server, context)
         if let user = server.settings["user"], let password = server.secrets["password"] {
             attempt.hide(Data("\(user):\(password)".utf8).base64EncodedString())
         }
@@ -57,13 +45,6 @@ final class CurlSession: @unchecked Sendable {
         Thread.detachNewThread { ccurl_session_close(handle) }
     }
 
-    /// Runs `body` for at most five seconds, even if the attempt has been stopped, and ignores its failure.
-    func cleanUp(_ body: () throws -> Void) {
-        graceEnd = Attempt.now + 5_000
-        try? body()
-        graceEnd = nil
-    }
-
     /// - Parameter purpose: completes "cannot …" in a failure.
     @discardableResult
     func send(_ request: Request, to purpose: String, receive: Receiver = { _ in }) throws -> Response {
@@ -71,12 +52,11 @@ final class CurlSession: @unchecked Sendable {
     }
 
     private func perform(_ request: Request, _ purpose: String, receive: @escaping Receiver) throws -> Response {
-        let exchange = Exchange(attempt, graceEnd: graceEnd, server.hostKeys, upload: request.upload, receive: receive)
-        try exchange.check()
+        try check()
+        let exchange = Exchange(self, upload: request.upload, receive: receive)
         let parts: [(ccurl_text, String?)] = [
             (CCURL_URL, request.url), (CCURL_METHOD, request.method), (CCURL_BODY, request.body),
             (CCURL_USER, server.settings["user"]), (CCURL_PASSWORD, server.secrets["password"]),
-            (CCURL_PRIVATE_KEY, server.secrets["privateKey"]), (CCURL_PASSPHRASE, server.secrets["passphrase"]),
             (CCURL_AUTHORITIES, authorities.isEmpty ? nil : authorities),
         ]
         for case (let part, let text?) in parts { ccurl_session_set(handle, part, text) }
@@ -89,7 +69,6 @@ final class CurlSession: @unchecked Sendable {
         let response = withExtendedLifetime(exchange) { ccurl_session_perform(handle, &native) }
         status = response.status
         if let error = exchange.error { throw error }
-        if let fingerprint = exchange.refusedKey { throw unknownKey(fingerprint) }
         guard response.outcome == CCURL_DONE else { throw failure(response, purpose) }
         return Response(
             status: response.status,
@@ -102,31 +81,15 @@ final class CurlSession: @unchecked Sendable {
     func listing(_ request: Request, to purpose: String) throws -> [UInt8] {
         var bytes: [UInt8] = []
         try send(request, to: purpose) { piece in
-            guard bytes.count + piece.count <= Self.listingBytes else {
-                throw JobFailure.tooLarge("cannot \(purpose): the listing exceeds 32 MiB. Move old files away")
-            }
+            try checkListing(bytes: bytes.count + piece.count, purpose)
             bytes += piece
         }
         return bytes
     }
 
-    func failure(_ code: String, _ purpose: String, _ reason: String, isFinal: Bool = false) -> JobFailure {
-        JobFailure(code, "cannot \(purpose) on \(server.host): \(reason)", isFinal: isFinal)
-    }
-
-    private func unknownKey(_ fingerprint: String) -> JobFailure {
-        let problem = server.hostKeys.isEmpty ? "is unknown" : "differs from the connection's 'hostKey'"
-        return JobFailure(
-            "UNTRUSTED",
-            "The host key of \(server.host) \(problem). Its fingerprint is \(fingerprint). If the server's operator "
-                + "confirms that, save the connection with --setting hostKey=\(fingerprint)",
-            isFinal: true
-        )
-    }
-
     private func failure(_ response: ccurl_response, _ purpose: String) -> JobFailure {
         let refusal = String(cString: response.refusal).trimmingCharacters(in: .whitespacesAndNewlines)
-        let isRefusal = response.status >= 400 && !refusal.isEmpty
+        let isRefusal = (response.status >= 400 || response.status == 226) && !refusal.isEmpty
         let reason = isRefusal ? "the server replied \(quoted(refusal))" : String(cString: response.error)
         switch response.outcome {
         case CCURL_NOT_FOUND: return failure("NOT_FOUND", purpose, "there is no such file or folder")
@@ -150,22 +113,12 @@ final class CurlSession: @unchecked Sendable {
 /// What libcurl calls back during one request.
 private final class Exchange {
     private(set) var error: (any Error)?
-    private(set) var refusedKey: String?
-    private let attempt: Attempt
-    private let graceEnd: Int64?
-    private let hostKeys: [String]
+    private let session: CurlSession
     private let upload: FileSource?
     private let receive: CurlSession.Receiver
 
-    init(
-        _ attempt: Attempt,
-        graceEnd: Int64?,
-        _ hostKeys: [String],
-        upload: FileSource?,
-        receive: @escaping CurlSession.Receiver
-    ) {
-        (self.attempt, self.graceEnd, self.hostKeys) = (attempt, graceEnd, hostKeys)
-        (self.upload, self.receive) = (upload, receive)
+    init(_ session: CurlSession, upload: FileSource?, receive: @escaping CurlSession.Receiver) {
+        (self.session, self.upload, self.receive) = (session, upload, receive)
     }
 
     /// Valid while this object lives.
@@ -175,8 +128,7 @@ private final class Exchange {
         request.receive = { context, bytes, count in
             Exchange.run(context) { try $0.receive(UnsafeRawBufferPointer(start: bytes, count: count)) } != nil
         }
-        request.goes_on = { context in Exchange.run(context) { try $0.check() } != nil }
-        request.trusts = { context, key, count in Exchange.run(context) { $0.trusts(key, count) } == true }
+        request.goes_on = { context in Exchange.run(context) { try $0.session.check() } != nil }
         guard let upload else { return request }
         request.upload_bytes = Int64(upload.size)
         request.supply = { context, bytes, count, offset in
@@ -198,26 +150,29 @@ private final class Exchange {
         }
     }
 
-    func check() throws {
-        guard let graceEnd else { return try attempt.check() }
-        if Attempt.now > graceEnd { throw JobFailure.stopped }
-    }
-
     private func supply(_ buffer: UnsafeMutableRawBufferPointer, from offset: Int) throws -> Int {
         guard let upload else { return 0 }
-        let piece = try upload.piece(at: offset, limit: buffer.count, attempt)
+        let piece = try session.piece(of: upload, at: offset, limit: buffer.count)
         piece.withUnsafeBytes { buffer.copyMemory(from: $0) }
-        if upload.size > 16 * FileSource.pieceBytes {
-            attempt.progress("\((offset + piece.count) * 100 / upload.size)% of \(upload.path)")
-        }
         return piece.count
     }
+}
 
-    private func trusts(_ key: UnsafePointer<CChar>?, _ count: Int) -> Bool {
-        guard let key else { return false }
-        let bytes = count > 0 ? Data(bytes: key, count: count) : Data(base64Encoded: String(cString: key)) ?? Data()
-        let fingerprint = "SHA256:\(Data(Digest.of(Array(bytes))).base64EncodedString().prefix { $0 != "=" })"
-        if !hostKeys.contains(fingerprint) { refusedKey = fingerprint }
-        return refusedKey == nil
+/// A protocol that libcurl speaks.
+protocol CurlClient: RemoteClient where Session == CurlSession {
+    func url(of path: RemotePath) -> String
+    /// Throws if the last transfer was refused in a way that libcurl does not count as a failure.
+    func checkStatus(_ purpose: String) throws
+}
+
+extension CurlClient {
+    func read(_ path: RemotePath, to purpose: String, receive: RemoteSession.Receiver) throws {
+        try session.send(.init(url: url(of: path)), to: purpose, receive: receive)
+        try checkStatus(purpose)
+    }
+
+    func write(_ source: FileSource, at path: RemotePath, to purpose: String) throws {
+        try session.send(.init(url: url(of: path), upload: source), to: purpose)
+        try checkStatus(purpose)
     }
 }

@@ -1,7 +1,7 @@
 import CCurl
 import JobKit
 
-/// Reads the folder listings of FTP and SFTP. Only regular files are kept.
+/// Reads the folder listings of FTP. Only regular files are kept.
 enum Listing {
     private typealias Line = ArraySlice<UInt8>
 
@@ -10,8 +10,14 @@ enum Listing {
     static func size(_ text: String) -> Int? { Int(text).flatMap { $0 < 0 ? nil : $0 } }
 
     /// MLSD (RFC 3659): `type=file;size=2;modify=20260131120000; a.txt`.
-    static func machine(_ bytes: [UInt8]) -> [RemoteFile] {
-        lines(bytes).compactMap { line in
+    ///
+    /// - Throws: if no line has a type.
+    static func machine(_ bytes: [UInt8]) throws -> [RemoteFile] {
+        let lines = lines(bytes)
+        if let line = lines.first, !lines.contains(where: { text($0).lowercased().firstRange(of: "type=") != nil }) {
+            throw unknownFormat(line)
+        }
+        return lines.compactMap { line in
             guard let gap = line.firstIndex(of: space) else { return nil }
             var (file, isFile) = (RemoteFile(name: text(line[(gap + 1)...])), false)
             for fact in text(line[..<gap]).lowercased().split(separator: ";") {
@@ -33,10 +39,19 @@ enum Listing {
     static func long(_ bytes: [UInt8]) throws -> [RemoteFile] {
         let lines = lines(bytes).filter { !$0.starts(with: "total ".utf8) }
         let entries = lines.compactMap { unix($0) ?? windows($0) }
-        if entries.isEmpty, let line = lines.first {
-            throw JobFailure.badContent("The server lists files in an unknown format: \(quoted(text(line)))")
-        }
+        if entries.isEmpty, let line = lines.first { throw unknownFormat(line) }
         return entries.filter(\.isFile).map(\.file)
+    }
+
+    /// Whether a listing in the style of `ls -l` has one entry, of this name.
+    static func isOnly(_ name: String, _ bytes: [UInt8]) -> Bool {
+        let lines = lines(bytes)
+        guard lines.count == 1, let found = unix(lines[0])?.file.name else { return false }
+        return found == name || found.hasPrefix(name + " -> ")
+    }
+
+    private static func unknownFormat(_ line: Line) -> JobFailure {
+        .badContent("The server lists files in an unknown format: \(quoted(text(line)))")
     }
 
     /// `-rw-r--r-- 1 ada staff 2 Jan 31 12:00 a.txt`. Owners may have spaces or be missing, so it looks for the date.

@@ -15,55 +15,52 @@ struct RemoteFile: Sendable, Equatable {
     /// Whether a path can name it.
     var isUsable: Bool { RemotePath.names(in: name) == [name] && !name.unicodeScalars.contains("\u{FFFD}") }
 
-    /// Hidden files match only a pattern that begins with a dot.
-    func matches(_ pattern: String) -> Bool { fnmatch(pattern, name, FNM_PERIOD) == 0 }
+    var unusableFailure: JobFailure {
+        .badContent("The name \(quoted(name)) is not UTF-8 or not a valid name. Rename the file on the server")
+    }
+
+    /// Hidden files match only a pattern that begins with a dot. In a name that is not UTF-8, the unreadable bytes may
+    /// be any of the pattern's characters beyond ASCII.
+    func matches(_ pattern: String) -> Bool {
+        let isUnreadable = name.unicodeScalars.contains("\u{FFFD}")
+        let pattern = isUnreadable ? String(pattern.map { $0.isASCII ? $0 : "*" }) : pattern
+        return fnmatch(pattern, name, FNM_PERIOD) == 0
+    }
 }
 
 /// The operations of one protocol. All of them block.
 protocol RemoteClient: Sendable {
-    var session: CurlSession { get }
+    associatedtype Session: RemoteSession
 
-    func url(of path: RemotePath) -> String
+    var session: Session { get }
+
     /// The regular files of a folder, in any order.
     func list(_ folder: RemotePath) throws -> [RemoteFile]
     /// Nil if there is no such file.
     func file(at path: RemotePath) throws -> RemoteFile?
+    /// - Parameter purpose: completes "cannot …" in a failure.
+    func read(_ path: RemotePath, to purpose: String, receive: RemoteSession.Receiver) throws
+    func write(_ source: FileSource, at path: RemotePath, to purpose: String) throws
     /// Makes the folder and its parents if they are missing. A refusal may show only when the folder is used.
     func makeFolder(_ folder: RemotePath) throws
     /// Whether an existing target is replaced is up to the server, unless the protocol can say so.
     func rename(_ path: RemotePath, to target: RemotePath, replacing: Bool) throws
     func delete(_ path: RemotePath) throws
-    /// Throws if the last transfer was refused in a way that libcurl does not count as a failure.
-    func checkStatus(_ purpose: String) throws
 }
 
 extension RemoteServer {
     /// Checks that the runner allows the host. The first request logs in.
     func connect(_ context: JobContext) throws -> any RemoteClient {
-        let session = try CurlSession(self, context)
         switch kind {
-        case .sftp: return SFTPClient(session: session)
-        case .ftps: return FTPSClient(session: session)
-        case .webdav: return WebDAVClient(session: session)
+        case .sftp: return SFTPClient(session: try SFTPSession(self, context))
+        case .ftps: return FTPSClient(session: try CurlSession(self, context), context: context)
+        case .webdav: return WebDAVClient(session: try CurlSession(self, context))
         }
     }
 }
 
 extension RemoteClient {
     var server: RemoteServer { session.server }
-
-    func checkStatus(_ purpose: String) {}
-
-    func file(at path: RemotePath) throws -> RemoteFile? {
-        do {
-            let found = try session.send(.init(url: url(of: path), hasContent: false), to: "read \(quoted(path.text))")
-            // libcurl reports an SFTP file of no bytes as one of unknown size.
-            let size = found.size ?? (server.kind == .sftp ? 0 : nil)
-            return RemoteFile(name: path.name, size: size, modified: found.modified)
-        } catch let failure as JobFailure where failure.code == "NOT_FOUND" {
-            return nil
-        }
-    }
 
     /// A listed file with its exact time, if the server tells it; nil if it is gone.
     func completing(_ listed: RemoteFile, in folder: RemotePath) throws -> RemoteFile? {
@@ -73,7 +70,7 @@ extension RemoteClient {
                 RemoteFile(name: listed.name, size: $0.size ?? listed.size, modified: $0.modified, tag: listed.tag)
             }
         } catch let failure as JobFailure where failure.code == "FILE" {
-            // libcurl opens a file to ask for its time, which the user may not be allowed to do.
+            // The user may not be allowed to ask for that.
             return listed
         }
     }
@@ -98,7 +95,7 @@ extension RemoteClient {
         }
         try check(size: before.size ?? 0)
         var (count, pending) = (0, [UInt8]())
-        try session.send(.init(url: url(of: path)), to: purpose) { piece in
+        try read(path, to: purpose) { piece in
             pending += piece
             count += piece.count
             guard pending.count >= FileSource.pieceBytes else { return }
@@ -109,7 +106,6 @@ extension RemoteClient {
                 attempt.progress("\(count * 100 / size)% of \(path.text)")
             }
         }
-        try checkStatus(purpose)
         try take(pending)
         // Some servers produce a file only when it is fetched, and some remove it afterwards.
         guard [count, 0, nil].contains(before.size), try file(at: path) ?? before == before else {
@@ -122,8 +118,7 @@ extension RemoteClient {
         do {
             try rename(path, to: target, replacing: true)
         } catch let failure as JobFailure where failure.code == "FILE" && server.kind != .webdav {
-            // SFTP cannot tell a folder from a file except by listing it.
-            guard try file(at: target) != nil, server.kind != .sftp || (try? list(target)) == nil else { throw failure }
+            guard try file(at: target) != nil else { throw failure }
             // The old file is kept until the new one is in place.
             let old = target.parent.hidden("old", of: attempt.jobKey, attempt.number)
             try rename(target, to: old, replacing: false)

@@ -5,8 +5,8 @@ import ProcessKit
 package enum SFTPConnection: ConnectionType {
     package static let name = "sftp"
     package static let summary = """
-        the settings url, user and hostKey (the server's SHA256 fingerprint), and the secret password or privateKey \
-        (with passphrase).
+        the settings url, user, hostKey (the server's SHA256 fingerprint) and temporaryName, and the secret password \
+        or privateKey (with passphrase).
         """
 
     package static func problem(settings: JSONObject, secrets: JSONObject) -> String? {
@@ -32,7 +32,8 @@ package enum SFTPConnection: ConnectionType {
 
 package enum FTPSConnection: ConnectionType {
     package static let name = "ftps"
-    package static let summary = "the settings url, user, tls (explicit or implicit) and ca, and the secret password."
+    package static let summary =
+        "the settings url, user, tls (explicit or implicit), ca and temporaryName, and the secret password."
 
     package static func problem(settings: JSONObject, secrets: JSONObject) -> String? {
         RemoteServer.problem(.ftps, settings, secrets, known: (["url", "user", "tls", "ca"], ["password"])) { server in
@@ -50,7 +51,8 @@ package enum FTPSConnection: ConnectionType {
 
 package enum WebDAVConnection: ConnectionType {
     package static let name = "webdav"
-    package static let summary = "the settings url, user, auth (basic or digest) and ca, and the secret password."
+    package static let summary =
+        "the settings url, user, auth (basic or digest), ca and temporaryName, and the secret password."
 
     package static func problem(settings: JSONObject, secrets: JSONObject) -> String? {
         RemoteServer.problem(.webdav, settings, secrets, known: (["url", "user", "auth", "ca"], ["password"])) {
@@ -73,7 +75,8 @@ extension RemoteServer {
         known: (settings: [String], secrets: [String]),
         own: (RemoteServer) -> String?
     ) -> String? {
-        for (noun, given, names) in [("setting", settings, known.settings), ("secret", secrets, known.secrets)] {
+        let allSettings = known.settings + ["temporaryName"]
+        for (noun, given, names) in [("setting", settings, allSettings), ("secret", secrets, known.secrets)] {
             guard let other = given.keys.first(where: { !names.contains($0) }) else { continue }
             return "The type \(kind.rawValue) has no \(noun) '\(other)'. Use only \(names.joined(separator: ", "))"
         }
@@ -89,7 +92,7 @@ extension RemoteServer {
             if server.settings["ca"]?.firstRange(of: "-----BEGIN CERTIFICATE-----") == nil, settings["ca"] != nil {
                 return "The setting 'ca' has no certificate. Give the content of a PEM file, not its path"
             }
-            return own(server)
+            return TemporaryName.problem(server.settings["temporaryName"]) ?? own(server)
         } catch {
             return error.text
         }

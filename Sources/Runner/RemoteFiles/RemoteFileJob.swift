@@ -54,9 +54,7 @@ package struct RemoteFileJob {
         guard listed.count <= Self.listLimit else {
             throw JobFailure.tooLarge("More than \(Self.listLimit) files in \(quoted(folder.text)) match the pattern")
         }
-        if let other = listed.first(where: { !$0.isUsable }) {
-            throw JobFailure.badContent("The name \(quoted(other.name)) is not UTF-8 or not a valid name. Rename it")
-        }
+        if let other = listed.first(where: { !$0.isUsable }) { throw other.unusableFailure }
         let files = try listed.compactMap { try client.completing($0, in: folder) }.map { file in
             JSONValue(members: [
                 "path": .string(folder.child(file.name).text), "bytes": file.size.map(JSONValue.count) ?? .null,
@@ -81,34 +79,86 @@ package struct RemoteFileJob {
         let (wanted, source) = (try filePath("to"), try context.files.source(with.required("path")))
         try client.makeFolder(wanted.parent)
         // This also fences an earlier attempt that was only frozen: it has nothing left to rename.
-        try sweep("part", in: wanted.parent)
+        try sweep { try temporaryPaths(for: wanted, attempt: $0) }
         let (target, isDone) = try place(for: wanted) { try hasContent(of: source, $0, at: $1) }
         if isDone { return Self.result(target.text, bytes: source.size) }
-        let own = wanted.parent.hidden("part", of: attempt.jobKey, attempt.number)
-        let purpose = "write \(quoted(target.text))"
+        guard let own = try writeAside(source, for: target) else {
+            try writeInPlace(source, at: target)
+            return Self.result(target.text, bytes: source.size)
+        }
+        // Somebody may have taken the name during the transfer.
+        let final = try removing(own) { try place(for: wanted) { _, _ in false }.path }
         do {
-            try client.session.send(.init(url: client.url(of: own), upload: source), to: purpose)
-            try client.checkStatus(purpose)
-            try source.checkUnchanged()
-            // An account that may only write cannot see the size.
-            if let size = (try? client.file(at: own))?.size, size != source.size {
-                throw client.session.failure("FILE", purpose, "the server stored \(size) of \(source.size) bytes")
+            try removing(own) { try rename(own, to: final) }
+        } catch let failure as JobFailure where failure.code == "FILE" {
+            let advice = "If the server forbids renaming, set the connection's 'temporaryName' to none"
+            throw JobFailure(failure.code, "\(failure.text). \(advice)")
+        }
+        return Self.result(final.text, bytes: source.size)
+    }
+
+    private func temporaryPaths(for target: RemotePath, attempt number: Int) throws -> [RemotePath] {
+        try TemporaryName.paths(for: target, on: client.server, jobKey: attempt.jobKey, attempt: number)
+    }
+
+    /// Writes the file under the first temporary name that the server accepts; nil if the connection uses none.
+    private func writeAside(_ source: FileSource, for target: RemotePath) throws -> RemotePath? {
+        var refusal: JobFailure?
+        for path in try temporaryPaths(for: target, attempt: attempt.number) {
+            do {
+                if path.parent != target.parent { try client.makeFolder(path.parent) }
+                try removing(path) { try write(source, at: path, for: target) }
+                return path
+            } catch let failure as JobFailure where failure.code == "FILE" {
+                let advice = "If it refuses the name \(quoted(path.name)), set the connection's 'temporaryName'"
+                refusal = refusal ?? JobFailure(failure.code, "\(failure.text). \(advice)")
             }
-            // Somebody may have taken the name during the transfer.
-            let final = try place(for: wanted) { _, _ in false }.path
-            try rename(own, to: final)
-            return Self.result(final.text, bytes: source.size)
+        }
+        if let refusal { throw refusal }
+        return nil
+    }
+
+    private func writeInPlace(_ source: FileSource, at target: RemotePath) throws {
+        var isNew = false
+        do { isNew = try client.file(at: target) == nil } catch let failure as JobFailure where failure.code == "FILE" {
+        }
+        // A failure may have left an existing file untouched, so only a new one is removed.
+        guard isNew else { return try write(source, at: target, for: target) }
+        try removing(target) { try write(source, at: target, for: target) }
+    }
+
+    private func write(_ source: FileSource, at path: RemotePath, for target: RemotePath) throws {
+        let purpose = "write \(quoted(target.text))"
+        try client.write(source, at: path, to: purpose)
+        try source.checkUnchanged()
+        // An account that may only write cannot see the size.
+        if let size = (try? client.file(at: path))?.size, size != source.size {
+            throw client.session.failure("FILE", purpose, "the server stored \(size) of \(source.size) bytes")
+        }
+    }
+
+    /// Deletes an unfinished file if `body` fails.
+    private func removing<Value>(_ path: RemotePath, _ body: () throws -> Value) throws -> Value {
+        do {
+            return try body()
         } catch let failure as JobFailure where !["LOGIN", "UNTRUSTED"].contains(failure.code) {
-            client.session.cleanUp { try client.delete(own) }
+            client.session.cleanUp { try deleteFile(path) }
             throw failure
         }
     }
 
+    /// WebDAV would also delete a folder that has the name, so this looks first.
+    private func deleteFile(_ path: RemotePath) throws {
+        if try client.server.kind != .webdav || client.file(at: path) != nil { try client.delete(path) }
+    }
+
     /// Removes what earlier attempts have left.
-    private func sweep(_ ending: String, in folder: RemotePath) throws {
-        for number in max(1, attempt.number - Self.sweptAttempts)..<max(1, attempt.number) {
+    ///
+    /// - Parameter paths: those that the attempt with a number may have used.
+    private func sweep(_ paths: (Int) throws -> [RemotePath]) throws {
+        for path in try (max(1, attempt.number - Self.sweptAttempts)..<max(1, attempt.number)).flatMap(paths) {
             do {
-                try client.delete(folder.hidden(ending, of: attempt.jobKey, number))
+                try deleteFile(path)
             } catch let failure as JobFailure where ["FILE", "NOT_FOUND"].contains(failure.code) {}
         }
     }
@@ -141,7 +191,7 @@ package struct RemoteFileJob {
     private func rename(_ path: RemotePath, to target: RemotePath) throws {
         guard overwrite == .replace else { return try client.rename(path, to: target, replacing: false) }
         try client.replace(target, with: path, attempt)
-        client.session.cleanUp { try sweep("old", in: target.parent) }
+        client.session.cleanUp { try sweep { [target.parent.hidden("old", of: attempt.jobKey, $0)] } }
     }
 
     private func move() throws -> JSONValue {

@@ -39,6 +39,8 @@ package struct RemoteFileWatcher: TriggerWatcher {
     private var marks: Set<String>
     /// Since when the files of marks have been missing.
     private var absences: [String: Int64] = [:]
+    /// Since when a file has had a name that cannot be used.
+    private var unusableSince: Int64?
 
     package static func watch(_ watch: Watch) async throws {
         var watcher = try RemoteFileWatcher(watch)
@@ -71,7 +73,8 @@ package struct RemoteFileWatcher: TriggerWatcher {
     /// - Returns: whether a file is waiting to become stable.
     private mutating func poll() async throws -> Bool {
         let now = Attempt.now
-        sightings = try await onOwnThread { [self] in try look() }
+        let unusable: RemoteFile?
+        (sightings, unusable) = try await onOwnThread { [self] in try look() }
         let present = sightings.values.map { (sighting: $0, mark: Self.mark($0.file)) }
         forgetMarks(otherThan: present.map(\.mark), now: now)
         let waiting = present.filter { moveTo != nil || !marks.contains($0.mark) }.map(\.sighting)
@@ -88,6 +91,13 @@ package struct RemoteFileWatcher: TriggerWatcher {
         }
         try await watch.save(cursor: marks.isEmpty ? .null : .string(marks.sorted().joined()))
         if let failure { throw failure }
+        unusableSince = unusable == nil ? nil : unusableSince ?? now
+        if let unusable, let unusableSince {
+            // A failure restarts the watcher, so the other files first get the polls that they need to become stable.
+            let patience = 2 * stableMilliseconds + 60_000
+            guard stable.count < waiting.count, now - unusableSince < patience else { throw unusable.unusableFailure }
+            return true
+        }
         // A file that has failed before is tried again only once it is stable, so nothing is known until then.
         if !stable.isEmpty || waiting.isEmpty { watch.markHealthy() }
         return stable.count < waiting.count
@@ -103,11 +113,14 @@ package struct RemoteFileWatcher: TriggerWatcher {
     }
 
     /// Blocks.
-    private func look() throws -> [String: Sighting] {
-        let files = try client.list(folder).filter { file in
-            file.isUsable && file.matches(pattern) && !file.name.hasPrefix(".")
+    ///
+    /// - Returns: the matching files by name, and one that cannot be fetched because of its name.
+    private func look() throws -> ([String: Sighting], RemoteFile?) {
+        let matching = try client.list(folder).filter { file in
+            file.matches(pattern) && !file.name.hasPrefix(".")
                 && !Self.unfinished.contains(where: file.name.lowercased().hasSuffix)
         }
+        let files = matching.filter(\.isUsable)
         guard files.count <= Self.fileLimit || moveTo != nil else {
             throw JobFailure.tooLarge(
                 "More than \(Self.fileLimit) files in \(quoted(folder.text)) match. Remove old ones, or set 'moveTo'"
@@ -128,7 +141,7 @@ package struct RemoteFileWatcher: TriggerWatcher {
             sighting.isListingEnough = asked - sighting.listedSince > 61_000
             found[listed.name] = sighting
         }
-        return found
+        return (found, matching.first { !$0.isUsable })
     }
 
     private mutating func take(_ file: RemoteFile) async throws {

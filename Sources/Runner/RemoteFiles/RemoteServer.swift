@@ -22,7 +22,7 @@ struct RemoteServer: Sendable {
     /// In lower case; an IPv6 address is in brackets.
     let host: String
     let port: Int
-    /// The start of every URL that libcurl gets.
+    /// The start of every URL.
     let origin: String
     /// The folder in the URL, which no path leaves; nil if the URL has none.
     private let folder: RemotePath?
@@ -100,6 +100,8 @@ struct RemotePath: Sendable, Equatable {
     var name: String { names.last ?? "" }
     var isBase: Bool { names.count == baseCount }
     var parent: RemotePath { RemotePath(names: names.dropLast(), isAbsolute: isAbsolute, baseCount: baseCount) }
+
+    var folderFailure: JobFailure { .invalid("\(quoted(text)) is a folder. Name a file") }
 
     func child(_ name: String) -> RemotePath {
         RemotePath(names: names + [name], isAbsolute: isAbsolute, baseCount: baseCount)

@@ -3,7 +3,7 @@ import Foundation
 import JobKit
 import XMLReading
 
-struct WebDAVClient: RemoteClient {
+struct WebDAVClient: CurlClient {
     private static let question = """
         <?xml version="1.0" encoding="utf-8"?><propfind xmlns="DAV:"><prop>\
         <resourcetype/><getcontentlength/><getlastmodified/><getetag/></prop></propfind>
@@ -24,7 +24,7 @@ struct WebDAVClient: RemoteClient {
     /// Every deletion and replacement asks this first, because on a folder they would remove all that is in it.
     func file(at path: RemotePath) throws -> RemoteFile? {
         guard let entry = try entries(at: path, depth: 0, to: "read \(quoted(path.text))")?.first else { return nil }
-        guard !entry.isFolder else { throw JobFailure.invalid("\(quoted(path.text)) is a folder. Name a file") }
+        guard !entry.isFolder else { throw path.folderFailure }
         return entry.file
     }
 
@@ -94,7 +94,11 @@ struct WebDAVClient: RemoteClient {
                 case let groups = document.children(of: response, "propstat"), !groups.isEmpty
             else { return nil }
             let last = AllowedFolders.names(in: href.trimmingCharacters(in: .whitespacesAndNewlines)).last ?? ""
-            file = RemoteFile(name: last.removingPercentEncoding ?? "\u{FFFD}")
+            // A name that is not UTF-8 keeps its readable part, so that patterns and messages can use it.
+            let readable = last.replacing(/%[89A-Fa-f][0-9A-Fa-f]/, with: "\u{FFFD}")
+            file = RemoteFile(
+                name: last.removingPercentEncoding ?? readable.removingPercentEncoding ?? readable + "\u{FFFD}"
+            )
             let lists = groups.flatMap { document.children(of: $0, "prop") }
             // Properties that a file does not have are listed too, but empty.
             for property in lists.flatMap({ document[$0].children }) {

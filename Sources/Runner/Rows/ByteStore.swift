@@ -64,6 +64,7 @@ final class ByteStore {
 }
 
 extension UInt8 {
+    static var tab: UInt8 { 9 }
     static var lineFeed: UInt8 { 10 }
     static var carriageReturn: UInt8 { 13 }
     static var space: UInt8 { 32 }

@@ -9,7 +9,7 @@ package final class RowDecision {
     private let model: DecisionModel
     private let id: String
     /// The columns that a result becomes when there is no `map`.
-    private let columns: [String]
+    let columns: [String]
     private let results = Row()
     /// For rows of the last layout: which of their cells no result replaces, and the layout with the results.
     private var joined: (input: Layout, kept: [Int], output: Layout)?

@@ -75,6 +75,14 @@ package final class RowFlow {
         return position
     }
 
+    /// The names that written rows would have had, for a result without any. Call it after the last row.
+    ///
+    /// - Parameter known: those of the source, if it is no file.
+    package func columns(ofSource known: [String]?) -> [String] {
+        let given = source.table?.layout?.names ?? source.format.columns?.map(\.name)
+        return rules.columns(for: known ?? given ?? input.layout.names)
+    }
+
     /// Reads one row, and hands over what the rules make of it, if anything. `take` may throw a `RowFault`.
     ///
     /// - Returns: false after the last row.

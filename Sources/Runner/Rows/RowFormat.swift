@@ -8,7 +8,7 @@ package struct RowFormat {
         case csv, xlsx, json, jsonl, xml, fixed
 
         init?(path: String) {
-            let suffix = path.split(separator: ".").last?.lowercased() ?? ""
+            let suffix = ContentWriter.contentName(path).split(separator: ".").last?.lowercased() ?? ""
             self.init(rawValue: ["tsv": "csv", "xlsm": "xlsx", "ndjson": "jsonl"][suffix] ?? suffix)
         }
     }
@@ -51,6 +51,12 @@ package struct RowFormat {
     package static let readingArguments =
         commonArguments + [
             JobArgument("skipRows", .integer(0...10_000), "For `csv` and `xlsx`: how many rows to ignore at the top."),
+            JobArgument(
+                "allowEmpty",
+                .boolean,
+                "Gives no rows, instead of an error, if a file has content but no rows where they are looked for.",
+                default: .bool(false)
+            ),
             JobArgument("trim", .boolean, "Removes blanks around text values.", default: .bool(false)),
         ]
 
@@ -78,11 +84,6 @@ package struct RowFormat {
             ),
         ]
 
-    /// Gives a table these columns unless it names its own, so that it has a header even without rows.
-    package mutating func suggest(columns names: [String]) {
-        if columns == nil, kind == .csv || kind == .xlsx { columns = names.map { Column(name: $0) } }
-    }
-
     private static let columnMembers = [
         JobArgument("name", .text, "The field.").required,
         JobArgument("width", .integer(1...10_000), "In characters.").required,
@@ -99,6 +100,9 @@ package struct RowFormat {
     var sheet: JSONValue?
     var skippedRows: Int?
     var trims = false
+    var allowsEmpty = false
+    /// For a file that is named `.tsv`.
+    var prefersTabs = false
     var lineEnd = "\n"
     var root = "rows"
     var hasDecimalComma = false
@@ -119,6 +123,8 @@ package struct RowFormat {
             throw with.mismatch("format", expected: "csv, xlsx, json, jsonl, xml or fixed")
         }
         self.kind = kind
+        prefersTabs = path.map(ContentWriter.contentName)?.lowercased().hasSuffix(".tsv") == true
+        allowsEmpty = try with.flag("allowEmpty")
         if let text = try with.text("delimiter")?.utf8 {
             guard text.count == 1, !"\"\r\n".utf8.contains(where: text.contains) else {
                 throw with.mismatch("delimiter", expected: "one ASCII character")

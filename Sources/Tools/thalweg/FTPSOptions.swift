@@ -18,6 +18,11 @@ struct FTPSOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Close FTPS connections that are idle for this long.", valueName: "seconds"))
     var ftpsIdleTimeout = 300
 
+    @Flag(
+        help: "Accept FTPS uploads that end without TLS's closing alert. A cut-off file may then pass for a whole one."
+    )
+    var ftpsAllowMissingCloseNotify = false
+
     func validate() throws {
         guard (1...65_535).contains(ftpsPort ?? 1) else {
             throw ValidationError("--ftps-port must be between 1 and 65535.")
@@ -57,6 +62,7 @@ struct FTPSOptions: ParsableArguments {
             publicAddress: ftpsPublicAddress,
             tls: tls,
             idleSeconds: ftpsIdleTimeout,
+            allowsMissingCloseNotify: ftpsAllowMissingCloseNotify,
             limits: api.limits
         )
     }

@@ -18,8 +18,7 @@ struct ccurl_session;
 
 /* What a request is made of. Headers and commands add up. */
 enum ccurl_text {
-    CCURL_URL, CCURL_METHOD, CCURL_BODY, CCURL_HEADER, CCURL_COMMAND, CCURL_USER, CCURL_PASSWORD, CCURL_PRIVATE_KEY,
-    CCURL_PASSPHRASE, CCURL_AUTHORITIES
+    CCURL_URL, CCURL_METHOD, CCURL_BODY, CCURL_HEADER, CCURL_COMMAND, CCURL_USER, CCURL_PASSWORD, CCURL_AUTHORITIES
 };
 
 struct ccurl_request {
@@ -34,8 +33,6 @@ struct ccurl_request {
     bool (*receive)(void *context, const char *bytes, size_t count);
     ptrdiff_t (*supply)(void *context, char *bytes, size_t count, int64_t offset);
     bool (*goes_on)(void *context);
-    /* Gets an SSH server's key before the login; in base 64 if `count` is 0. */
-    bool (*trusts)(void *context, const char *key, size_t count);
 };
 
 enum ccurl_outcome {

@@ -85,13 +85,16 @@ enum cjobs_entry { CJOBS_FAILED, CJOBS_END, CJOBS_FILE, CJOBS_FOLDER, CJOBS_OTHE
 bool cjobs_archive_load(void);
 const char *cjobs_archive_error(struct cjobs_archive *archive, int *number);
 
-struct cjobs_archive *cjobs_archive_create(int file, enum cjobs_format format);
+/* `encryption` is an option of libarchive. It and the password are both null, or neither is. */
+struct cjobs_archive *cjobs_archive_create(int file, enum cjobs_format format, const char *encryption,
+                                           const char *password);
 /* A negative size is unknown. */
 bool cjobs_archive_begin(struct cjobs_archive *archive, const char *name, int64_t size, int64_t modified);
 bool cjobs_archive_write(struct cjobs_archive *archive, const void *bytes, size_t count);
 bool cjobs_archive_finish(struct cjobs_archive *archive);
 
-struct cjobs_archive *cjobs_archive_open(int file);
+/* The password may be null. */
+struct cjobs_archive *cjobs_archive_open(int file, const char *password);
 enum cjobs_entry cjobs_archive_next(struct cjobs_archive *archive, const char **name);
 ssize_t cjobs_archive_read(struct cjobs_archive *archive, void *bytes, size_t count);
 

@@ -24,17 +24,21 @@ package final class Archive {
     private let file: Descriptor
     private var isZip = false
 
-    package init(reading source: FileSource) throws {
+    package init(reading source: FileSource, password: String? = nil) throws {
         try Self.loadLibrary()
         var magic: [UInt8] = [0, 0]
         isZip = pread(source.file.number, &magic, 2, 0) == 2 && magic == Array("PK".utf8)
-        guard lseek(source.file.number, 0, SEEK_SET) == 0, let handle = cjobs_archive_open(source.file.number) else {
+        guard lseek(source.file.number, 0, SEEK_SET) == 0, let handle = cjobs_archive_open(source.file.number, password)
+        else {
             throw JobFailure.badContent("Expected a zip or tar archive at \(quoted(source.path))")
         }
         (self.handle, file) = (handle, source.file)
     }
 
-    package init(writing draft: FileDraft, as format: Format) throws {
+    /// - Parameter encryption: for zip, with the method `aes256` or `zipcrypto`.
+    package init(writing draft: FileDraft, as format: Format, encryption: (method: String, password: String)? = nil)
+        throws
+    {
         try Self.loadLibrary()
         let code =
             switch format {
@@ -43,7 +47,8 @@ package final class Archive {
             case .tarGzip: CJOBS_TAR_GZIP
             case .workbook: CJOBS_ZIP32
             }
-        guard let handle = cjobs_archive_create(draft.file.number, code) else {
+        let option = encryption.map { "zip:encryption=" + ($0.method == "zipcrypto" ? "zipcrypt" : $0.method) }
+        guard let handle = cjobs_archive_create(draft.file.number, code, option, encryption?.password) else {
             throw JobFailure.file("write", draft.target.path)
         }
         (self.handle, file) = (handle, draft.file)
@@ -63,6 +68,9 @@ package final class Archive {
         guard !isDone else { return }
         var number: Int32 = 0
         let text = String(cString: cjobs_archive_error(handle, &number))
+        if text.lowercased().firstRange(of: "passphrase") != nil {
+            throw JobFailure.badContent("The archive's password is missing or wrong. Set 'password' or 'connection'")
+        }
         throw [ENOSPC, EDQUOT, EIO].contains(number) ? JobFailure.file("use", "the archive", number) : .badContent(text)
     }
 

@@ -1,6 +1,7 @@
 import Glibc
 import JSON
 import JobKit
+import Rows
 
 /// The actions `archive` and `extract`.
 extension FileJob {
@@ -15,12 +16,12 @@ extension FileJob {
             (".zip", .zip), (".tar", .tar), (".tar.gz", .tarGzip), (".tgz", .tarGzip),
         ]
         guard let format = formats.first(where: { target.name.hasSuffix($0.0) })?.1 else {
-            throw JobFailure.invalid("Expected a name that ends in .zip, .tar, .tar.gz or .tgz for 'with.to'")
+            return try compress(into: draft)
         }
-        let archive = try Archive(writing: draft, as: format)
-        var count = 0
+        let archive = try Archive(writing: draft, as: format, encryption: encryption(isZip: format == .zip))
+        var (count, entries) = (0, EntryNames(attempt))
         func write(_ file: FileSource, as name: String) throws {
-            try archive.begin(name, size: file.size, modified: file.facts.st_mtim.tv_sec)
+            try archive.begin(entries.claim(name), size: file.size, modified: file.facts.st_mtim.tv_sec)
             try file.forEachPiece(attempt, archive.write)
             count += 1
         }
@@ -51,7 +52,16 @@ extension FileJob {
         let limit = try with.requiredInteger("maxMegabytes") << 20
         let (source, to) = (try self.source(), try with.required("to"))
         let folder = try isObject("to") ? nil : place("to", isTarget: true)
-        let archive = try Archive(reading: source)
+        func draft(_ names: [String]) throws -> FileDraft {
+            try folder.map { try FileDraft(for: $0.descend(names, isTarget: true), attempt) }
+                ?? files.target(to + (to.hasSuffix("/") ? "" : "/") + names.joined(separator: "/"))
+        }
+        if try isOneCompressedFile(source) {
+            let size = try decompress(source, into: draft([ContentWriter.contentName(source.name)]), limit: limit)
+            return Self.result(folder?.path ?? to, bytes: size, ["files": .count(1)])
+        }
+        let archive = try Archive(reading: source, password: password())
+        var entries = EntryNames(attempt)
         var (count, total) = (0, 0)
         var buffer = [UInt8](repeating: 0, count: FileSource.pieceBytes)
         for _ in 0..<Self.entryLimit {
@@ -65,20 +75,80 @@ extension FileJob {
             }
             guard entry.kind == .file, !names.isEmpty else { continue }
             guard names.count - 1 <= Self.depthLimit else { throw Self.tooManyEntries }
-            let draft =
-                try folder.map { try FileDraft(for: $0.descend(names, isTarget: true), attempt) }
-                ?? files.target(to + (to.hasSuffix("/") ? "" : "/") + names.joined(separator: "/"))
+            let file = try draft(AllowedFolders.names(in: entries.claim(names.joined(separator: "/"))))
             while case let size = try archive.read(into: &buffer, count: FileSource.pieceBytes), size != 0 {
                 try attempt.check()
                 total += size
-                guard total <= limit else { throw JobFailure.tooLarge("the archive holds more than 'maxMegabytes'") }
-                try draft.write(Array(buffer[..<size]))
+                guard total <= limit else { throw Self.tooManyBytes }
+                try file.write(Array(buffer[..<size]))
             }
-            _ = try draft.commit(overwrite)
+            _ = try file.commit(overwrite)
             count += 1
         }
         throw Self.tooManyEntries
     }
+
+    // MARK: Passwords
+
+    private func password() throws -> String? {
+        guard with["connection"] != nil else {
+            let password = try with.scalar("password")
+            guard password != "" else {
+                throw JobFailure.invalid("'with.password' is empty. Give one, or leave it out")
+            }
+            return password
+        }
+        guard with["password"] == nil else { throw JobFailure.invalid("Give 'password' or 'connection', not both") }
+        guard let password = attempt.connection?.secrets["password"], !password.isEmpty else {
+            throw JobFailure("CONNECTION", "The connection has no secret 'password'. Add it", isFinal: true)
+        }
+        return password
+    }
+
+    private func encryption(isZip: Bool) throws -> (method: String, password: String)? {
+        guard let password = try password() else {
+            guard with["encryption"] == nil else { throw JobFailure.invalid("'with.encryption' needs a password") }
+            return nil
+        }
+        guard isZip else { throw JobFailure.invalid("Only a zip archive can have a password. End 'with.to' in .zip") }
+        return (try with.word("encryption"), password)
+    }
+
+    // MARK: Single files with gzip
+
+    private func compress(into draft: FileDraft) throws -> JSONValue {
+        guard ContentWriter.isCompressed(draft.target.name) else {
+            throw JobFailure.invalid("'with.to' must end in .zip, .tar, .tar.gz, .tgz or .gz")
+        }
+        _ = try encryption(isZip: false)
+        let paths = try with.texts("paths") ?? [with.required("path")]
+        guard paths.count == 1 else { throw JobFailure.invalid("A .gz file holds one file. Use .tar.gz for several") }
+        let writer = try ContentWriter(draft)
+        try files.source(paths[0]).forEachPiece(attempt) { try writer.write($0) }
+        try writer.write([], isLast: true)
+        return try commit(draft, ["files": .count(1)])
+    }
+
+    private func isOneCompressedFile(_ source: FileSource) throws -> Bool {
+        let (name, content) = (source.name.lowercased(), try FileContent(of: source, attempt))
+        guard content.isCompressed, name.count > 3, name.hasSuffix(".gz"), !name.hasSuffix(".tar.gz") else {
+            return false
+        }
+        return try !content.next(of: source, limit: 512, attempt).dropFirst(257).starts(with: "ustar".utf8)
+    }
+
+    private func decompress(_ source: FileSource, into draft: FileDraft, limit: Int) throws -> Int {
+        let content = try FileContent(of: source, attempt)
+        var total = 0
+        while case let piece = try content.next(of: source, attempt), !piece.isEmpty {
+            total += piece.count
+            guard total <= limit else { throw Self.tooManyBytes }
+            try draft.write(piece)
+        }
+        return try draft.commit(overwrite).size
+    }
+
+    private static var tooManyBytes: JobFailure { .tooLarge("the archive holds more than 'maxMegabytes'") }
 
     private static var tooManyEntries: JobFailure {
         .tooLarge("Expected at most \(entryLimit) files in \(depthLimit) levels of folders, but got more")

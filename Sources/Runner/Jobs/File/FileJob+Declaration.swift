@@ -21,13 +21,27 @@ extension FileJob: BuiltInJob {
             ).required.alsoInternally("rows", "files"),
             JobArgument("connection", .connection, "A connection of the type `sftp`, `ftps` or `webdav`.")
                 .only(for: "list", "download", "upload", "move", "delete"),
+            JobArgument("connection", .connection, "A connection whose secret `password` is that of the zip archive.")
+                .only(for: "archive", "extract"),
+            JobArgument(
+                "password",
+                .scalar,
+                "The password of the zip archive. It is stored with the run, unlike a connection's."
+            )
+            .only(for: "archive", "extract"),
+            JobArgument(
+                "encryption",
+                .words(["aes256", "zipcrypto"]),
+                "With a password. `zipcrypto` is weak, but more programs can open it.",
+                default: .string("aes256")
+            ).only(for: "archive"),
             JobArgument("path", .text, "The file, object or folder.").written(as: .path).oneOf("source"),
             JobArgument("paths", .list(.scalar), "Several files or folders.").oneOf("source").only(for: "archive")
                 .written(as: .path),
             JobArgument(
                 "to",
                 .text,
-                "The target. An archive's name ends in `.zip`, `.tar`, `.tar.gz` or `.tgz`; `extract` takes a folder."
+                "The target. An archive ends in `.zip`, `.tar`, `.tar.gz`, `.tgz` or `.gz`; `extract` takes a folder."
             ).written(as: .path).only(for: "copy", "move", "archive", "extract", "download", "upload"),
             JobArgument("content", .any, "A string as is, anything else as JSON.").only(for: "write"),
             JobArgument(
@@ -84,7 +98,9 @@ extension FileJob: BuiltInJob {
 
     static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
         try await onOwnThread {
-            if try with["connection"] != nil || ["download", "upload"].contains(with.word("action")) {
+            let action = try with.word("action")
+            let isRemote = with["connection"] != nil && !["archive", "extract"].contains(action)
+            if isRemote || ["download", "upload"].contains(action) {
                 return try RemoteFileJob(with, context).run()
             }
             return try FileJob(with, context.files, context.attempt).run(

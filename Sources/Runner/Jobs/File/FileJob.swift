@@ -62,15 +62,17 @@ struct FileJob {
     private func read() throws -> JSONValue {
         let format = try with.word("format")
         let file = try source()
-        guard file.size <= JobLimits.resultBytes else {
-            throw JobFailure.tooLarge("\(quoted(file.path)) is larger than 2 MiB; use the job 'transform' for it")
-        }
+        let tooLarge = JobFailure.tooLarge("\(quoted(file.path)) is larger than 2 MiB; use the job 'transform' for it")
+        guard file.size <= JobLimits.resultBytes else { throw tooLarge }
         var bytes: [UInt8] = []
         if format == "base64" {
             try file.forEachPiece(attempt) { bytes += $0 }
         } else {
             let input = try TextInput(file, encoding: with.text("encoding"), attempt)
-            while let piece = try input.next() { bytes += piece }
+            while let piece = try input.next() {
+                bytes += piece
+                guard bytes.count <= JobLimits.resultBytes else { throw tooLarge }
+            }
         }
         let content: JSONValue =
             switch format {
@@ -84,7 +86,8 @@ struct FileJob {
 
     private func write() throws -> JSONValue {
         guard var bytes = with["content"]?.contentBytes else { throw with.mismatch("content", expected: "a value") }
-        if try with.word("format") == "text" {
+        let isText = try with.word("format") == "text"
+        if isText {
             bytes = try TextConverter(with.text("encoding"), isReading: false).convert(bytes, isLast: true)
         } else if let data = Data(base64Encoded: Data(bytes)) {
             bytes = Array(data)
@@ -92,7 +95,7 @@ struct FileJob {
             throw JobFailure.badContent("Expected base 64 for 'with.content', but got something else")
         }
         let draft = try files.target(with.required("path"))
-        try draft.write(bytes)
+        try isText ? ContentWriter(draft).write(bytes, isLast: true) : draft.write(bytes)
         return try commit(draft)
     }
 

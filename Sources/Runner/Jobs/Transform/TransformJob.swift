@@ -60,10 +60,11 @@ struct TransformJob {
             (end, flow) = (sent.position, sent)
         } else {
             let written = try openFlow()
-            let target = try openTarget(to, for: written.source)
+            let target = try openTarget(to)
             while try written.next(target.add) {}
-            result = try target.finish(overwrite)
-            if written.source.reader is QueryReader, let rows = result["rows"] {
+            let query = written.source.reader as? QueryReader
+            result = try target.finish(overwrite) { written.columns(ofSource: query?.columns) }
+            if query != nil, let rows = result["rows"] {
                 result.set("rows", rows.keepingDigits)
             }
             (end, flow) = (written.position, written)
@@ -122,14 +123,10 @@ struct TransformJob {
         return try RowSource(files.source(from.required("file")), format, rules.schema, attempt)
     }
 
-    private func openTarget(_ to: JobArguments?, for source: RowSource) throws -> RowTarget {
+    private func openTarget(_ to: JobArguments?) throws -> RowTarget {
         guard let to else { return RowTarget() }
         let path = try to.text("file")
-        var format = try RowFormat(to, path: path)
-        if let query = source.reader as? QueryReader, ["map", "decide", "schema"].allSatisfy({ with[$0] == nil }) {
-            format.suggest(columns: query.columns)
-        }
-        return try RowTarget(format, to: path.map { try files.target($0) })
+        return try RowTarget(RowFormat(to, path: path), to: path.map { try files.target($0) })
     }
 
     private func openRejects(for source: RowSource, beside to: JobArguments?) throws -> Rejects? {

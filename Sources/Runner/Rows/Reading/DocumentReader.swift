@@ -40,6 +40,10 @@ struct LineParser: DocumentParser {
     /// For columns of fixed widths.
     init(fixed columns: [RowFormat.Column]) {
         self.init { line in
+            // All lines but the first would pass for text behind the last column.
+            guard !line.dropLast().contains(.carriageReturn) else {
+                throw JobFailure.badContent("A line ends in a carriage return alone. Save the file with LF or CRLF")
+            }
             var (rest, object) = (String(decoding: line, as: UTF8.self).unicodeScalars[...], JSONObject())
             for column in columns {
                 var field = rest.prefix(column.width).drop { $0 == " " }

@@ -19,13 +19,17 @@ struct HeaderSearch {
     var isLenient: Bool { isGuessing || format.columns == nil && !wanted.isEmpty }
 
     /// Reads the first records that `skipRows` leaves. Empty ones are left out.
-    func sample(_ records: any RowReader, skipsFirst: Bool, into rows: inout [Row]) throws {
+    ///
+    /// - Returns: whether `skipRows` has skipped anything.
+    @discardableResult
+    func sample(_ records: any RowReader, skipsFirst: Bool, into rows: inout [Row]) throws -> Bool {
         let (row, skipped) = (Row(), (format.skippedRows ?? 0) + (skipsFirst ? 1 : 0))
-        var (size, isRejects, isAfterGap) = (0, false, false)
+        var (size, isRejects, isAfterGap, hasSkipped) = (0, false, false, false)
         while rows.count < Self.sampleRows, size < RowLimits.rowBytes, try records.read(into: row) {
             isRejects = isRejects || row.line == 1 && Rejects.isHeader(row)
             guard isRejects || row.line > skipped, !TableReader.isEmpty(row) else {
                 isAfterGap = true
+                hasSkipped = hasSkipped || !row.isBlank && !(skipsFirst && row.line == 1)
                 continue
             }
             let kept = Row()
@@ -36,6 +40,7 @@ struct HeaderSearch {
             rows.append(kept)
             size += row.bytes.count + 16 * row.count
         }
+        return hasSkipped
     }
 
     /// The position of the header; nil if there is none.
@@ -72,18 +77,32 @@ struct HeaderSearch {
         return isNames && !isFit && (isGuessing || candidate.followsEmptyRow || isBelowTitle) ? index : nil
     }
 
-    /// How well records that were split at one delimiter fit; higher is better, and the first number counts most.
-    func score(_ rows: [Row], isComma: Bool) -> (score: [Int], width: Int) {
+    /// How well records that were split at one delimiter form a table.
+    struct Fit {
+        /// How well the header, or the number of columns, agrees with the job's arguments.
+        var names = 0
+        /// Whether all records have the same number of fields, and more than one.
+        var isEven = false
+        /// Whether most have.
+        var isRegular = false
+        var width = 0
+
+        /// Higher is better, and the first number counts most.
+        var rank: [Int] { [names, isEven ? 1 : 0, isRegular ? 1 : 0, width] }
+    }
+
+    func fit(of rows: [Row]) -> Fit {
         let index = header(in: rows)
         let table = rows[(index ?? 0)...]
-        guard let first = table.first else { return ([0], 0) }
+        guard let first = table.first else { return Fit() }
         let alike = table.count { $0.count == first.count && $0.damage == nil }
         let isRegular = first.count > 1 && 2 * alike > table.count
-        let fit = format.columns.map { $0.count == first.count ? 1 : 0 } ?? (index == nil ? 0 : matches(first))
-        // A delimiter that splits every record evenly wins, and among those the comma, even with fewer columns.
-        let isEven = isRegular && alike == rows.count
-        let preferences = [isEven, isEven && isComma, isRegular].map { $0 ? 1 : 0 }
-        let isRejects = Rejects.isHeader(first)
-        return ([isRejects ? 1 : 0, fit] + preferences + [first.count], first.count)
+        let names = format.columns.map { $0.count == first.count ? 1 : 0 } ?? (index == nil ? 0 : matches(first))
+        return Fit(
+            names: Rejects.isHeader(first) ? .max : names,
+            isEven: isRegular && alike == rows.count,
+            isRegular: isRegular,
+            width: first.count
+        )
     }
 }

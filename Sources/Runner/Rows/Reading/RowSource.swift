@@ -13,6 +13,7 @@ package final class RowSource: @unchecked Sendable {
     private(set) var input: TextInput?
     private(set) var workbook: Workbook?
     private var size = 0
+    private var xmlFields: XMLFields?
 
     var table: TableReader? { reader as? TableReader }
 
@@ -40,6 +41,7 @@ package final class RowSource: @unchecked Sendable {
         let search = HeaderSearch(format, schema, isGuessing: isGuessing)
         if format.kind == .xlsx {
             try self.init(Workbook(file, sheet: format.sheet, attempt), search, schema)
+            if table?.layout == nil, format.sheet == nil, !format.allowsEmpty { try checkOtherSheets(file, attempt) }
         } else {
             try self.init(TextInput(file, encoding: format.encoding, attempt), search, schema)
             size = file.size
@@ -61,12 +63,28 @@ package final class RowSource: @unchecked Sendable {
             reader = try TableReader(CSVScanner(input, dialect), search, skipsFirst: dialect.hasDeclaration)
         case .json: reader = DocumentReader(JSONListParser(), input)
         case .jsonl: reader = DocumentReader(LineParser { try JobContent.json($0) }, input)
-        case .xml: reader = DocumentReader(try XMLRowParser(element: format.element), input)
+        case .xml:
+            let fields = XMLFields(schema)
+            (reader, xmlFields) = (DocumentReader(try XMLRowParser(format, fields), input), fields)
         case .fixed: reader = DocumentReader(LineParser(fixed: format.columns ?? []), input)
         case .xlsx: throw JobFailure.invalid("The format xlsx needs a 'file'")
         }
         (self.format, self.input) = (format, input)
         try check(schema)
+    }
+
+    /// An empty first sheet does not mean that a workbook has no rows.
+    private func checkOtherSheets(_ file: FileSource, _ attempt: Attempt) throws {
+        guard let workbook else { return }
+        for (index, name) in workbook.sheetNames.enumerated().prefix(100) where name != workbook.sheetName {
+            let sheet = try SheetReader(Workbook(file, sheet: .count(index + 1), attempt))
+            var rows: [Row] = []
+            try HeaderSearch(RowFormat(.xlsx), RowSchema()).sample(sheet, skipsFirst: false, into: &rows)
+            guard !rows.isEmpty else { continue }
+            throw JobFailure.badContent(
+                "The first sheet, \(quoted(workbook.sheetName)), is empty, but \(quoted(name)) is not. Set 'sheet'"
+            )
+        }
     }
 
     private func check(_ schema: RowSchema) throws {
@@ -111,7 +129,10 @@ package final class RowSource: @unchecked Sendable {
 
     /// For the log, once all rows have been read.
     package var closingNote: String? {
-        table?.totalsLine.map { "Line \($0) looks like a row of totals, but was read like any other row." }
+        if let names = xmlFields?.dropped, !names.isEmpty {
+            return "The attributes \(listed(names)) were left out. To keep one, add that name to the schema."
+        }
+        return table?.totalsLine.map { "Line \($0) looks like a row of totals, but was read like any other row." }
     }
 
     // MARK: Pages

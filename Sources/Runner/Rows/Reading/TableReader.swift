@@ -25,8 +25,13 @@ final class TableReader: RowReader {
     init(_ records: any RowReader, _ search: HeaderSearch, skipsFirst: Bool = false) throws {
         (self.records, isRagged) = (records, search.format.kind == .xlsx)
         var rows: [Row] = []
-        try search.sample(records, skipsFirst: skipsFirst, into: &rows)
-        guard !rows.isEmpty else { return }
+        let hasSkipped = try search.sample(records, skipsFirst: skipsFirst, into: &rows)
+        guard !rows.isEmpty else {
+            guard hasSkipped, search.format.hasHeader, !search.format.allowsEmpty else { return }
+            throw JobFailure.badContent(
+                "'skipRows' skips the whole file, so it has no header. Lower it, or set allowEmpty: true"
+            )
+        }
         let index = search.header(in: rows)
         let header = index.map { rows[$0] }
         sample = rows[(index.map { $0 + 1 } ?? 0)...]

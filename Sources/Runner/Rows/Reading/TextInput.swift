@@ -1,6 +1,6 @@
 package import JobKit
 
-/// The text of a file or a string, piece by piece, in UTF-8.
+/// The text of a file or a string, piece by piece, in UTF-8. A gzip file is decompressed.
 package final class TextInput {
     /// The file to read from. A reader that waits for a loop's next page holds none.
     var access: (file: FileSource, attempt: Attempt)?
@@ -10,6 +10,7 @@ package final class TextInput {
     private var isOver = false
     private let converter: TextConverter?
     private let content: [UInt8]
+    private let file: FileContent?
     private let pieceBytes: Int
     /// Pieces that `prefix` has read ahead.
     private var waiting: [[UInt8]] = []
@@ -19,12 +20,13 @@ package final class TextInput {
         converter = encoding.isCheckedUTF8 ? nil : try TextConverter(encoding.name, isReading: true)
         (content, pieceBytes) = ([], 64 << 10)
         access = (file, attempt)
-        offset = encoding.markBytes
+        self.file = try FileContent(of: file, attempt)
+        if encoding.markBytes > 0 { _ = try self.file?.next(of: file, limit: encoding.markBytes, attempt) }
     }
 
     /// - Parameter content: valid UTF-8.
     init(_ content: [UInt8], pieceBytes: Int = 64 << 10) {
-        (self.content, self.pieceBytes, encoding, converter) = (content, pieceBytes, .utf8, nil)
+        (self.content, self.pieceBytes, encoding, converter, file) = (content, pieceBytes, .utf8, nil, nil)
         offset = content.starts(with: TextEncoding.utf8Mark) ? TextEncoding.utf8Mark.count : 0
     }
 
@@ -47,12 +49,12 @@ package final class TextInput {
     private func read() throws -> [UInt8]? {
         guard !isOver else { return nil }
         let piece: [UInt8]
-        if let access {
-            piece = try access.file.piece(at: offset, limit: pieceBytes, access.attempt)
+        if let access, let file {
+            piece = try file.next(of: access.file, limit: pieceBytes, access.attempt)
         } else {
             piece = Array(content.dropFirst(offset).prefix(pieceBytes))
         }
-        (offset, isOver) = (offset + piece.count, piece.isEmpty)
+        (offset, isOver) = (file?.offset ?? offset + piece.count, piece.isEmpty)
         return try converter?.convert(piece, isLast: isOver) ?? piece
     }
 }
@@ -75,7 +77,7 @@ struct TextEncoding {
 
 extension TextEncoding {
     init(of file: FileSource, named: String?, _ attempt: Attempt) throws {
-        let start = try file.piece(at: 0, limit: 256, attempt)
+        let start = try FileContent(of: file, attempt).next(of: file, limit: 256, attempt)
         if let mark = Self.marks.first(where: { start.starts(with: $0.bytes) }) {
             self.init(name: mark.name, markBytes: mark.bytes.count)
         } else if let name = named ?? Self.unmarkedUTF16(start) {
@@ -124,10 +126,14 @@ private struct UTF8Census {
     private(set) var firstFault: Int?
 
     init(of file: FileSource, _ attempt: Attempt) throws {
-        var offset = 0
-        while faults < Self.faultLimit, case let piece = try file.piece(at: offset, attempt), !piece.isEmpty {
-            let isLast = piece.count < FileSource.pieceBytes
-            offset += piece.withUnsafeBufferPointer { count($0, at: offset, isLast: isLast) }
+        let content = try FileContent(of: file, attempt)
+        var (offset, rest, isLast) = (0, [UInt8](), false)
+        while faults < Self.faultLimit, !isLast {
+            let piece = try content.next(of: file, attempt)
+            let bytes = rest.isEmpty ? piece : rest + piece
+            isLast = piece.isEmpty
+            let judged = bytes.withUnsafeBufferPointer { count($0, at: offset, isLast: isLast) }
+            (offset, rest) = (offset + judged, Array(bytes[judged...]))
         }
     }
 

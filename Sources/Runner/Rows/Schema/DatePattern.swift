@@ -128,7 +128,7 @@ struct DatePattern {
             guard let date = FEELDate(year: year, month: month, day: day) else { return nil }
             moment.date = date
         }
-        if let hour {
+        if let hour = hour ?? (zone == nil ? nil : 0) {
             guard half == nil || (1...12).contains(hour) else { return nil }
             let full = half.map { hour % 12 + $0 } ?? hour
             moment.time = FEELTime(hour: full, minute: minute, second: second, nanosecond: nanosecond, zone: zone)

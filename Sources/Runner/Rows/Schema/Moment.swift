@@ -17,6 +17,12 @@ extension Moment {
             cursor = DateCursor(text)
             date = try cursor.date()
             if cursor.isAtEnd { return }
+            // XML Schema's dates: 2026-12-31Z and 2026-12-31+01:00.
+            var ahead = cursor
+            if [11, 15, 16].contains(text.count), text[4] == .minus, let zone = ahead.zone(), ahead.isAtEnd {
+                time = FEELTime(hour: 0, minute: 0, second: 0, nanosecond: 0, zone: zone)
+                return
+            }
             _ = cursor.skip(.comma)
             guard cursor.skip(UInt8(ascii: "T")) || cursor.skipSpaces(), let rest = cursor.wholeTime() else {
                 throw .malformed

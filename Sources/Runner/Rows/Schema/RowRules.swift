@@ -103,6 +103,24 @@ package final class RowRules {
         scope.variables = FEELContext(scope.variables.entries.map { ($0.key, $0.value) } + added)
     }
 
+    /// The names that rows with these columns get, as far as that is known without any row.
+    func columns(for input: [String]) -> [String] {
+        let layout = (try? schema.bind(Layout(input)).output) ?? Layout(input)
+        guard let mapping else {
+            let results = decision?.columns ?? []
+            return layout.names.filter { !results.contains($0) } + results
+        }
+        // FEEL tolerates nulls, so a row of them shows the names. It sees no variables, and so calls no plug-in.
+        let (blank, scope) = (Row(), Scope(FEELContext()))
+        blank.layout = layout
+        for _ in layout.names { blank.endCell(.null) }
+        scope.show(blank, original: layout, index: 0)
+        guard case .context(let context)? = try? mapping.evaluate(scope, environment: environment).value else {
+            return []
+        }
+        return context.entries.map(\.key)
+    }
+
     /// After a `RowFault`: throws if it was not the row's fault, because a function could not be called.
     package func checkFunctions() throws { try functions.check() }
 

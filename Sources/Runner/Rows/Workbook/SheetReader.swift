@@ -17,6 +17,7 @@ final class SheetReader: RowReader {
     private var hasFormula = false
     private var hasValue = false
     private var isInValue = false
+    private var hasInlineText = false
     private var richText = RichText()
     private let value = ByteStore()
 
@@ -25,7 +26,7 @@ final class SheetReader: RowReader {
         part.onOpen = { [unowned self] in try open($0, $1) }
         part.onClose = { [unowned self] in try close($0) }
         part.onText = { [unowned self] span in
-            if isInValue || richText.isInText { value.append(span) }
+            if isInValue || richText.isInText && hasInlineText { value.append(span) }
             guard value.count <= RowLimits.rowBytes else { throw RowLimits.tooLarge }
         }
     }
@@ -48,7 +49,11 @@ final class SheetReader: RowReader {
             let number = attributes["s"].flatMap { Int($0) } ?? 0
             style = workbook.styles.indices.contains(number) ? workbook.styles[number] : .number
             (type, hasFormula, hasValue, value.count) = (attributes["t"] ?? "n", false, false, 0)
-        case "v": (isInValue, hasValue) = (true, true)
+            hasInlineText = false
+        // Some programs write both `v` and `is`. The cell's type says which of them counts.
+        case "v" where type != "inlineStr" || !hasInlineText:
+            (isInValue, hasValue, hasInlineText, value.count) = (true, true, false, 0)
+        case "is" where type == "inlineStr" || !hasValue: (hasInlineText, value.count) = (true, 0)
         case "f": hasFormula = true
         case "row":
             line = attributes["r"].flatMap { Int32($0) }.map { Int($0) } ?? line + 1

@@ -5,18 +5,19 @@ package import JobKit
 package final class RowTarget {
     private let writer: RowWriter?
     private let draft: FileDraft?
+    private let content: ContentWriter?
     /// Nil for UTF-8.
     private let converter: TextConverter?
     private var rows: [JSONValue] = []
     private var size = 0
 
     /// Collects a list.
-    package init() { (writer, draft, converter) = (nil, nil, nil) }
+    package init() { (writer, draft, content, converter) = (nil, nil, nil, nil) }
 
     /// - Parameter draft: nil collects a text.
     package convenience init(_ format: RowFormat, to draft: FileDraft?) throws {
         var format = format
-        if draft?.target.name.lowercased().hasSuffix(".tsv") == true { format.delimiter = format.delimiter ?? 9 }
+        if format.prefersTabs { format.delimiter = format.delimiter ?? .tab }
         try self.init(format, to: draft, isForRejects: false)
     }
 
@@ -24,10 +25,14 @@ package final class RowTarget {
         var sheet: SheetWriter?
         if format.kind == .xlsx {
             guard let draft else { throw JobFailure.invalid("The format xlsx needs a 'file'") }
+            guard !ContentWriter.isCompressed(draft.target.name) else {
+                throw JobFailure.invalid("A workbook is compressed already. Leave out the ending .gz")
+            }
             sheet = try SheetWriter(draft, sheet: format.sheet?.scalarText ?? "Sheet1")
         }
         let isTextFile = draft != nil && sheet == nil
         (self.draft, writer) = (draft, RowWriter(format, sheet: sheet, isForRejects: isForRejects))
+        content = try draft.map { try ContentWriter($0) }
         converter = isTextFile && format.encoding != nil ? try TextConverter(format.encoding, isReading: false) : nil
         // iconv begins UTF-16 with a mark by itself.
         let isUTF8 = ["utf-8", "utf8"].contains(format.encoding?.lowercased() ?? "utf-8")
@@ -43,22 +48,23 @@ package final class RowTarget {
         }
         try writer.write(row)
         guard writer.out.count >= FileSource.pieceBytes else { return }
-        if let draft { return try flush(writer.out, to: draft, isLast: false) }
+        if draft != nil { return try flush(writer.out, isLast: false) }
         guard writer.out.count <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }
     }
 
-    private func flush(_ out: ByteStore, to draft: FileDraft, isLast: Bool) throws {
+    private func flush(_ out: ByteStore, isLast: Bool) throws {
         let bytes = Array(out.all)
         out.count = 0
-        try draft.write(converter?.convert(bytes, isLast: isLast) ?? bytes)
+        try content?.write(converter?.convert(bytes, isLast: isLast) ?? bytes, isLast: isLast)
     }
 
+    /// - Parameter columns: for the header of a table that has got no rows.
     /// - Returns: `rows`, `text`, or `path` and `bytes`.
-    package func finish(_ overwrite: Overwrite) throws -> JSONObject {
+    package func finish(_ overwrite: Overwrite, columns: () -> [String] = { [] }) throws -> JSONObject {
         var result = JSONObject()
-        try writer?.close()
+        try writer?.close(columns: columns)
         if let writer, let draft {
-            try flush(writer.out, to: draft, isLast: true)
+            try flush(writer.out, isLast: true)
             let (place, size) = try draft.commit(overwrite)
             result.set("path", .string(place.path))
             result.set("bytes", .count(size))

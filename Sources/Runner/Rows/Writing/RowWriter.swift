@@ -37,14 +37,16 @@ final class RowWriter {
             writeJSON(row)
             out.append(format.lineEnd)
         case .xml:
-            try writeXML(row.json, named: format.element)
+            try writeXML { try $0.write(row.json, named: format.element) }
             out.append(.lineFeed)
         case .csv, .xlsx: try writeRecord(row, cells: isForRejects ? Array(row.cells.indices) : cells, isHeader: false)
         case .fixed: try writeFixed(row)
         }
     }
 
-    func close() throws {
+    /// - Parameter columns: the header of a table without rows, unless the format names its own.
+    func close(columns: () -> [String]) throws {
+        if count == 0, names == nil, case let known = columns(), !known.isEmpty { names = known }
         if count == 0 { try open() }
         out.append(format.kind == .json ? "\n]\n" : format.kind == .xml ? "</\(format.root)>\n" : "")
         try sheet?.close()
@@ -55,7 +57,8 @@ final class RowWriter {
         case .json: out.append("[")
         case .xml:
             let encoding = format.encoding ?? "UTF-8"
-            out.append("<?xml version=\"1.0\" encoding=\"\(encoding)\"?>\n<\(try checked(format.root))>\n")
+            try writeXML { _ in _ = try XMLWriter.checked(format.root) }
+            out.append("<?xml version=\"1.0\" encoding=\"\(encoding)\"?>\n<\(format.root)>\n")
         case .csv, .xlsx:
             guard format.hasHeader, let names else { return }
             let header = Row()
@@ -165,41 +168,8 @@ final class RowWriter {
 
     // MARK: XML
 
-    private func checked(_ name: String) throws -> String {
-        guard let first = name.first, first.isLetter || first == "_",
-            name.allSatisfy({ $0.isLetter || $0.isASCII && ($0.isNumber || "_-.".contains($0)) })
-        else { throw failure("\(quoted(name)) cannot be a name in XML") }
-        return name
-    }
-
-    private func writeXML(_ value: JSONValue, named name: String) throws {
-        if value.isNull { return }
-        if let items = value.arrayValue {
-            for item in items { try writeXML(item, named: name) }
-            return
-        }
-        out.append("<\(try checked(name))>")
-        if let object = value.objectValue {
-            for member in object.members {
-                try member.key == "_text" ? writeXMLText(member.value) : writeXML(member.value, named: member.key)
-            }
-        } else {
-            try writeXMLText(value)
-        }
-        out.append("</\(name)>")
-    }
-
-    private func writeXMLText(_ value: JSONValue) throws {
-        for byte in value.contentBytes {
-            switch Unicode.Scalar(byte) {
-            case "<": out.append("&lt;")
-            case ">": out.append("&gt;")
-            case "&": out.append("&amp;")
-            case "\r": out.append("&#13;")
-            case "\t", "\n", " "...: out.append(byte)
-            default: throw failure("XML cannot hold the control character \(byte)")
-            }
-        }
+    private func writeXML(_ body: (XMLWriter) throws -> Void) throws {
+        do { try body(XMLWriter(out: out)) } catch let refusal as XMLWriter.Refusal { throw failure(refusal.text) }
     }
 }
 

@@ -11,7 +11,8 @@ extension Compiler {
     /// - Returns: a job type, or an expression for one if it depends on computed paths.
     static func fileJobType(_ node: YAMLNode?, suffix: String) -> String {
         let usual = "\(JobDeclaration.typePrefix)file\(suffix)"
-        let isRemote = node?["connection"] != nil
+        // The connection of an archive only holds its password.
+        let isRemote = node?["connection"] != nil && !["archive", "extract"].contains(node?["action"]?.scalar ?? "")
         var paths = [("path", node?["path"] ?? node?["rowsOf"]), ("paths", node?["paths"]), ("to", node?["to"])]
         if isRemote {
             guard let action = node?["action"], !action.isComputed else { return usual }

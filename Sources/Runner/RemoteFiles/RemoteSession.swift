@@ -1,0 +1,53 @@
+import JobKit
+
+/// The connection to one server, which the first request opens. Requests block.
+/// It may move between threads, but only one uses it at a time.
+class RemoteSession: @unchecked Sendable {
+    typealias Receiver = (UnsafeRawBufferPointer) throws -> Void
+
+    /// How long a server may send and accept nothing.
+    static let silenceSeconds = 120
+    static let listingBytes = 32 << 20
+
+    let server: RemoteServer
+    let attempt: Attempt
+    /// Until then, requests go on although the attempt has been stopped.
+    private var graceEnd: Int64?
+
+    init(_ server: RemoteServer, _ context: JobContext) throws {
+        try AllowedHosts(context.allowances.hosts).check(host: server.host, port: server.port)
+        (self.server, attempt) = (server, context.attempt)
+    }
+
+    /// Throws if requests are to stop.
+    func check() throws {
+        guard let graceEnd else { return try attempt.check() }
+        if Attempt.now > graceEnd { throw JobFailure.stopped }
+    }
+
+    /// Runs `body` for at most five seconds, even if the attempt has been stopped, and ignores its failure.
+    func cleanUp(_ body: () throws -> Void) {
+        graceEnd = Attempt.now + 5_000
+        try? body()
+        graceEnd = nil
+    }
+
+    /// The next bytes of a file that is being uploaded.
+    func piece(of upload: FileSource, at offset: Int, limit: Int) throws -> [UInt8] {
+        let piece = try upload.piece(at: offset, limit: limit, attempt)
+        if upload.size > 16 * FileSource.pieceBytes {
+            attempt.progress("\((offset + piece.count) * 100 / upload.size)% of \(upload.path)")
+        }
+        return piece
+    }
+
+    /// - Parameter purpose: completes "cannot …".
+    func failure(_ code: String, _ purpose: String, _ reason: String, isFinal: Bool = false) -> JobFailure {
+        JobFailure(code, "cannot \(purpose) on \(server.host): \(reason)", isFinal: isFinal)
+    }
+
+    func checkListing(bytes: Int, _ purpose: String) throws {
+        guard bytes > Self.listingBytes else { return }
+        throw JobFailure.tooLarge("cannot \(purpose): the listing exceeds 32 MiB. Move old files away")
+    }
+}
