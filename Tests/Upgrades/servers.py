@@ -38,11 +38,13 @@ def binary_under_test() -> Path:
 
 def wait_for(subject: str, attempt: Callable[[], Value | None]) -> Value:
     """Repeats an attempt until it returns something true."""
-    deadline = time.monotonic() + TIMEOUT_SECONDS
+    start = time.monotonic()
     while not (result := attempt()):
-        if time.monotonic() > deadline:
+        waited = time.monotonic() - start
+        if waited > TIMEOUT_SECONDS:
             raise TimeoutError(f"Timed out waiting for {subject}.")
-        time.sleep(0.02)
+        # Attempts take processor time from the servers, so they become rarer as the wait goes on.
+        time.sleep(min(0.02 + waited / 10, 0.25))
     return result
 
 
