@@ -17,7 +17,7 @@ const types = {
     sftp: 'url user hostKey !password !privateKey !passphrase',
     ftps: 'url user !password tls=|explicit|implicit ca',
     webdav: 'url user !password auth=|basic|digest ca',
-    smtp: `url from maxConnections ${mail} !refreshToken@oauth2 tls=|false ca`,
+    smtp: `url from ehloName maxConnections ${mail} !refreshToken@oauth2 tls=|false ca`,
     imap: `url ${mail} !refreshToken@oauth2 tls=|false ca`,
     plain: '',
 };
