@@ -8,20 +8,9 @@ import Testing
 
 @testable import HTTPAPI
 
-/// Every route there is, asked about things that exist by those who must get nothing.
+/// Every route there is, asked about things that exist by those who must get nothing. The built-in roles are in
+/// `test_permission_matrix.py`.
 @Suite(.timeLimit(.minutes(3))) struct RouteWalkTests {
-    private static let open: Set = [
-        "GET /thalweg/v1/bundles/schema.json", "GET /plugin-frame",
-        "GET /cluster/v2/status",
-        "GET /thalweg/v1/live", "GET /thalweg/v1/ready", "GET /v2/status", "POST /v2/setup/user",
-        "POST /thalweg/v1/session", "GET /", "HEAD /", "GET /assets/{version}/{file}", "HEAD /assets/{version}/{file}",
-        "GET /assets/{version}/{folder}/{file}", "HEAD /assets/{version}/{folder}/{file}",
-        "POST /thalweg/v1/webhooks/{name}", "GET /thalweg/v1/object-links/{objectKey}",
-        "GET /inbound/{context}", "POST /inbound/{context}", "PUT /inbound/{context}", "PATCH /inbound/{context}",
-        "DELETE /inbound/{context}",
-        "GET /thalweg/v1/session/sign-on", "POST /thalweg/v1/session/sign-on",
-        "POST /thalweg/v1/session/sign-on/completion",
-    ]
     /// What everybody who has logged in is told: about the server, and about themselves. The event stream has no end;
     /// `api_tests.py` sees that it keeps to rights and tenants.
     private static let forAll: Set = [
@@ -49,7 +38,7 @@ import Testing
 
     private static let routes = installedFeatures.apiContent.routes
     /// The client here expects a body, and HEAD shares its handler with GET.
-    private static var guarded: [Route] { Self.routes.filter { !Self.open.contains($0.name) && $0.method != .HEAD } }
+    private static var guarded: [Route] { Self.routes.filter { $0.need != .open && $0.method != .HEAD } }
 
     /// Fills a tenant with one of everything.
     ///
@@ -141,29 +130,14 @@ import Testing
         #expect(found > 25)
     }
 
-    @Test func `only the known routes are open`() {
-        #expect(Set(Self.routes.filter { $0.need == .open }.map(\.name)) == Self.open)
-    }
+    @Test func `every route has a row in the permission matrix`() throws {
+        let file = URL(filePath: #filePath).appending(path: "../../../Scenarios/permission_matrix.txt").standardized
+        let rows = try String(contentsOf: file, encoding: .utf8).split(separator: "\n")
+            .map { $0.split(separator: " ").suffix(2).joined(separator: " ") }
+        // The scenario finds WebDAV's methods by itself, and unsupported operations share one declaration.
+        let names = Self.routes.filter { !["WebDAV", "Not supported"].contains($0.summary) }.map(\.name)
 
-    @Test func `strangers get 401, and a user without grants gets nothing`() async throws {
-        try await TestServer.withLogin { root in
-            let keys = try await Self.fill(root, tenant: "<default>")
-            try await Self.fillFurther(root, tenant: "<default>")
-            let nobody = try await root.user("nobody")
-            #expect(Self.guarded.count > 250)
-
-            for route in Self.guarded {
-                let stranger = try await Self.ask(route, keys, as: Account(root.server))
-                #expect(stranger.status == 401, "\(route.name): \(stranger)")
-                guard !Self.forAll.contains(route.name) else { continue }
-                let reply = try await Self.ask(route, keys, as: nobody)
-                let isRefused = [403, 501].contains(reply.status) || route.name == "DELETE /thalweg/v1/session"
-                #expect(isRefused || Self.isEmptyPage(reply), "\(route.name): \(reply)")
-            }
-
-            let own = try await nobody.call("POST", "/thalweg/v1/tokens/search").items
-            #expect(own.map { $0.text("username") } == ["nobody"])
-        }
+        #expect(Set(names).subtracting(rows) == [], "See Tests/Scenarios/test_permission_matrix.py")
     }
 
     @Test func `nothing of one tenant exists for another, whatever its roles`() async throws {
