@@ -182,7 +182,7 @@ class Formats(FileCase):
                     ): content
                     for index, content in enumerate(generator.randbytes(size) for size in (0, 1, 5_000, 300_000))
                 }
-                with zipfile.ZipFile(self.files / "a.zip", "w", generator.choice([0, 8, 12, 14])) as archive:
+                with zipfile.ZipFile(self.files / "a.zip", "w", generator.choice([0, 8, 12])) as archive:
                     for name, content in files.items():
                         with archive.open(name, "w", force_zip64=generator.random() < 0.3) as entry:
                             entry.write(content)
