@@ -5,6 +5,7 @@ Record the interface of a new release, after adding it to `RELEASES` in servers.
     python3 Tests/Upgrades/interface.py RELEASE BINARY
 
 The file `interface/RELEASE.txt` lists what that release added, in lines of `subject: name name ...`.
+A blank in a name is written as %20.
 """
 
 import argparse
@@ -231,13 +232,13 @@ def collect(binary: Path, release: str) -> Entries:
 
 def recorded(release: str) -> Entries:
     lines = (line.partition(": ") for line in (FOLDER / f"{release}.txt").read_text().splitlines())
-    return {(subject, name) for subject, _, names in lines for name in names.split()}
+    return {(subject, name.replace("%20", " ")) for subject, _, names in lines for name in names.split()}
 
 
 def formatted(entries: Entries) -> str:
     names = defaultdict(list)
     for subject, name in sorted(entries):
-        names[subject].append(name)
+        names[subject].append(name.replace(" ", "%20"))
     return "".join(f"{subject}: {' '.join(words)}\n" for subject, words in names.items())
 
 
