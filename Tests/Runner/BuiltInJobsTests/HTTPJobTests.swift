@@ -49,7 +49,8 @@ import Testing
                 let seen =
                     #"{"method":"POST","query":{"a":"1","b":"x+&y"},"body":"{\"n\":1}","key":"5/6","login":"Bearer ***"}"#
                 #expect(result["body"].compact == seen)
-                #expect(attempt.wholeLog().map(\.text) == ["POST \(url)/api/echo: 200\n"])
+                let note = "The result contained a credential, which was replaced by ***.\n"
+                #expect(attempt.wholeLog().map(\.text).joined() == "POST \(url)/api/echo: 200\n" + note)
             }
         }
     }
