@@ -6,13 +6,12 @@ import random
 import signal
 import socket
 import subprocess
-import unittest
 import urllib.parse
 import urllib.request
 
 from connectors import GRAPHQL, MAIL, REST, SQL, ConnectorCase, Echo
 from databases import PASSWORD, USER, MariaDB, Postgres
-from harness import LONG, SEED, Thalweg, start_thalweg, temporary_folder, wait_for
+from harness import LONG, SEED, Thalweg, long, start_thalweg, temporary_folder, wait_for
 from mail_servers import PASSWORD as MAIL_PASSWORD
 from mail_servers import USER as MAIL_USER
 from mail_servers import SMTPServer
@@ -301,7 +300,7 @@ class ServerTests(ConnectorCase):
     def test_postgres(self):
         self.check_sql(Postgres(self.addCleanup), "POSTGRESQL", "postgresql")
 
-    @unittest.skipUnless(LONG, "long")
+    @long
     def test_mariadb(self):
         self.check_sql(MariaDB(self.addCleanup), "MARIADB", "mariadb")
 
@@ -382,7 +381,7 @@ class StandaloneRunnerTests(ConnectorCase):
         self.assertIn("NOT_ALLOWED", self.failure(REST, {"url": other.url}))
         wait_for("the audit entry", lambda: "TOKEN" in json.dumps(api.search("/v2/audit-logs", actorId="runner")))
 
-    @unittest.skipUnless(LONG, "long")
+    @long
     def test_secrets_outlive_the_leader(self):
         self.thalweg, shop = start_thalweg(self.addCleanup, nodes=3, runner=False), Echo(self.addCleanup)
         self.set_secret("TOKEN", TOKEN)

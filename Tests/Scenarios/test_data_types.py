@@ -1,10 +1,9 @@
 """Data types in processes, bundles, collections and forms."""
 
 import json
-import unittest
 
 from data_types import BAD, EXAMPLES, GOOD, MISFIT, PERSON, WAIT, TypesCase, element, job, model
-from harness import LONG, wait_for
+from harness import long, wait_for
 from webdav import basic
 
 ADULT = PERSON | {"properties": PERSON["properties"] | {"age": {"type": "integer", "minimum": 18}}}
@@ -405,7 +404,7 @@ class Tenants(TypesCase):
         self.assertEqual((report["misfitCount"], report["misfits"]), (1, []))
 
 
-@unittest.skipUnless(LONG, "needs three nodes")
+@long
 class Failover(TypesCase):
     nodes = 3
 

@@ -11,7 +11,7 @@ import urllib.request
 import xml.etree.ElementTree as ET
 import xml.sax.saxutils
 
-from harness import LONG, PROJECT, PYTHON, start_thalweg, wait_for
+from harness import LONG, PROJECT, PYTHON, long, start_thalweg, wait_for
 from insight import Clock, first, flows, process, set_up_root, start, user, wait, wait_until_ended
 from lakes import flush, instant, table_status
 
@@ -113,7 +113,7 @@ class ExportTests(unittest.TestCase):
             for item in log[items]:
                 self.assertLessEqual({field["name"] for field in item["attributes"]}, declared[item["type"]])
 
-    @unittest.skipUnless(LONG, "pm4py takes long to install")
+    @long
     def test_pm4py_reads_both_formats(self):
         command = [PYTHON, "-c", READ_WITH_PM4PY, self.export("xes"), self.export("ocel")]
         printed = subprocess.run(command, check=True, capture_output=True, text=True).stdout
@@ -153,7 +153,7 @@ class ExportTests(unittest.TestCase):
             self.assertIn(words, result.stderr)
             self.assertEqual((result.returncode, (self.thalweg.root / "mock.xes").exists()), (1, False))
 
-    @unittest.skipUnless(LONG, "takes long")
+    @long
     def test_more_rows_than_are_kept_in_memory(self):
         """Instance 0 alone is larger than what is loaded at once."""
         rows = [{"process_instance_key": str(key), "table": "instances"} for key in range(500)]
@@ -193,7 +193,7 @@ class ExportTests(unittest.TestCase):
         for api, query in [(other, "processDefinitionId=order"), (stranger, "tenantId=%3Cdefault%3E")]:
             self.assertEqual(api.send("GET", f"/thalweg/v1/lake/event-log?{query}")[0], 403)
 
-    @unittest.skipUnless(LONG, "waits for its turns")
+    @long
     def test_a_reader_causes_few_commits_and_misses_no_row(self):
         thalweg = start_thalweg(self.addCleanup, runner=False, options=["--auth", "--multi-tenancy", "--lake", "lake"])
         api = set_up_root(thalweg)

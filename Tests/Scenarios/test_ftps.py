@@ -11,7 +11,7 @@ from contextlib import suppress
 
 from file_servers import peak_megabytes
 from ftps_nodes import PASSWORD, Nodes
-from harness import LONG, PROJECT, SEED, Thalweg, temporary_folder, wait_for
+from harness import LONG, PROJECT, SEED, Thalweg, long, temporary_folder, wait_for
 
 CONTENT = random.Random(SEED).randbytes(5_000_000)
 IDLE = "name: idle\ninputs: {trigger: object}\nsteps: [{id: name, set: =trigger.name}]"
@@ -235,7 +235,7 @@ class Protocol(Case):
         self.addCleanup(other.close)
         self.assertRegex(other.reply("CWD " + "x" * 5_000), "^421 .*4096 bytes")
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_a_large_file_needs_little_memory(self):
         large = nodes.files / "large"
         self.addCleanup(large.unlink)
@@ -376,7 +376,7 @@ class Clients(Case):
 
 
 class Limits(unittest.TestCase):
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_slow_idle_and_numerous_clients(self):
         options = ["--ftps-idle-timeout", "4", "--max-connections-per-address", "8", "--ftps-public-address", "127.0.0.9"]
         own = Nodes(self.addCleanup, options=[*options, "--ftps-passive-ports", "15100-15199"])
@@ -467,7 +467,7 @@ class Cluster(unittest.TestCase):
         self.assertEqual(result, "article,total\nbolt,12.5\nnut,8\n")
         self.assertEqual(len(nodes.runs("acme-orders")), 1)
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_a_leader_that_dies_during_uploads_leaves_whole_files_or_none(self):
         leader = self.nodes.leader()
         other = leader % 3 + 1

@@ -10,7 +10,7 @@ from contextlib import suppress
 
 from databases import Postgres
 from ftps_nodes import Nodes
-from harness import LONG, program, wait_for
+from harness import long, program, wait_for
 
 BUNDLE = """
 name: book
@@ -29,7 +29,7 @@ PATH = "/bank/in/bookings.csv"
 UPLOAD = f"put -c bookings.csv -o {PATH}"
 
 
-@unittest.skipUnless(LONG, "long tier")
+@long
 class Bookings(unittest.TestCase):
     def setUp(self):
         self.nodes = nodes = Nodes(self.addCleanup, nodes=3, options=["--runner-lease", "3s"], runner=True)

@@ -5,7 +5,7 @@ import re
 import unittest
 from pathlib import Path
 
-from harness import LONG, TIMEOUT_SECONDS, start_thalweg, wait_for
+from harness import TIMEOUT_SECONDS, long, start_thalweg, wait_for
 from zeebe_clients import BareClient, Gateway, grpc, grpc_port, one_task
 
 WINDOW = 4
@@ -103,7 +103,7 @@ class Streams(StreamCase):
         self.worker.call("CompleteJob", jobKey=job.key)
         self.assertEqual(self.start(1), [job.processInstanceKey for job in self.take(1)])
 
-    @unittest.skipUnless(LONG, "waits for pings to go unanswered")
+    @long
     def test_a_silent_worker_loses_its_jobs_and_an_idle_one_does_not(self):
         self.start(1)
         stream = self.worker.stream(self.kind)
@@ -116,7 +116,7 @@ class Streams(StreamCase):
         self.assertEqual([job.processInstanceKey for job in self.take(1)], [lost])
         self.assertIn(str(kept.key), [job["jobKey"] for job in self.held_by("tester")])
 
-    @unittest.skipUnless(LONG, "opens thousands of connections")
+    @long
     def test_idle_and_dead_workers_take_bounded_memory(self):
         def megabytes():
             status = Path(f"/proc/{self.thalweg.processes[1].pid}/status").read_text()

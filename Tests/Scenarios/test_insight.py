@@ -6,7 +6,7 @@ import math
 import random
 import unittest
 
-from harness import LONG, SEED, start_thalweg, wait_for
+from harness import SEED, long, start_thalweg, wait_for
 from insight import HOUR, Clock, flows, milliseconds, process, start, timer, wait, wait_until_ended
 
 CLAIM = (
@@ -191,7 +191,7 @@ class RealTimeTests(unittest.TestCase):
 
         wait_for("an overdue instance", lambda: forecast(api, key)["completion"]["isOverdue"])
 
-    @unittest.skipUnless(LONG, "takes long")
+    @long
     def test_several_groups_and_pages(self):
         thalweg = start_thalweg(self.addCleanup, runner=False, options=["--groups", "3"])
         thalweg.api.deploy(wait("many"))

@@ -11,12 +11,23 @@ import threading
 import unittest
 
 from event_stream import latest, start
-from harness import LONG, PROJECT, PYTHON, SEED, Server, Thalweg, free_port, start_thalweg, temporary_folder, wait_for
+from harness import (
+    LONG,
+    PROJECT,
+    PYTHON,
+    SEED,
+    Server,
+    Thalweg,
+    free_port,
+    long,
+    start_thalweg,
+    temporary_folder,
+    wait_for,
+)
 from lakes import LAKE, TABLES, Reader, failure, flush, has_alarm, instant, table_status
 
 OPTIONS = ["--lake", "lake", "--lake-every", "1s"]
 PYTHONS = [PYTHON, sys.executable]
-long_test = unittest.skipUnless(LONG, "only with THALWEG_LONG")
 
 
 class Faults(unittest.TestCase):
@@ -77,7 +88,7 @@ class Faults(unittest.TestCase):
         wait_for("the rows", lambda: self.sql("SELECT count(*) FROM instances")[0][0] >= len(self.keys))
         self.check()
 
-    @long_test
+    @long
     def test_a_leader_without_the_option_says_so_and_logs_nothing(self):
         thalweg = start_thalweg(self.addCleanup, nodes=3, runner=False)
 
@@ -123,7 +134,7 @@ class Faults(unittest.TestCase):
             flush(api)
             self.check()
 
-    @long_test
+    @long
     def test_kills_under_load(self):
         self.boot(nodes=3, options=[*OPTIONS, "--lake-keep-replaced", "1s"])
         wait_for("groups", lambda: self.thalweg.cli("cluster", "groups", "add", "--total", 2, check=False).returncode == 0)
@@ -152,7 +163,7 @@ class Faults(unittest.TestCase):
                 thread.join()
         self.check()
 
-    @long_test
+    @long
     def test_a_full_disk_raises_the_alarm(self):
         thalweg = Thalweg(temporary_folder(self.addCleanup), runner=False, options=OPTIONS)
         (thalweg.root / "lake").mkdir()
@@ -171,7 +182,7 @@ class Faults(unittest.TestCase):
         (self.lake / "filler").unlink()
         self.check()
 
-    @long_test
+    @long
     def test_a_lost_lake_is_begun_again_only_when_asked(self):
         self.boot()
         self.run_some()
@@ -196,7 +207,7 @@ class Faults(unittest.TestCase):
         counts = self.sql("SELECT process_id, count(*) FROM instances GROUP BY ALL ORDER BY ALL")
         self.assertEqual(counts, [["instant", len(self.keys)], ["successor", 1]])
 
-    @long_test
+    @long
     def test_a_day_that_is_over_becomes_one_file(self):
         self.boot(options=["--lake", "lake", "--lake-every", "1h", "--test-clock"])
         # The last minutes of 2099, then the next day.
@@ -210,7 +221,7 @@ class Faults(unittest.TestCase):
         self.assertEqual(days, [["2099-12-31", 3], ["2100-01-01", 3]])
         self.assertEqual(table_status(self.thalweg.api, "instances")["files"], 1 + 3)
 
-    @long_test
+    @long
     def test_expired_events_are_no_silent_gap(self):
         self.boot(options=[*OPTIONS, "--history-megabytes", "8"])
         api, chance = self.thalweg.api, random.Random(SEED)
@@ -228,7 +239,7 @@ class Faults(unittest.TestCase):
         api.call("POST", f"{LAKE}/resume", {})
         self.assertIn(self.keys, self.sql("SELECT process_instance_key FROM instances"))
 
-    @long_test
+    @long
     def test_the_logs_stay_short_and_an_older_schema_grows(self):
         self.boot(options=["--lake", "lake", "--lake-every", "1h"])
         flush(self.thalweg.api)
@@ -245,7 +256,7 @@ class Faults(unittest.TestCase):
         self.assertLess(len(list(first.parent.iterdir())), 150)
         self.assertLessEqual(len(list((self.lake / "_journal").iterdir())), 100)
 
-    @long_test
+    @long
     def test_large_files_are_as_small_as_pyarrows(self):
         self.boot(options=["--lake", "lake", "--lake-every", "1h"])
         chance = random.Random(SEED)
@@ -263,7 +274,7 @@ class Faults(unittest.TestCase):
             own, pyarrows = self.reader("sizes", self.lake, name)
             self.assertLessEqual(own, 1.2 * pyarrows, name)
 
-    @long_test
+    @long
     def test_damaged_files_are_reported_and_never_copied(self):
         self.boot(options=["--lake", "lake", "--lake-every", "1h"])
         api, chance = self.thalweg.api, random.Random(SEED)
@@ -287,7 +298,7 @@ class Faults(unittest.TestCase):
         self.check()
         self.assertEqual(self.sql("SELECT DISTINCT process_id, state, duration_ms FROM instances"), [["instant", "COMPLETED", 0]])
 
-    @long_test
+    @long
     def test_a_bucket_that_checks_signatures(self):
         root, port = temporary_folder(self.addCleanup), free_port()
         probes = {p: subprocess.run([p, "-c", "import moto"], capture_output=True, check=False) for p in PYTHONS}

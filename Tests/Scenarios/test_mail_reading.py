@@ -12,7 +12,7 @@ import urllib.parse
 from email.message import EmailMessage
 from email.policy import SMTP
 
-from harness import LONG, SEED, Thalweg, start_thalweg, temporary_folder, wait_for
+from harness import LONG, SEED, Thalweg, long, start_thalweg, temporary_folder, wait_for
 from mail_servers import PASSWORD, Dovecot, Proxy, TokenServer, runner_of, runner_peak_megabytes
 from servers import OPENER
 
@@ -242,7 +242,7 @@ class Reading(MailboxCase):
         self.watch()
         self.assertEqual(len({trigger["raw"] for trigger in self.triggers(count)}), count)
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_mutated_responses_do_not_crash_the_runner(self):
         self.open_mailbox("garbled")
         proxy, watch = self.watch_through_proxy()
@@ -343,7 +343,7 @@ class Reading(MailboxCase):
         self.assertIn("does not offer STARTTLS", result.stdout + result.stderr)
         self.assertEqual(proxy.commands, b"T1 CAPABILITY\r\n")
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_a_missing_parser_is_named(self):
         self.thalweg = Thalweg(temporary_folder(self.addCleanup))
         self.addCleanup(self.thalweg.kill)
@@ -354,7 +354,7 @@ class Reading(MailboxCase):
         self.watch()
         wait_for("the error", lambda: "Install libgmime-3.0-0" in self.schedule_text())
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_large_mails_need_little_memory(self):
         self.open_mailbox("large")
         self.append(plain("warm"))

@@ -7,7 +7,7 @@ import random
 import unittest
 import urllib.parse
 
-from harness import LONG, PROJECT, SEED, start_thalweg, temporary_folder, wait_for
+from harness import LONG, PROJECT, SEED, long, start_thalweg, temporary_folder, wait_for
 from mail_servers import PASSWORD, USER, Proxy, SMTPServer, TokenServer, runner_peak_megabytes
 
 SEND = "name: send\ninputs: {mail: object}\nsteps: [{id: sent, mail: {%s}}]\noutputs: {sent: =sent}\n"
@@ -279,7 +279,7 @@ class Sending(SendingCase):
         self.assertEqual(len({self.smtp.message(mail)["Message-ID"] for mail in mails}), count)
         self.assertLessEqual(len({mail["session"] for mail in mails}), 3)
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_mutated_replies_do_not_crash_the_runner(self):
         proxy, chance = Proxy(self.addCleanup, self.smtp.ports["plain"]), random.Random(SEED)
 
@@ -295,7 +295,7 @@ class Sending(SendingCase):
         self.assertTrue(self.smtp.mails("mutated"))
         self.assertNotRegex(self.thalweg.log(), "Fatal error|signal")
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_a_large_attachment_needs_little_memory(self):
         content = random.Random(SEED).randbytes(1_000_000) * 100
         (self.thalweg.files / "huge.bin").write_bytes(content)
@@ -307,7 +307,7 @@ class Sending(SendingCase):
 
 
 class AlarmMail(unittest.TestCase):
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_channels(self):
         smtp = SMTPServer(self.addCleanup)
         login = f"{USER}:{urllib.parse.quote(PASSWORD)}"

@@ -13,7 +13,7 @@ from pathlib import Path
 from xml.sax.saxutils import escape
 
 from connectors import REST, ConnectorCase, Echo, model, properties
-from harness import LONG, PROJECT, SEED, Thalweg, start_thalweg, temporary_folder, wait_for
+from harness import LONG, PROJECT, SEED, Thalweg, long, start_thalweg, temporary_folder, wait_for
 
 NOTE = "contained a credential"
 # Has the form of a token, which is enough to have the keys fetched.
@@ -157,7 +157,7 @@ class OutboundTests(ConnectorCase):
         self.assertEqual(self.complete(REST, {"url": self.server.url + "/{{secrets.PATH_KEY}}"})["result"]["body"]["path"], "/***")
 
 
-@unittest.skipUnless(LONG, "builds release 0.2.0")
+@long
 class OlderModelTests(unittest.TestCase):
     def test_an_older_model_keeps_its_private_key_address(self):
         built = [PROJECT / "scripts/build-release", "d1dcdc2c"]

@@ -11,11 +11,10 @@ from datetime import timedelta
 from xml.sax.saxutils import quoteattr
 
 from business_services import ODataService, WooCommerce
-from harness import LONG, Api, binary_under_test, change, settled, start_thalweg, temporary_folder, wait_for
+from harness import LONG, Api, binary_under_test, change, long, settled, start_thalweg, temporary_folder, wait_for
 
 OWN = "/thalweg/v1"
 PASSWORD = "a long password"
-long = unittest.skipUnless(LONG, "runs with --long")
 
 TRICKY = '''
 import subprocess

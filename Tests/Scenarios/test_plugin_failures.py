@@ -8,7 +8,7 @@ import unittest
 import zipfile
 from pathlib import Path
 
-from harness import LONG, SEED, start_thalweg, wait_for
+from harness import LONG, SEED, long, start_thalweg, wait_for
 from plugin_support import PLUGINS, Plugins, lab, package, write, zipped
 
 STARTED = """
@@ -143,7 +143,7 @@ class BadDays(unittest.TestCase):
                 if status == 200:
                     self.api.call("DELETE", f"{PLUGINS}/{result['id']}")
 
-    @unittest.skipUnless(LONG, "waits for limits")
+    @long
     def test_a_job_that_leaks_or_ignores_its_cancellation(self):
         self.plugins.enable(lab("wild", limits=IMPATIENT | {"memoryMegabytes": 128}))
         self.assertIn("128 MiB of memory", self.plugins.run({"wild.do": {"what": "leak"}}))
@@ -151,7 +151,7 @@ class BadDays(unittest.TestCase):
         wait_for("the reason", lambda: "did not end a cancelled call" in (self.plugins.find("wild")[0]["reason"] or ""))
         self.assertEqual(self.plugins.run({"wild.hello": {"name": "Ada"}})["greeting"], "Hello, Ada")
 
-    @unittest.skipUnless(LONG, "unpacks 128 MiB")
+    @long
     def test_a_zip_bomb_is_refused(self):
         status, problem = self.plugins.send(zipped(package("bomb") | {"zeros": bytes(200 << 20)}))
         self.assertEqual((status, "at most 128 MiB" in problem["detail"]), (400, True))
@@ -174,7 +174,7 @@ def is_alive(process):
     return False
 
 
-@unittest.skipUnless(LONG, "starts three nodes")
+@long
 class Cluster(unittest.TestCase):
     def test_a_plugin_outlives_the_node_that_took_it(self):
         thalweg = start_thalweg(self.addCleanup, nodes=3, options=["--runner-lease", "5s"])

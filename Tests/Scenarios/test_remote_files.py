@@ -10,7 +10,7 @@ from pathlib import Path
 
 from database_jobs import Job, deploy_models
 from file_servers import PASSWORD, OpenSSH, Pyftpdlib, Vsftpd, WsgiDAV, children, peak_megabytes
-from harness import LONG, SEED, start_thalweg, temporary_folder, wait_for
+from harness import LONG, SEED, long, start_thalweg, temporary_folder, wait_for
 
 READER = """
 name: reader
@@ -191,7 +191,7 @@ class UnreadableNames:
 
 
 class Interruptions:
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_an_interrupted_upload_never_appears_and_its_retry_cleans_up(self):
         self.server.put("cut/other", b"")
         source = self.local(b"start")
@@ -206,7 +206,7 @@ class Interruptions:
         self.assertEqual(job.retry().result(), {"path": "cut/large", "bytes": 5})
         self.assertEqual(self.names("cut"), ["large", "other"])
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_a_large_file_needs_little_memory(self):
         size, source = 1 << 30, self.local(b"large")
         os.truncate(source, size)
@@ -296,7 +296,7 @@ class SFTP(EveryProtocol, UnreadableNames, Interruptions, Case):
         for path in ("../base/in", "..\\base", "in\r\nDELE a"):
             self.fails("^NOT_ALLOWED", "list", path, connection=below)
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_a_retry_removes_the_file_that_a_crash_has_set_aside(self):
         job = self.start("move", "aside/new", to="aside/file")
         job.failure()
@@ -305,7 +305,7 @@ class SFTP(EveryProtocol, UnreadableNames, Interruptions, Case):
         job.retry().result()
         self.assertEqual(self.names("aside"), ["file"])
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_odd_files_hold_up_no_others(self):
         os.truncate(self.server.put("odd/a", b""), 6 << 30)
         self.server.put("odd/b.json", b"{broken")
@@ -321,7 +321,7 @@ class SFTP(EveryProtocol, UnreadableNames, Interruptions, Case):
         wait_for("the moves", lambda: self.names("copies") == ["done"])
         self.assertEqual(len(thalweg.runs(schedule)), 2)
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_a_file_that_was_missing_for_a_while_does_not_run_again(self):
         file = self.server.put("flaky/a", b"a")
         schedule = self.watch("flaky", {"rememberFor": "PT1S"}, path="flaky")
@@ -334,7 +334,7 @@ class SFTP(EveryProtocol, UnreadableNames, Interruptions, Case):
         wait_for("the last file", lambda: arrivals(thalweg, schedule, 3)[-1]["name"] == "c")
         self.assertEqual(len(thalweg.runs(schedule)), 3)
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_a_file_that_is_still_written_starts_no_run(self):
         growing = self.server.put("slow/growing", b"x")
         self.server.put("slow/ready", b"ready")
@@ -348,7 +348,7 @@ class SFTP(EveryProtocol, UnreadableNames, Interruptions, Case):
         wait_for("the run of the other file", grow)
         self.assertEqual([run["size"] for run in arrivals(thalweg, schedule, 2)], [5, growing.stat().st_size])
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_files_left_in_place_run_once_across_a_leader_change(self):
         cluster = start_thalweg(self.addCleanup, nodes=3, options=["--runner-lease", "3s"])
         cluster.api.deploy({"reader.bundle.yaml": READER})
@@ -394,7 +394,7 @@ class FTPS(EveryProtocol, UnreadableNames, Interruptions, Certificates, Case):
         self.fails("^UNTRUSTED.*does not offer TLS", "list", ".", connection=self.connect("plain", plain))
         self.assertNotIn("USER", plain.log.read_text())
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_a_server_without_mlsd(self):
         old = self.start_server(Pyftpdlib, "old")
         os.utime(old.put("in/12 Jan 5 2020 a", b"abc"), (0, 1_700_000_005))
@@ -402,7 +402,7 @@ class FTPS(EveryProtocol, UnreadableNames, Interruptions, Certificates, Case):
         (file,) = self.job("list", "in", connection=self.connect("old", old))["files"]
         self.assertEqual((file["name"], file["bytes"], file["modified"]), ("12 Jan 5 2020 a", 3, "2023-11-14T22:13:25Z"))
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_implicit_tls(self):
         server = self.start_server(Pyftpdlib, "implicit")
         self.job("upload", self.local(b"a"), to="a", connection=self.connect("implicit", server, tls="implicit"))
@@ -429,7 +429,7 @@ class FTPS(EveryProtocol, UnreadableNames, Interruptions, Certificates, Case):
             server.put("listing", b"\r\n".join(lines))
             self.assertEqual(self.job("list", folder, pattern="none", connection=connection), {"files": []})
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_a_job_that_times_out_lets_go_of_a_frozen_server(self):
         os.truncate(self.server.put("frozen", b""), 1 << 30)
         self.addCleanup(os.remove, self.home / "frozen")
@@ -450,7 +450,7 @@ class WebDAV(EveryProtocol, Interruptions, Certificates, Case):
     # WsgiDAV decodes the target of a move before it parses it, and so cuts a name at these.
     delimiters = ""
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_digest_authentication(self):
         server = self.start_server(WsgiDAV, "digest")
         content = bytes(2 << 20)

@@ -8,7 +8,7 @@ import zipfile
 
 from connectors import Echo
 from ftps_nodes import PASSWORD, Nodes
-from harness import LONG, binary_under_test, start_thalweg, temporary_folder, wait_for
+from harness import binary_under_test, long, start_thalweg, temporary_folder, wait_for
 
 
 class TenantTests(unittest.TestCase):
@@ -91,7 +91,7 @@ class TenantTests(unittest.TestCase):
             self.assertEqual(archive.namelist(), ["d/" * 32 + "deep.txt"])
         self.assertIn("TOO_LARGE", self.run_step("north", file={"action": "extract", "path": "33.zip", "to": "out"}))
 
-    @unittest.skipUnless(LONG, "long")
+    @long
     def test_a_workbook_over_its_limit_fails_its_job(self):
         kinds = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
         parts = [("worksheet", "sheet.xml"), ("sharedStrings", "texts.xml")]

@@ -8,9 +8,7 @@ import unittest
 from decimal import Decimal
 
 from business_services import ODataService, WooCommerce
-from harness import LONG, SEED, binary_under_test, make_certificate, temporary_folder
-
-long = unittest.skipUnless(LONG, "runs with --long")
+from harness import LONG, SEED, binary_under_test, long, make_certificate, temporary_folder
 
 
 class PluginTest(unittest.TestCase):

@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 
 from change_models import start_cluster
 from event_stream import latest
-from harness import LONG, Api, change, start_thalweg, wait_for
+from harness import Api, change, long, start_thalweg, wait_for
 
 OWN = "/thalweg/v1"
 JOB = '<serviceTask id="t"><extensionElements><zeebe:taskDefinition type="{}" /></extensionElements></serviceTask>'
@@ -121,7 +121,7 @@ class OneServer(Case):
         self.assertCountEqual([int(item["value"]) for item in self.api.search("/v2/variables", name="n")], range(12))
 
 
-@unittest.skipUnless(LONG, "for the long tier")
+@long
 class Policies(Case):
     @classmethod
     def setUpClass(cls):
@@ -240,7 +240,7 @@ class Policies(Case):
         self.assertTrue(groups_of(self.instances("last", 12)) - {1})
 
 
-@unittest.skipUnless(LONG, "for the long tier")
+@long
 class Faults(Case):
     def test_runs_continue_after_a_restore(self):
         options = ["--groups", "3", "--backup-dir", "backups", "--backup-every", "never"]

@@ -5,14 +5,13 @@ import json
 import os
 import random
 import subprocess
-import unittest
 from decimal import Decimal
 from pathlib import Path
 from textwrap import dedent
 
 from database_jobs import DatabaseCase, Job
 from databases import PASSWORD, USER, MariaDB, Proxy
-from harness import LONG, SEED, Thalweg, free_port, make_certificate, program, temporary_folder, wait_for
+from harness import LONG, SEED, Thalweg, free_port, long, make_certificate, program, temporary_folder, wait_for
 
 FORTY_DIGITS = "123456789012345678901234567890.0123456789"
 # MariaDB's driver, except that loading it crashes as long as a file exists.
@@ -86,7 +85,7 @@ class SQLTests(DatabaseCase):
         self.postgres.register(self.thalweg, "tls", sslmode="verify-full")
         self.assert_broken("tls", "certificate verify failed")
 
-    @unittest.skipUnless(LONG, "it starts another server")
+    @long
     def test_certificates_of_mariadb_are_verified(self):
         certificate, key = make_certificate(self.folder)
         database = MariaDB(self.addCleanup, f"--ssl-cert={certificate}", f"--ssl-key={key}").database("secure")

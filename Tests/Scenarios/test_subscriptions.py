@@ -9,7 +9,7 @@ import unittest
 import urllib.request
 from datetime import datetime
 
-from harness import LONG, SEED, Api, make_certificate, start_thalweg, temporary_folder, wait_for
+from harness import SEED, Api, long, make_certificate, start_thalweg, temporary_folder, wait_for
 from servers import OPENER
 from subscribers import ALLOW_LOOPBACK, OWN, Receiver, model, subscribe, verified, with_libraries
 
@@ -241,7 +241,7 @@ class Subscriptions(Case):
         self.assertIn("discarded: 1", self.thalweg.cli("subscriptions", "discard", self.name).stdout)
         self.assertEqual(self.show()["deadLetters"], 0)
 
-    @unittest.skipUnless(LONG, "takes a thousand failures")
+    @long
     def test_a_full_list_of_dead_letters_pauses_and_loses_nothing(self):
         receiver = Receiver(self.addCleanup, lambda event: 400)
         self.subscribe(webhook={"url": receiver.url, "maxAttempts": 1})

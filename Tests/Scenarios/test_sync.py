@@ -6,7 +6,7 @@ import unittest
 from contextlib import closing
 
 from databases import PASSWORD, MariaDB, Postgres, SQLite
-from harness import LONG, start_thalweg, wait_for
+from harness import LONG, long, start_thalweg, wait_for
 from syncs import Run, Sync, insert, serial, unique, writes
 
 
@@ -91,7 +91,7 @@ class SyncTests(unittest.TestCase):
         self.lite.sql(f"delete from {table} where n = 2")
         self.assertEqual(writes(sync.run()), (0, 0, 1))
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_large_rows_get_smaller_batches(self):
         table = self.tables(self.pg, self.pg2, "id int primary key, body text")
         self.pg.sql(f"insert into {table} select n, repeat(md5(n::text), 1 << 15) from generate_series(1, 30) n")

@@ -8,7 +8,7 @@ import unittest
 from contextlib import closing
 
 from databases import MariaDB, Postgres, Proxy, SQLite
-from harness import LONG, SEED, start_thalweg, wait_for
+from harness import LONG, SEED, long, start_thalweg, wait_for
 from syncs import Runner, Sync, insert, serial, unique, writes
 
 KILLS = 200 if LONG else 8
@@ -245,7 +245,7 @@ class FaultTests(unittest.TestCase):
             ([change["key"]["id"] for change in self.changes(process)], proxy.drops), (list(range(1, 1701)), 2)
         )
 
-    @unittest.skipUnless(LONG, "long tier")
+    @long
     def test_two_way_when_the_leader_dies_in_a_batch(self):
         cluster = start_thalweg(self.addCleanup, nodes=3, options=["--runner-lease", "2s"])
         for database in (self.pg, self.pg2):

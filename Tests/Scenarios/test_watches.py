@@ -12,7 +12,7 @@ import unittest
 from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from harness import LONG, SEED, Api, binary_under_test, start_thalweg, temporary_folder, wait_for
+from harness import LONG, SEED, Api, binary_under_test, long, start_thalweg, temporary_folder, wait_for
 
 OWN = "/thalweg/v1"
 BUNDLE = json.dumps({"name": "note", "inputs": {"trigger": "any"}, "steps": [{"id": "seen", "set": "=trigger"}]})
@@ -237,7 +237,7 @@ class OneNode(WithRunners):
         self.thalweg.cli("schedules", "resume", self.name)
         self.expect(1)
 
-    @unittest.skipUnless(LONG, "a watch is broken after a minute")
+    @long
     def test_a_watch_that_nobody_takes_raises_an_alarm(self):
         wait_for("the alarm", lambda: "schedules-overdue" in self.thalweg.cli("alarms", check=False).stdout)
         self.assertRegex(self.thalweg.cli("schedules").stdout, "BROKEN.*no runner takes")
@@ -323,7 +323,7 @@ class OlderServer(unittest.TestCase):
 
 
 class DropFolders(unittest.TestCase):
-    @unittest.skipUnless(LONG, "a node polls 1,001 folders")
+    @long
     def test_more_than_a_thousand_file_triggers_are_watched(self):
         drop = temporary_folder(self.addCleanup)
         thalweg = start_thalweg(self.addCleanup, runner=False, options=["--drop-folder", str(drop)])

@@ -6,7 +6,7 @@ import random
 import subprocess
 import unittest
 
-from harness import LONG, PROJECT, SEED, TIMEOUT_SECONDS, Thalweg, long, program, temporary_folder, wait_for
+from harness import PROJECT, SEED, TIMEOUT_SECONDS, Thalweg, long, program, temporary_folder, wait_for
 from webdav import Dav, read_status
 
 WINDOWS_TIMES = (
@@ -113,7 +113,7 @@ class Cluster(unittest.TestCase):
         # Which name it has depends on how soon the rename came.
         self.assertIn(renamed, [("in/d", "created", 2), ("in/upload-4711", "created", 2)])
 
-    @unittest.skipUnless(LONG, "waits for an empty file's content")
+    @long
     def test_a_file_that_stays_empty_starts_a_run(self):
         self.watch("markers")
         self.dav(1).put("markers/done", "")

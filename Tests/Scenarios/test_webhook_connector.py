@@ -7,10 +7,9 @@ import json
 import random
 import subprocess
 import time
-import unittest
 
 from connectors import ConnectorCase, Echo, model, properties
-from harness import LONG, SEED, start_thalweg, temporary_folder, wait_for
+from harness import LONG, SEED, long, start_thalweg, temporary_folder, wait_for
 
 KEY = "key-of-the-sender"
 
@@ -211,7 +210,7 @@ class WebhookTests(ConnectorCase):
         self.thalweg.api.call("POST", f"/v2/resources/{rival['processDefinitionKey']}/deletion", {})
         self.assertEqual(self.call("new"), 200)
 
-    @unittest.skipUnless(LONG, "long")
+    @long
     def test_a_tenant_on_a_server_with_login(self):
         self.thalweg = start_thalweg(self.addCleanup, options=["--camunda-connectors", "--auth", "--multi-tenancy"])
         api = self.thalweg.api

@@ -8,7 +8,7 @@ from archives import FIXTURES, FixtureCase, unpacked
 from servers import RELEASES
 from workload import has_features
 
-LONG = "THALWEG_LONG" in os.environ
+long = unittest.skipUnless(os.environ.get("THALWEG_LONG") == "1", "runs in scripts/test --long")
 # A fixture with feature data takes about 12 s of CPU for each node. These two have groups, a log to replay and a backup.
 ALWAYS = {("folder", "groups-killed"), ("backup", "single-stopped")}
 
@@ -30,9 +30,11 @@ class FixtureTests(FixtureCase):
 
 
 def add_test(kind, check, release, shape):
-    is_due = LONG or not has_features(release) or (kind, shape) in ALWAYS
-    test = unittest.skipUnless(is_due, "long tier")(lambda self: check(self, f"{release}/{shape}"))
-    setattr(FixtureTests, f"test_{kind}_{release}_{shape}".replace("-", "_").replace(".", "_"), test)
+    def test(self):
+        check(self, f"{release}/{shape}")
+
+    name = f"test_{kind}_{release}_{shape}".replace("-", "_").replace(".", "_")
+    setattr(FixtureTests, name, long(test) if has_features(release) and (kind, shape) not in ALWAYS else test)
 
 
 for file in sorted([*FIXTURES.glob("*/*-stopped.tar.xz"), *FIXTURES.glob("*/*-killed.tar.xz")]):
