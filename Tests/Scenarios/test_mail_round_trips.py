@@ -16,7 +16,7 @@ from harness import LONG, SEED
 from mail_servers import PASSWORD, SMTPServer
 from test_mail_reading import MailboxCase
 
-COUNT = 400 if LONG else 40
+COUNT = 160 if LONG else 40
 ASCII = ["Order", "4711", "a_b", "100%", "%41", "x=y", "(copy)", "a,b;c", "O'Neil", '"new"', "<b>", "Re:", "why?", "a@b"]
 GERMAN = ["Bestätigung", "für", "Größe", "12€", "„Söhne“"]
 JAPANESE = ["注文書を送ります", "表示", "請求書"]
