@@ -48,10 +48,10 @@ import Testing
             _ = Glibc.send(connection, text + "\r\n", text.utf8.count + 2, Int32(MSG_NOSIGNAL))
         }
         var (accepted, reached, isInBody) = ([String](), [String](), false)
-        var buffer = [CChar](repeating: 0, count: 1_000)
+        var buffer = [UInt8](repeating: 0, count: 1_000)
         reply("220 test")
         while fgets(&buffer, 1_000, input) != nil {
-            let line = String(nullTerminated: buffer).trimmingCharacters(in: .newlines)
+            let line = String(decoding: buffer.prefix { $0 != 0 }, as: UTF8.self).trimmingCharacters(in: .newlines)
             if isInBody {
                 guard line == "." else { continue }
                 (reached, isInBody) = (accepted, false)
