@@ -83,7 +83,7 @@ class Scheduler:
                 self._say(f"{verdict:6} {run.job.name} ({run.end - run.start:.0f} s)")
         finally:
             for _, process, _ in self.running.values():
-                _signal_group(process, signal.SIGINT)
+                _signal_group(process, signal.SIGTERM)
 
     def log(self, job: Job) -> Path:
         return self.logs / f"{job.name.replace(' ', '-').replace('/', '-')}.log"
