@@ -78,11 +78,13 @@ enum PluginPollRoute {
     private static func hostedDigests(_ call: Call) async throws -> Set<String>? {
         guard let granted = call.access?.resources(.work) else { return nil }
         let types = Set(granted.map { String($0.prefix { $0 != "@" }) })
-        // Functions have no job type of their own. They run within built-in jobs.
-        let runsFunctions = types.contains { $0.hasPrefix("thalweg:") && !$0.contains(".") }
+        // Functions have no job type of their own, and a package may have none at all.
+        // Any runner of built-in jobs hosts these.
+        let runsBuiltInJobs = types.contains { $0.hasPrefix("thalweg:") && !$0.contains(".") }
         let hosted = try await call.pluginRows().filter { row in
             guard let manifest = try? PluginManifest(Array(row.manifest.utf8)) else { return false }
-            return !types.isDisjoint(with: manifest.jobTypes) || runsFunctions && !manifest.functions.isEmpty
+            let needsNoType = manifest.jobTypes.isEmpty || !manifest.functions.isEmpty
+            return !types.isDisjoint(with: manifest.jobTypes) || runsBuiltInJobs && needsNoType
         }
         return Set(hosted.map(\.digest))
     }
