@@ -77,7 +77,7 @@ class Caller(Api):
 
     def __init__(self, site, name, token):
         super().__init__(site.api.url)
-        self.name, self.token, self.used_at = name, token, 0
+        self.name, self.used_at = name, 0
         self.authorization = token and f"Bearer {token}"
         context = ssl.create_default_context(cafile=site.certificate)
         address = self.url.removeprefix("https://")

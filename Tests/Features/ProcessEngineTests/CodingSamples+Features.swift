@@ -15,6 +15,7 @@ extension CodingSamples {
     static let secretEvents: [(name: String, event: any EventKind)] = [
         ("secretSaved", SecretSaved(SecretRecord(id: key, name: text, sealed: "s", hosts: ["h"]))),
         ("secretRemoved", SecretRemoved(key)),
+        ("addressCheckStarted", AddressCheckStarted(AddressCheckStart(id: key))),
     ]
 
     static let subscriptionEvents: [(name: String, event: any EventKind)] = [

@@ -491,6 +491,7 @@ enum CodingSamples {
         ("jobActivated", JobActivated(key: key, worker: "w", deadline: 1, time: 2)),
         ("jobEnded", JobEnded(key: key, state: .canceled, time: 3)), ("jobChanged", JobChanged(job)),
         ("jobDenied", JobDenied(key: key, reason: "not today")),
+        ("leaseSecretCreated", LeaseSecretCreated(LeaseSecretRecord(secret: [1, 2, 3], lastUnsignedCounter: 7))),
         ("timerScheduled", TimerScheduled(timer)), ("timerScheduled-empty", TimerScheduled(emptyTimer)),
         ("timerRemoved", TimerRemoved(key: key, isTriggered: true)),
         ("subscriptionOpened", SubscriptionOpened(subscription)),
