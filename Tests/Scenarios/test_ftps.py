@@ -11,7 +11,7 @@ from contextlib import suppress
 
 from file_servers import peak_megabytes
 from ftps_nodes import PASSWORD, Nodes
-from harness import LONG, PROJECT, SEED, Thalweg, long, temporary_folder, wait_for
+from harness import LONG, PROJECT, SEED, TIMEOUT_SECONDS, Thalweg, long, temporary_folder, wait_for
 
 CONTENT = random.Random(SEED).randbytes(5_000_000)
 IDLE = "name: idle\ninputs: {trigger: object}\nsteps: [{id: name, set: =trigger.name}]"
@@ -415,6 +415,7 @@ class Limits(unittest.TestCase):
             connection = sender.transfercmd(f"STOR a/{name}")
             connection.sendall(CONTENT)
             with socket.socket(fileno=connection.detach()) as plain:
+                plain.settimeout(TIMEOUT_SECONDS)
                 plain.shutdown(socket.SHUT_WR)
                 crashing.close()
                 # Closing with unread bytes would reset the connection.

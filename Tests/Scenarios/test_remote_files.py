@@ -184,7 +184,9 @@ class UnreadableNames:
     def test_a_trigger_shows_a_name_that_is_not_utf8_and_takes_the_others(self):
         self.server.put(os.fsdecode(b"cp1252/M\xe4rz.csv"), b"march")
         self.server.put("cp1252/Mai.csv", b"may")
-        self.assertRegex(self.start("list", "cp1252", pattern="März*").failure(), "^BAD_CONTENT.*not UTF-8")
+        # pyftpdlib lists such a name with a question mark, which only fetching the file shows to be wrong.
+        if self.server.kind == "sftp":
+            self.assertRegex(self.start("list", "cp1252", pattern="März*").failure(), "^BAD_CONTENT.*not UTF-8")
         schedule = self.watch("cp1252", path="cp1252", pattern="*.csv")
         self.assertEqual(arrivals(thalweg, schedule, 1)[0]["content"], "may")
         await_error(schedule, "not UTF-8")

@@ -141,7 +141,13 @@ package struct RemoteFileWatcher: TriggerWatcher {
             sighting.isListingEnough = asked - sighting.listedSince > 61_000
             found[listed.name] = sighting
         }
-        return (found, matching.first { !$0.isUsable })
+        return (found, matching.first { !$0.isUsable || isMislisted($0) })
+    }
+
+    /// Some servers list a question mark for each byte that they cannot decode, and then do not know that name.
+    private func isMislisted(_ file: RemoteFile) -> Bool {
+        guard file.name.contains("?") else { return false }
+        do { return try client.file(at: folder.child(file.name)) == nil } catch { return false }
     }
 
     private mutating func take(_ file: RemoteFile) async throws {
