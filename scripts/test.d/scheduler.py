@@ -27,6 +27,7 @@ class Lane(Enum):
 
 
 SLOTS = {Lane.BUILD: 1, Lane.COMPUTE: CORES, Lane.SERVERS: 2 * CORES}
+NICENESS = {Lane.BUILD: 10, Lane.COMPUTE: 5, Lane.SERVERS: 0}
 
 
 @dataclass(frozen=True)
@@ -72,10 +73,14 @@ class Scheduler:
         try:
             while True:
                 passed = {run.job.name for run in runs if run.exit_code == 0}
+                full: set[Lane] = set()
                 for job in [job for job in waiting if passed.issuperset(job.needs)]:
-                    if self._has_room(job):
-                        waiting.remove(job)
-                        self._start(job)
+                    # No job passes one that waits for several slots, which would otherwise start last.
+                    if job.lane in full or not self._has_room(job):
+                        full.add(job.lane)
+                        continue
+                    waiting.remove(job)
+                    self._start(job)
                 if not self.running:
                     return runs
                 runs.append(run := self._next_run())
@@ -100,20 +105,20 @@ class Scheduler:
         return taken + job.slots <= SLOTS[job.lane]
 
     def _start(self, job: Job) -> None:
-        is_background = job.lane != Lane.SERVERS
+        niceness = str(NICENESS[job.lane])
         with self.log(job).open("wb") as log:
             process = subprocess.Popen(
-                ["nice", "-n", "15" if is_background else "0", *job.command],
+                ["nice", "-n", niceness, *job.command],
                 env=os.environ | job.environment,
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
                 start_new_session=True,
             )
-        if is_background:
+        if NICENESS[job.lane]:
             # Where Linux schedules sessions as groups, a process's own nice value counts only within its session.
             with contextlib.suppress(OSError):
-                Path(f"/proc/{process.pid}/autogroup").write_text("15")
+                Path(f"/proc/{process.pid}/autogroup").write_text(niceness)
         self.running[job.name] = (job, process, self._now())
         Thread(target=self._wait, args=self.running[job.name], daemon=True).start()
 

@@ -21,8 +21,8 @@ SECOND_HALF = "ArchitectureTests|JSONTests|ProcessEngineTests|RaftLogTests"
 
 # Suites of EndToEndTests that run as jobs of their own, longest first. --skip-slow leaves them out.
 SLOW_SUITES = [
-    "PlacedGroupsTests", "DrillTests", "DisasterDrillTests", "DiskDrillTests", "CrashTests",
-    "GrowthTests", "JobScenarioTests", "SiteTests", "SnapshotTests", "DamagedBackupTests", "PoisonTests",
+    "DisasterDrillTests", "GrowthTests", "PlacedGroupsTests", "DiskDrillTests", "DrillTests", "JobScenarioTests",
+    "SnapshotTests", "SiteTests", "DamagedBackupTests", "CrashTests", "PoisonTests",
     "APIPropertyTests", "OfficialClientTests", "DiskFullTests",
 ]
 
