@@ -13,7 +13,7 @@ PRODUCTS = ".build/debug"
 TOOLS, SERVER, BUNDLE, SIMULATOR = "setup", "build thalweg", "build thalwegPackageTests", "build thalweg-simulate"
 
 # Swift test targets that use sockets, clocks or servers. All others only compute.
-IN_PROCESS = "BuiltInJobsTests|ClusterTransportTests|CommandLineClientTests|HTTPAPITests|NodeTests|ProcessKitTests"
+IN_PROCESS = "(BuiltInJobs|ClusterTransport|CommandLineClient|HTTPAPI|Node|NodeService|ProcessKit)Tests"
 AS_PROCESSES = "DrillsTests|EndToEndTests"
 # About half of the computation runs in a second process. JSONTests has an exit test, after which Swift Testing spins on
 # one core while any ended child is not waited for, so no target that starts programs belongs here.
