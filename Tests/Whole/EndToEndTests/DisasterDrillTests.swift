@@ -4,13 +4,8 @@ import Testing
 import Tiers
 
 /// The drills of docs/guides/recovery.md in their short form: machines are lost for good under load.
-@Suite(.serialized) struct DisasterDrillTests {
-    @Test(
-        arguments: Tier.cases(
-            ["main-site-lost"],
-            long: ["node-lost", "majority-recovered", "all-disks-lost", "site-lost-2-2-1"]
-        )
-    )
+@Suite(.long, .serialized) struct DisasterDrillTests {
+    @Test(arguments: ["node-lost", "majority-recovered", "all-disks-lost", "site-lost-2-2-1", "main-site-lost"])
     func `a loss is noticed and made good, and costs no more than was announced`(name: String) async throws {
         let (result, report) = try await ShortDrill.perform(named: name)
 
@@ -19,8 +14,7 @@ import Tiers
         #expect(fault["detectionSeconds"] != .null && fault["recoverySeconds"] != .null, "\(fault)")
     }
 
-    @Test(.long)
-    func `a restore to a point in time keeps all before it and drops what came after`() async throws {
+    @Test func `a restore to a point in time keeps all before it and drops what came after`() async throws {
         let (result, report) = try await ShortDrill.perform(named: "point-in-time")
 
         #expect(result.ending == .exited(0), "\(result)")
