@@ -66,6 +66,15 @@ import Testing
         #expect(try await Self.rows(mark + bytes, options) == Self.prices)
     }
 
+    @Test func `a file that two delimiters split evenly is refused`() async throws {
+        try await Workbench.with { bench async throws in
+            try Files.write(Array("a,b;c;d\n1,2;3;4".utf8), to: "\(bench.folder)/a.csv")
+
+            let failure = try await bench.failure("transform", #"{"from":{"file":"a.csv"}}"#)
+            #expect(failure.code == "BAD_CONTENT" && failure.text.contains("delimiter is ambiguous"))
+        }
+    }
+
     @Test func `the whole file decides whether it is UTF-8`() async throws {
         try await Workbench.with { bench async throws in
             let padding = [UInt8](repeating: 0x61, count: FileSource.pieceBytes - 1)
@@ -82,7 +91,8 @@ import Testing
     }
 
     @Test(arguments: [
-        ("a;b\n1;2,5", "", #"[{"a":"1","b":"2,5"}]"#), ("a,b;c;d\n1,2;3;4", "", #"[{"a":"1","b;c;d":"2;3;4"}]"#),
+        ("a;b\n1;2,5", "", #"[{"a":"1","b":"2,5"}]"#),
+        ("a,b;c;d\n1,2;3;4", #","delimiter":",""#, #"[{"a":"1","b;c;d":"2;3;4"}]"#),
         ("note\nx;y", "", #"[{"note":"x;y"}]"#), (",A \n1,2", "", #"[{"":"1","A ":"2"}]"#),
         ("Prices\n\na,b\n1,2", "", #"[{"a":"1","b":"2"}]"#),
         ("Prices,,\na,b,c\n1,2,3", "", #"[{"a":"1","b":"2","c":"3"}]"#),
