@@ -72,6 +72,12 @@ class Runner(unittest.TestCase):
         self.assertFalse(has_passed)
         self.assertRegex(output, r"(?s)hanging was killed after.*Not run, because .*: next")
 
+    def test_a_job_waits_for_those_before_it_even_if_they_fail(self):
+        first = Job("stage", "first", ["sh", "-c", f"touch {self.folder}/done; exit 1"], Lane.SERVERS)
+        second = Job("stage", "second", ["test", "-e", f"{self.folder}/done"], Lane.SERVERS, after=["first", "absent"])
+        _, output = self.verdict(second, first)
+        self.assertRegex(output, r"FAILED first \(.*\n.* ok +second")
+
     def test_the_long_parts_have_every_test_and_each_drill_once(self):
         with contextlib.chdir(PROJECT):
             long = [job for jobs in suites.long_parts(1, 0).values() for job in jobs()]

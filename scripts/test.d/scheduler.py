@@ -41,6 +41,8 @@ class Job:
     environment: Mapping[str, str] = field(default_factory=dict)
     # Whether the output must show that at least one test ran or was skipped.
     has_tests: bool = False
+    # Jobs that must have ended before this one starts, whether they passed or not.
+    after: Sequence[str] = ()
 
 
 @dataclass(frozen=True)
@@ -74,7 +76,9 @@ class Scheduler:
             while True:
                 passed = {run.job.name for run in runs if run.exit_code == 0}
                 full: set[Lane] = set()
-                for job in [job for job in waiting if passed.issuperset(job.needs)]:
+                unfinished = {job.name for job in waiting} | self.running.keys()
+                ready = [job for job in waiting if passed.issuperset(job.needs) and unfinished.isdisjoint(job.after)]
+                for job in ready:
                     # No job passes one that waits for several slots, which would otherwise start last.
                     if job.lane in full or not self._has_room(job):
                         full.add(job.lane)

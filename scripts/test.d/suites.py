@@ -11,6 +11,7 @@ from scheduler import CORES, SLOTS, Job, Lane
 
 PRODUCTS = ".build/debug"
 TOOLS, SERVER, BUNDLE, SIMULATOR = "setup", "build thalweg", "build thalwegPackageTests", "build thalweg-simulate"
+BROWSER = "Web/ConsoleTests/browser"
 
 # Swift test targets that use sockets, clocks or servers. All others only compute.
 IN_PROCESS = "(BuiltInJobs|ClusterTransport|CommandLineClient|HTTPAPI|Node|NodeService|ProcessKit)Tests"
@@ -58,6 +59,8 @@ def swift(stage: str, name: str, lane: Lane, width: int, *options: str, products
         slots=width if lane == Lane.SERVERS else 1,
         environment={"NO_COLOR": "1", "SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(width)},
         has_tests=True,
+        # Drills create network devices, and Chromium aborts its requests whenever one appears.
+        after=[BROWSER] if lane == Lane.SERVERS else [],
     )
 
 
@@ -74,7 +77,7 @@ def python_files(stage: str, folder: str) -> list[Job]:
 
 
 def browser() -> list[Job]:
-    return [python("console", "Tests/Web/ConsoleTests/browser", "*_tests.py", ".build/tools/python/bin/python")]
+    return [python("console", f"Tests/{BROWSER}", "*_tests.py", ".build/tools/python/bin/python")]
 
 
 def packages() -> list[Job]:
