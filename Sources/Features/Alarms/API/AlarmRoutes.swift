@@ -160,14 +160,14 @@ enum AlarmRoutes {
 
     @Sendable
     private static func acknowledge(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["id", "comment"])
+        let body = try call.object()
         try await make(.acknowledge(alarm: body.requiredString("id"), comment: body.string("comment") ?? ""), call)
         return .done()
     }
 
     @Sendable
     private static func silence(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["match", "startsAt", "seconds", "comment"])
+        let body = try call.object()
         var start = try call.health().board.now
         if let given = try body.string("startsAt") {
             guard let time = DateTime.milliseconds(given) else {
@@ -188,13 +188,13 @@ enum AlarmRoutes {
 
     @Sendable
     private static func unsilence(_ call: Call) async throws -> Response {
-        try await make(.unsilence(pattern: call.object(allowed: ["match"]).requiredString("match")), call)
+        try await make(.unsilence(pattern: call.object().requiredString("match")), call)
         return .done()
     }
 
     @Sendable
     private static func test(_ call: Call) async throws -> Response {
-        let channel = try call.object(allowed: ["channel"]).requiredString("channel")
+        let channel = try call.object().requiredString("channel")
         try check(Call.answer(await call.health().test(channel: channel)))
         return .done()
     }

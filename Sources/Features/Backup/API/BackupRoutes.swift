@@ -38,7 +38,7 @@ enum BackupRoutes {
 
     @Sendable
     private static func request(_ call: Call) async throws -> Response {
-        _ = try call.object(allowed: [], isRequired: false)
+        _ = try call.object(isRequired: false)
         await call.backend.administration.requestBackup()
         return try await show(call)
     }

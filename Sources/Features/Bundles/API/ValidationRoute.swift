@@ -29,7 +29,7 @@ enum ValidationRoute {
 
     @Sendable
     private static func validate(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["name", "content"])
+        let body = try call.object()
         let name = try body.requiredString("name")
         guard BundleFile.isNamed(name) || name.lowercased().hasSuffix(".bpmn") else {
             throw Problem.invalid("The name \(Problem.quoted(name)) must end in .bundle.yaml or .bpmn")

@@ -90,10 +90,7 @@ enum ChangeRoutes {
     }
 
     private static func command(_ call: Call) throws -> ChangeModel {
-        let targets = ["model", "edits", "targetProcessDefinitionKey"]
-        let body = try call.object(
-            allowed: targets + ["reason", "mappingInstructions", "drop", "allowPast", "includeCalled", "ifRevision"]
-        )
+        let body = try call.object()
         var command = ChangeModel(try call.key("processInstanceKey"))
         command.isDryRun = try call.isDryRun()
         command.reason = try call.reason(in: body)
@@ -102,13 +99,12 @@ enum ChangeRoutes {
         }
         command.model = Array((try body.string("model") ?? "").utf8)
         command.definitionKey = try body.key("targetProcessDefinitionKey")
-        let properties = ["operation", "elementId", "after", "name", "jobType", "userTask", "calledProcess"]
-        command.edits = try (body.objects("edits", allowed: properties, limit: Self.editLimit) ?? []).map(Self.edit)
+        command.edits = try (body.objects("edits", limit: Self.editLimit) ?? []).map(Self.edit)
         guard [!command.model.isEmpty, !command.edits.isEmpty, command.definitionKey != nil].count(where: { $0 }) == 1
         else { throw Problem.invalid("Give exactly one of 'model', 'edits' and 'targetProcessDefinitionKey'") }
-        let ends = ["sourceElementId", "targetElementId"]
-        for mapping in try body.objects("mappingInstructions", allowed: ends, limit: Self.mappingLimit) ?? [] {
-            let (source, target) = (try mapping.requiredString(ends[0]), try mapping.requiredString(ends[1]))
+        for mapping in try body.objects("mappingInstructions", limit: Self.mappingLimit) ?? [] {
+            let source = try mapping.requiredString("sourceElementId")
+            let target = try mapping.requiredString("targetElementId")
             command.options.mappings.append(MappingInstruction(source, to: target))
         }
         command.options.dropped = try body.strings("drop") ?? []

@@ -25,7 +25,7 @@ enum PromotionRoutes {
     @Sendable
     private static func promote(_ call: Call) async throws -> Response {
         let (key, view) = (try call.key("processDefinitionKey"), View.processDefinition)
-        _ = try call.reason(in: try call.object(allowed: ["reason"], isRequired: false))
+        _ = try call.reason(in: try call.object(isRequired: false))
         let row = try await call.existingRow(view, key)
         let (processID, tenantID) = (row.text("processDefinitionId", of: view), row.text("tenantId", of: view))
         guard row.integer("version", of: view) ?? 0 < 0 else {

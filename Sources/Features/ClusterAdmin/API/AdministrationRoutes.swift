@@ -197,7 +197,7 @@ enum AdministrationRoutes {
 
     @Sendable
     private static func add(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["nodeId", "address"])
+        let body = try call.object()
         let node = try body.requiredInteger("nodeId", in: Self.nodeIDs)
         let text = try body.requiredString("address")
         guard let address = NodeAddress(text) else {
@@ -211,7 +211,7 @@ enum AdministrationRoutes {
     @Sendable
     private static func promote(_ call: Call) async throws -> Response {
         let node = try Self.node(call)
-        _ = try call.object(allowed: [], isRequired: false)
+        _ = try call.object(isRequired: false)
         return try await Self.change(.promote(node: node), call)
     }
 
@@ -222,7 +222,7 @@ enum AdministrationRoutes {
 
     @Sendable
     private static func transferLeadership(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["nodeId"], isRequired: false)
+        let body = try call.object(isRequired: false)
         let node = try body.integer("nodeId", in: Self.nodeIDs)
         let administration = call.backend.administration
         return try Self.response(
@@ -232,7 +232,7 @@ enum AdministrationRoutes {
 
     @Sendable
     private static func chooseState(_ call: Call) async throws -> Response {
-        let node = try call.object(allowed: ["nodeId"]).requiredInteger("nodeId", in: Self.nodeIDs)
+        let node = try call.object().requiredInteger("nodeId", in: Self.nodeIDs)
         let administration = call.backend.administration
         return try Self.response(
             await administration.chooseState(of: node, timeout: call.limits.administrationTimeout)

@@ -181,7 +181,7 @@ enum ClusterRoutes {
     /// For tests. The clock continues from the new time.
     @Sendable
     private static func moveClock(_ call: Call) async throws -> Response {
-        let time = try call.object(allowed: ["timestamp"]).requiredInteger("timestamp", in: Int64(0)...Self.lastTime)
+        let time = try call.object().requiredInteger("timestamp", in: Int64(0)...Self.lastTime)
         try AdministrationRoutes.check(await call.backend.administration.moveClock(to: time))
         return .done()
     }

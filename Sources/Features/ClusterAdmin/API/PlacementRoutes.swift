@@ -44,7 +44,7 @@ enum PlacementRoutes {
             needs: .cluster(.updateSystem),
             takes: ["total": groupShape]
         ) { call in
-            let total = try call.object(allowed: ["total"]).requiredInteger("total", in: 1...GroupCounts.limit)
+            let total = try call.object().requiredInteger("total", in: 1...GroupCounts.limit)
             return try await change(.grow(total: total), call)
         },
         Route(
@@ -54,7 +54,7 @@ enum PlacementRoutes {
             needs: .cluster(.updateSystem),
             takes: ["group": groupShape, "from to": .node]
         ) { call in
-            let body = try call.object(allowed: ["group", "from", "to"])
+            let body = try call.object()
             let group = GroupID(try body.requiredInteger("group", in: 1...UInt32(GroupCounts.limit)))
             return try await change(.move(group, from: node("from", body), to: node("to", body)), call)
         },
@@ -65,7 +65,7 @@ enum PlacementRoutes {
             needs: .cluster(.updateSystem),
             takes: ["nodeId": .node, "isDraining?": .boolean]
         ) { call in
-            let body = try call.object(allowed: ["nodeId", "isDraining"])
+            let body = try call.object()
             return try await change(.drain(node("nodeId", body), isOn: body.bool("isDraining") ?? true), call)
         },
         Route(
@@ -75,7 +75,7 @@ enum PlacementRoutes {
             needs: .cluster(.updateSystem),
             takes: ["group": groupShape]
         ) { call in
-            let body = try call.object(allowed: ["group"])
+            let body = try call.object()
             let group = GroupID(try body.requiredInteger("group", in: 1...UInt32(GroupCounts.limit)))
             return try await change(.drainGroup(group), call)
         },
@@ -86,7 +86,7 @@ enum PlacementRoutes {
             needs: .cluster(.updateSystem),
             takes: ["replicationFactor?": .integer(in: 3...5), "replaceAfterMilliseconds?": .integer(from: 0)]
         ) { call in
-            let body = try call.object(allowed: ["replicationFactor", "replaceAfterMilliseconds"], isRequired: false)
+            let body = try call.object(isRequired: false)
             let factor = try body.integer("replicationFactor", in: 3...5)
             let delay = try body.integer("replaceAfterMilliseconds", in: 0...Int64.max)
             return try await change(.balance(replicationFactor: factor, replaceAfterMilliseconds: delay), call)
@@ -98,7 +98,7 @@ enum PlacementRoutes {
             needs: .cluster(.updateSystem),
             takes: ["isPaused?": .boolean]
         ) { call in
-            let body = try call.object(allowed: ["isPaused"], isRequired: false)
+            let body = try call.object(isRequired: false)
             return try await change(.pause(isOn: body.bool("isPaused") ?? true), call)
         },
     ]

@@ -62,7 +62,7 @@ enum QuarantineRoutes {
 
     @Sendable
     private static func lift(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["group", "subject"])
+        let body = try call.object()
         let groups = await call.backend.status.clusterStatus().groups.map(\.group)
         let group = try body.integer("group", in: 0...UInt32(4_095)).map { GroupID($0) } ?? EngineGroups.instances
         guard groups.contains(group) else {

@@ -34,7 +34,7 @@ enum ConnectorJobRoute {
 
     @Sendable
     private static func reveal(_ call: Call) async throws -> Response {
-        let token = try call.object(allowed: ["jobLeaseToken"]).requiredString("jobLeaseToken")
+        let token = try call.object().requiredString("jobLeaseToken")
         let lease = JobLeaseReference(try call.key("jobKey"), token: token)
         let job = try await scope(ShowJobScope(lease), call)
         call.note?.set(tenantID: job.tenantID)

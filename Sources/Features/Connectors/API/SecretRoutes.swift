@@ -49,7 +49,7 @@ enum SecretRoutes {
     private static func save(_ call: Call) async throws -> Response {
         var row = SecretRecord.blank
         (row.name, row.tenantID) = (try name(call), try call.queriedTenantID())
-        let body = try call.object(allowed: ["value", "hosts", "processes"])
+        let body = try call.object()
         let value = Array((try body.string("value") ?? "").utf8)
         guard (1...valueBytes).contains(value.count) else {
             throw Problem.invalid("'value' must have 1 to \(valueBytes) bytes")

@@ -126,7 +126,7 @@ enum TypeRoutes {
 
     /// The one member of the body. Null is a value here.
     private static func member(_ name: String, of call: Call) throws -> JSONValue {
-        _ = try call.object(allowed: [name])
+        _ = try call.object()
         let body: JSONValue
         let bytes = try call.jsonBody()
         do { body = try JSONParser.parse(bytes, limits: JSONLimits(depth: 256)) } catch {

@@ -72,7 +72,7 @@ enum DecisionInstanceRoutes {
     @Sendable
     private static func delete(_ call: Call) async throws -> Response {
         let (key, view) = (try call.key("decisionEvaluationKey"), View.decisionInstance)
-        try call.object(allowed: ["operationReference"], isRequired: false).checkOperationReference()
+        try call.object(isRequired: false).checkOperationReference()
         // The engine does not see the history.
         if let row = try await Self.row(1, of: key, call.seeingAll),
             call.access?.belongs(to: row.text("tenantId", of: view)) ?? true,

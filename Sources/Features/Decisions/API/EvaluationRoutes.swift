@@ -34,7 +34,7 @@ enum EvaluationRoutes {
 
     @Sendable
     private static func evaluate(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["decisionDefinitionId", "decisionDefinitionKey", "variables", "tenantId"])
+        let body = try call.object()
         let (id, key) = (try body.string("decisionDefinitionId") ?? "", try body.key("decisionDefinitionKey"))
         guard id.isEmpty != (key == nil) else {
             throw Problem.invalid("Send exactly one of 'decisionDefinitionId' and 'decisionDefinitionKey'")

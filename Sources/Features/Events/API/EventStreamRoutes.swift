@@ -33,7 +33,7 @@ enum EventStreamRoutes {
     @Sendable
     private static func read(_ call: Call) async throws -> Response {
         guard let reader = call.services[EventReader.self] else { throw Problem.unsupported("The event stream") }
-        let body = try call.object(allowed: ["after", "types", "limit", "requestTimeout"])
+        let body = try call.object()
         let after = try body.requiredString("after")
         let selection = EventSelection(types: try types(body), access: call.access)
         let limit = try body.integer("limit", in: 1...EventReader.eventLimit) ?? 1_000

@@ -119,7 +119,7 @@ enum FleetRoutes {
     @Sendable
     private static func add(_ call: Call) async throws -> Response {
         let fleet = try Self.book(call)
-        let body = try call.object(allowed: ["addresses", "token", "colour", "authority"])
+        let body = try call.object()
         let member = try FleetMember(
             name: String(call.parameter),
             colour: try body.string("colour"),

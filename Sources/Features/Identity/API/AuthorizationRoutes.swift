@@ -144,9 +144,7 @@ enum AuthorizationRoutes {
     }
 
     private static func record(_ call: Call) throws -> AuthorizationRecord {
-        let body = try call.object(allowed: [
-            "ownerId", "ownerType", "resourceType", "resourceId", "resourcePropertyName", "permissionTypes",
-        ])
+        let body = try call.object()
         let ownerType = try body.requiredString("ownerType").uppercased()
         guard let kind = Self.ownerKinds.first(where: { $0.word == ownerType }) else {
             let words = Self.ownerKinds.map(\.word).joined(separator: ", ")

@@ -205,10 +205,7 @@ enum EntityRoutes {
 
     /// - Parameter name: the id, if the path has it; otherwise the body has.
     static func record(_ kind: EntityKind, name: String?, _ call: Call) async throws -> EntityRecord {
-        let own =
-            kind == .user
-            ? ["password", "email"] : kind == .mappingRule ? ["claimName", "claimValue"] : ["description"]
-        let body = try call.object(allowed: (name == nil ? [kind.idName] : []) + ["name"] + own)
+        let body = try call.object()
         var record = EntityRecord(EntityID(kind, try name ?? body.requiredString(kind.idName)))
         call.note?.set(entity: record.entity.name)
         record.title = try kind == .user ? body.string("name") : body.requiredString("name")
@@ -241,7 +238,7 @@ enum EntityRoutes {
 
     @Sendable
     private static func setQuota(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["requestsPerSecond", "runningInstances", "storedBytes"])
+        let body = try call.object()
         let quota = TenantQuota(
             requestsPerSecond: try body.integer("requestsPerSecond", in: Int64(1)...10_000_000),
             runningInstances: try body.integer("runningInstances", in: 1...Int64.max),

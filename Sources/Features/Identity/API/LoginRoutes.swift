@@ -189,7 +189,7 @@ enum LoginRoutes {
 
     @Sendable
     private static func createToken(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["username", "name", "expiresInSeconds"], isRequired: false)
+        let body = try call.object(isRequired: false)
         let username = try body.string("username") ?? call.login?.proof.username ?? body.requiredString("username")
         try call.authorize(account: username)
         let seconds = try body.integer("expiresInSeconds", in: 1...Self.longestTokenSeconds)
@@ -211,7 +211,7 @@ enum LoginRoutes {
             let detail = "A scoped token needs a login with a password, an API token or a session"
             throw Problem(status: 409, title: "INVALID_STATE", detail: detail)
         }
-        let body = try call.object(allowed: ["name", "operations"])
+        let body = try call.object()
         guard let operations = try body.strings("operations", limit: TokenScope.operationLimit) else {
             throw Problem.invalid("The field 'operations' is required")
         }
@@ -241,7 +241,7 @@ enum LoginRoutes {
         guard let gate = call.gatekeeper else {
             throw Problem(status: 409, title: "INVALID_STATE", detail: "This server has no login; --auth turns it on")
         }
-        let body = try call.object(allowed: ["username", "password"])
+        let body = try call.object()
         let (username, password) = (try body.requiredString("username"), try body.requiredString("password"))
         let proof = try await gate.proof(username: username, password: Array(password.utf8), call, call.book())
         guard case .password(_, let hash) = proof else {

@@ -57,7 +57,7 @@ enum SignOnRoutes {
 
     @Sendable
     private static func complete(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["code", "state"])
+        let body = try call.object()
         let (code, state) = (try body.requiredString("code"), try body.requiredString("state"))
         let (signOn, redirectURI) = try Self.admit(call)
         let secret = call.request.cookie(Self.cookieName(state)) ?? ""

@@ -24,7 +24,7 @@ struct FormRequest {
 
     /// What the user has entered.
     static func values(of call: Call) throws -> JSONObject {
-        try call.object(allowed: ["values"], isRequired: false).json("values").map { try values($0) } ?? JSONObject()
+        try call.object(isRequired: false).json("values").map { try values($0) } ?? JSONObject()
     }
 
     static func values(_ bytes: [UInt8]) throws -> JSONObject {
@@ -39,7 +39,7 @@ struct FormRequest {
     static func document(_ variables: JSONObject) throws -> VariableDocument {
         let body = try RequestObject(
             JSONValue(members: ["values": .object(variables)]).serialized(),
-            allowed: nil,
+            shape: .anything,
             depth: 129
         )
         return VariableDocument(

@@ -35,7 +35,7 @@ enum LakeRoutes {
             gives: ["mergedFiles": .integer],
             note: note
         ) { call in
-            let vacuums = try call.object(allowed: ["vacuum"], isRequired: false).bool("vacuum") ?? false
+            let vacuums = try call.object(isRequired: false).bool("vacuum") ?? false
             return .json(try await call.order(LakeOrder(vacuums ? .compactAndVacuum : .compact)))
         },
         Route(
@@ -62,7 +62,7 @@ enum LakeRoutes {
             gives: [:],
             note: note
         ) { call in
-            _ = try call.object(allowed: [], isRequired: false)
+            _ = try call.object(isRequired: false)
             return .json(try await call.order(LakeOrder(action)))
         }
     }
@@ -70,7 +70,7 @@ enum LakeRoutes {
     @Sendable
     private static func erase(_ call: Call) async throws -> Response {
         let name = "processInstanceKeys"
-        let texts = try call.object(allowed: [name]).strings(name, limit: LakeOrder.keyLimit) ?? []
+        let texts = try call.object().strings(name, limit: LakeOrder.keyLimit) ?? []
         guard !texts.isEmpty else { throw Problem.invalid("Expected at least one key in '\(name)'") }
         let keys = try texts.map { try Call.key($0, name: name).rawValue }
         call.note?.set(description: "process instances " + Problem.shortened(texts.joined(separator: ", "), to: 500))

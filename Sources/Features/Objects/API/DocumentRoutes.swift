@@ -278,7 +278,7 @@ enum DocumentRoutes {
 
     @Sendable
     private static func link(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["timeToLive"], isRequired: false)
+        let body = try call.object(isRequired: false)
         let until = SystemClock.now.rawValue + (try body.integer("timeToLive", in: linkLifetimes) ?? 3_600_000)
         let object = try await found(call)
         let scheme = call.backend.configuration.tls == nil ? "http" : "https"
@@ -337,7 +337,7 @@ private struct UploadedFile {
 
     /// The command with what the metadata says. A size there is ignored: the real one is known.
     func described() throws -> StoreObject {
-        let given = try RequestObject(self.metadata.serialized(), allowed: nil, depth: 64, path: "metadata.")
+        let given = try RequestObject(self.metadata.serialized(), shape: .anything, depth: 64, path: "metadata.")
         var command = self.command
         try DocumentOrigin(
             fileName: given.string("fileName") ?? self.fileName,

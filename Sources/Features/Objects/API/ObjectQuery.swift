@@ -34,14 +34,14 @@ struct ObjectQuery {
 
     /// The caller must be allowed to read the collection.
     func answer(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["filter", "sort", "page"], isRequired: false)
+        let body = try call.object(isRequired: false)
         var (filters, rest) = (self.scope, JSONObject())
-        if try body.object("filter", allowed: nil) != nil, let given = body.json("filter") {
+        if try body.object("filter") != nil, let given = body.json("filter") {
             for member in try JSONParser.parse(given).objectValue?.members ?? [] {
                 filters += try self.conditions(on: member.key, member.value)
             }
         }
-        if let sort = try body.objects("sort", allowed: ["field", "order"], limit: ObjectLimits.indexes) {
+        if let sort = try body.objects("sort", limit: ObjectLimits.indexes) {
             let criteria = try sort.map { criterion in
                 let (field, order) = (try criterion.requiredString("field"), try criterion.string("order") ?? "ASC")
                 return JSONValue(members: ["field": .string(try self.column(of: field)), "order": .string(order)])

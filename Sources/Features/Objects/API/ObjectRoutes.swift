@@ -239,7 +239,7 @@ enum ObjectRoutes {
 
     @Sendable
     private static func configure(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["indexes", "keepVersions", "timeToLive", "type"], isRequired: false)
+        let body = try call.object(isRequired: false)
         var row = CollectionRecord.blank
         (row.name, row.tenantID) = (try collectionName(call), try tenantID(call))
         row.indexes = try body.strings("indexes", limit: ObjectLimits.indexes) ?? []

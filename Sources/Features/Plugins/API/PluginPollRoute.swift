@@ -36,15 +36,14 @@ enum PluginPollRoute {
 
     @Sendable
     private static func poll(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["runner", "token", "after", "states"])
+        let body = try call.object()
         let runner = Problem.shortened(try body.requiredString("runner"), to: 256)
         let (token, after) = (try body.string("token") ?? "", try body.string("after"))
         guard token.utf8.count <= tokenBytes else {
             throw Problem.invalid("'token' must have at most \(tokenBytes) bytes")
         }
-        let names = ["digest", "state", "reason", "sandboxed"]
         var ignored: [JSONValue] = []
-        if let given = try body.objects("states", allowed: names, limit: InstallPlugin.packageLimit) {
+        if let given = try body.objects("states", limit: InstallPlugin.packageLimit) {
             let hosted = try await hostedDigests(call)
             let states = try given.compactMap { state -> JSONValue? in
                 guard let word = try state.word("state", of: PluginListing.runnerStates) else {

@@ -105,7 +105,7 @@ enum PluginRoutes {
 
     @Sendable
     private static func enable(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["version", "digest"], isRequired: false)
+        let body = try call.object(isRequired: false)
         var row = try await chosen(call, version: body.string("version"), digest: body.string("digest"))
         // Again, because the object or the publishers may have changed since it was installed.
         let zip = try await call.packageBytes(row.pluginID, digest: row.digest)

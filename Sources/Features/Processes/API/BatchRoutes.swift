@@ -164,11 +164,8 @@ enum BatchRoutes {
 
     @Sendable
     private static func migrate(_ call: Call) async throws -> Response {
-        let body = try call.filteredBody("migrationPlan")
-        let plan = try body.requiredObject(
-            "migrationPlan",
-            allowed: ["targetProcessDefinitionKey", "mappingInstructions"]
-        )
+        let body = try call.filteredBody()
+        let plan = try body.requiredObject("migrationPlan")
         guard let definition = try plan.key("targetProcessDefinitionKey") else {
             throw Problem.invalid("Expected a key for 'migrationPlan.targetProcessDefinitionKey', but got none")
         }
@@ -182,7 +179,7 @@ enum BatchRoutes {
 
     @Sendable
     private static func modify(_ call: Call) async throws -> Response {
-        let body = try call.filteredBody("moveInstructions")
+        let body = try call.filteredBody()
         let moves = try Self.mappings(body, "moveInstructions", limit: Self.instructionLimit)
         return try await Self.begin(call, .init(.modify, mappings: moves), Self.selection(body, states: ["ACTIVE"]))
     }
@@ -192,7 +189,7 @@ enum BatchRoutes {
         _ name: String,
         limit: Int
     ) throws(Problem) -> [MappingInstruction] {
-        let instructions = try object.objects(name, allowed: ["sourceElementId", "targetElementId"], limit: limit)
+        let instructions = try object.objects(name, limit: limit)
         guard let instructions else {
             throw .invalid("Expected an array of objects for '\(name)', but got none")
         }
@@ -218,7 +215,7 @@ enum BatchRoutes {
     @Sendable
     private static func delete(_ call: Call) async throws -> Response {
         let key = try call.key("processInstanceKey")
-        try call.object(allowed: ["operationReference"], isRequired: false).checkOperationReference()
+        try call.object(isRequired: false).checkOperationReference()
         let row = try await call.narrowed(to: .deleteInstance).existingRow(.processInstance, key)
         if case .integer(let parent) = row.values[View.processInstance.position("parentProcessInstanceKey")] {
             let detail = """
@@ -422,8 +419,8 @@ extension Call {
     var hasSeveralGroups: Bool { get async { await self.backend.status.clusterStatus().groups.count > 2 } }
 
     /// The body of a request that selects instances by a filter.
-    fileprivate func filteredBody(_ name: String? = nil) throws(Problem) -> RequestObject {
-        let body = try self.object(allowed: ["filter", "operationReference"] + (name.map { [$0] } ?? []))
+    fileprivate func filteredBody() throws(Problem) -> RequestObject {
+        let body = try self.object()
         try body.checkOperationReference()
         return body
     }

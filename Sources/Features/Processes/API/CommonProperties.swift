@@ -36,6 +36,8 @@ extension RequestObject {
 extension Shape {
     /// Accepted by every request that changes something.
     package static let operationReference: Shape = ["operationReference?": .integer(from: 1)]
+    /// For operations in which Camunda takes a business id and Thalweg does not. Null counts as absent.
+    static let noBusinessID: Shape = ["businessId?": .null]
     package static let payload: Shape = ["variables?": .variables, "tenantId?": .tenant]
 }
 

@@ -23,7 +23,7 @@ enum ConditionRoutes {
 
     @Sendable
     private static func evaluate(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["processDefinitionKey", "variables", "tenantId"])
+        let body = try call.object()
         let command = Command.evaluateConditions(
             try body.variables(),
             definitionKey: try body.key("processDefinitionKey"),

@@ -50,7 +50,7 @@ enum ElementInstanceRoutes {
         _ object: RequestObject,
         _ name: String
     ) throws -> [Command.ActivateAdHocElements.Element] {
-        let found = try object.objects(name, allowed: ["elementId", "variables"], limit: activationLimit) ?? []
+        let found = try object.objects(name, limit: activationLimit) ?? []
         return try found.map {
             Command.ActivateAdHocElements.Element(
                 elementID: try $0.requiredString("elementId"),
@@ -63,7 +63,7 @@ enum ElementInstanceRoutes {
     @Sendable
     private static func activateAdHoc(_ call: Call) async throws -> Response {
         let key = try call.key("adHocSubProcessInstanceKey")
-        let body = try call.object(allowed: ["elements", "cancelRemainingInstances"])
+        let body = try call.object()
         let elements = try adHocElements(body, "elements")
         guard !elements.isEmpty else {
             throw Problem.invalid("Expected an array of objects for 'elements', but got none")
@@ -77,7 +77,7 @@ enum ElementInstanceRoutes {
     @Sendable
     private static func setVariables(_ call: Call) async throws -> Response {
         let key = try call.key("elementInstanceKey")
-        let body = try call.object(allowed: ["variables", "local", "operationReference"])
+        let body = try call.object()
         try body.checkOperationReference()
         let command = Command.setVariables(
             scope: key,

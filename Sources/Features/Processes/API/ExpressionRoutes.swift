@@ -23,7 +23,7 @@ enum ExpressionRoutes {
 
     @Sendable
     private static func evaluate(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["expression", "tenantId", "scopeKey", "variables"])
+        let body = try call.object()
         let expression = try body.requiredString("expression")
         let command = Command.evaluateExpression(
             .init(

@@ -20,7 +20,7 @@ enum IncidentRoutes {
     @Sendable
     private static func resolve(_ call: Call) async throws -> Response {
         let key = try call.key("incidentKey")
-        try call.object(allowed: ["operationReference"], isRequired: false).checkOperationReference()
+        try call.object(isRequired: false).checkOperationReference()
         return try await call.perform(.resolveIncident(key))
     }
 }

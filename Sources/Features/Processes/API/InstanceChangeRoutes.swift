@@ -100,7 +100,7 @@ enum InstanceChangeRoutes {
     @Sendable
     private static func assignBusinessID(_ call: Call) async throws -> Response {
         let key = try call.key("processInstanceKey")
-        guard let businessID = try call.object(allowed: ["businessId"]).businessID() else {
+        guard let businessID = try call.object().businessID() else {
             throw Problem.invalid("Expected a string for 'businessId', but got none")
         }
         return try await call.perform(.assignBusinessID(businessID, to: key))
@@ -109,7 +109,7 @@ enum InstanceChangeRoutes {
     /// A command that needs nothing but the instance.
     private static func perform(_ call: Call, _ command: (Key) -> Command) async throws -> Response {
         let key = try call.key("processInstanceKey")
-        try call.object(allowed: ["operationReference"], isRequired: false).checkOperationReference()
+        try call.object(isRequired: false).checkOperationReference()
         return try await call.perform(command(key))
     }
 
@@ -118,27 +118,11 @@ enum InstanceChangeRoutes {
     @Sendable
     private static func modify(_ call: Call) async throws -> Response {
         let key = try call.key("processInstanceKey")
-        let body = try call.object(
-            allowed: ["operationReference", "activateInstructions", "moveInstructions", "terminateInstructions"]
-        )
+        let body = try call.object()
         try body.checkOperationReference()
-        let activations = try body.objects(
-            "activateInstructions",
-            allowed: ["elementId", "variableInstructions", "ancestorElementInstanceKey"],
-            limit: Self.instructionLimit
-        )
-        let moves = try body.objects(
-            "moveInstructions",
-            allowed: [
-                "sourceElementInstruction", "targetElementId", "ancestorScopeInstruction", "variableInstructions",
-            ],
-            limit: Self.instructionLimit
-        )
-        let terminations = try body.objects(
-            "terminateInstructions",
-            allowed: ["elementInstanceKey", "elementId"],
-            limit: Self.instructionLimit
-        )
+        let activations = try body.objects("activateInstructions", limit: Self.instructionLimit)
+        let moves = try body.objects("moveInstructions", limit: Self.instructionLimit)
+        let terminations = try body.objects("terminateInstructions", limit: Self.instructionLimit)
         let modification = Command.ModifyInstance(
             activate: try (activations ?? []).map { instruction in
                 ActivateInstruction(
@@ -157,10 +141,7 @@ enum InstanceChangeRoutes {
     }
 
     private static func move(_ instruction: RequestObject) throws(Problem) -> MoveInstruction {
-        let source = try instruction.requiredObject(
-            "sourceElementInstruction",
-            allowed: ["sourceType", "sourceElementId", "sourceElementInstanceKey"]
-        )
+        let source = try instruction.requiredObject("sourceElementInstruction")
         return MoveInstruction(
             try Self.selection(source, key: "sourceElementInstanceKey", id: "sourceElementId"),
             to: try instruction.requiredString("targetElementId"),
@@ -181,10 +162,7 @@ enum InstanceChangeRoutes {
     }
 
     private static func ancestor(_ instruction: RequestObject) throws(Problem) -> AncestorSelection {
-        let scope = try instruction.object(
-            "ancestorScopeInstruction",
-            allowed: ["ancestorScopeType", "ancestorElementInstanceKey"]
-        )
+        let scope = try instruction.object("ancestorScopeInstruction")
         guard let scope else { return .onlyOne }
         switch try scope.requiredString("ancestorScopeType") {
         case "direct": return try Self.ancestorKey(scope).map { AncestorSelection.instance($0) } ?? .onlyOne
@@ -205,11 +183,7 @@ enum InstanceChangeRoutes {
     }
 
     private static func variables(_ instruction: RequestObject) throws(Problem) -> [ScopedVariables] {
-        let instructions = try instruction.objects(
-            "variableInstructions",
-            allowed: ["variables", "scopeId"],
-            limit: Self.instructionLimit
-        )
+        let instructions = try instruction.objects("variableInstructions", limit: Self.instructionLimit)
         var all: [ScopedVariables] = []
         for object in instructions ?? [] {
             let scope = try object.string("scopeId").flatMap { $0.isEmpty ? nil : $0 }
@@ -223,18 +197,12 @@ enum InstanceChangeRoutes {
     @Sendable
     private static func migrate(_ call: Call) async throws -> Response {
         let key = try call.key("processInstanceKey")
-        let body = try call.object(
-            allowed: ["operationReference", "targetProcessDefinitionKey", "mappingInstructions"]
-        )
+        let body = try call.object()
         try body.checkOperationReference()
         guard let definition = try body.key("targetProcessDefinitionKey") else {
             throw Problem.invalid("Expected a key for 'targetProcessDefinitionKey', but got none")
         }
-        let mappings = try body.objects(
-            "mappingInstructions",
-            allowed: ["sourceElementId", "targetElementId"],
-            limit: Self.mappingLimit
-        )
+        let mappings = try body.objects("mappingInstructions", limit: Self.mappingLimit)
         guard let mappings else {
             throw Problem.invalid("Expected an array of objects for 'mappingInstructions', but got none")
         }

@@ -64,7 +64,7 @@ enum JobRoutes {
             "Complete a job",
             needs: .oneOf([.work, .updateInstance]),
             audit: .job.action("COMPLETE").folded,
-            takes: leaseShape.and(["result?": resultShape.open]),
+            takes: leaseShape.and(["result?": resultShape.open]).and(.noBusinessID),
             handler: complete
         ),
         Route(
@@ -92,18 +92,13 @@ enum JobRoutes {
 
     // MARK: Activation
 
-    private static let activationProperties = [
-        "type", "worker", "timeout", "maxJobsToActivate", "fetchVariable", "requestTimeout", "tenantIds",
-        "tenantFilter", "withLease",
-    ]
-
     /// A job with few variables, as JSON.
     private static let typicalJobBytes = 1024
     private static let pollInterval = Duration.milliseconds(500)
 
     @Sendable
     private static func activate(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: Self.activationProperties)
+        let body = try call.object()
         var command = Command.ActivateJobs(
             type: try body.requiredString("type"),
             worker: try body.string("worker") ?? "",
@@ -238,12 +233,9 @@ enum JobRoutes {
     @Sendable
     private static func complete(_ call: Call) async throws -> Response {
         let key = try call.key("jobKey")
-        let body = try call.object(
-            allowed: ["variables", "result", "jobLeaseToken", "businessId"],
-            isRequired: false
-        )
+        let body = try call.object(isRequired: false)
         try body.refuse("businessId")
-        if let result = try body.object("result", allowed: nil) {
+        if let result = try body.object("result") {
             switch try result.word("type", of: ["userTask", "adHocSubProcess"]) {
             case "adHocSubProcess":
                 return try await call.perform(.completeAdHocJob(try adHocChoice(result, of: key, in: body)))
@@ -267,7 +259,7 @@ enum JobRoutes {
         command.isDenied = try result.bool("denied") ?? false
         command.deniedReason = try result.string("deniedReason") ?? ""
         // The documentation says that further attributes are ignored.
-        if let corrections = try result.object("corrections", allowed: nil) {
+        if let corrections = try result.object("corrections") {
             command.assignee = try corrections.string("assignee")
             command.corrections = try corrections.userTaskChange()
         }
@@ -293,10 +285,7 @@ enum JobRoutes {
     @Sendable
     private static func fail(_ call: Call) async throws -> Response {
         let key = try call.key("jobKey")
-        let body = try call.object(
-            allowed: ["retries", "errorMessage", "retryBackOff", "variables", "jobLeaseToken"],
-            isRequired: false
-        )
+        let body = try call.object(isRequired: false)
         let failure = Command.FailJob(
             retries: try body.integer("retries", in: 0...Int32.max) ?? 0,
             errorMessage: try body.string("errorMessage") ?? "",
@@ -309,7 +298,7 @@ enum JobRoutes {
     @Sendable
     private static func throwError(_ call: Call) async throws -> Response {
         let key = try call.key("jobKey")
-        let body = try call.object(allowed: ["errorCode", "errorMessage", "variables", "jobLeaseToken"])
+        let body = try call.object()
         let error = Command.ThrowJobError(
             errorCode: try body.requiredString("errorCode"),
             errorMessage: try body.string("errorMessage") ?? "",
@@ -323,9 +312,9 @@ enum JobRoutes {
     @Sendable
     private static func update(_ call: Call) async throws -> Response {
         let key = try call.key("jobKey")
-        let body = try call.object(allowed: ["changeset", "operationReference", "jobLeaseToken"])
+        let body = try call.object()
         try body.checkOperationReference()
-        let changes = try body.requiredObject("changeset", allowed: ["retries", "timeout", "priority"])
+        let changes = try body.requiredObject("changeset")
         let change = Command.JobChange(
             retries: try changes.integer("retries"),
             timeoutMilliseconds: try changes.integer("timeout", in: 0...Int64.max),

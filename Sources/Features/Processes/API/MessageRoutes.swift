@@ -11,7 +11,7 @@ enum MessageRoutes {
             "Publish a message, which may wait for an instance",
             needs: .oneOf([.publish]),
             audit: .processInstance.action("CREATE"),
-            takes: Shape.payload.and([
+            takes: Shape.payload.and(.noBusinessID).and([
                 "name": .name, "correlationKey? messageId?": .text, "timeToLive?": .integer(from: 0),
             ]),
             gives: ["tenantId": .text, "messageKey": .key],
@@ -23,7 +23,7 @@ enum MessageRoutes {
             "Hand a message to an instance that waits for it now",
             needs: .oneOf([.publish, .updateInstance]),
             audit: .processInstance.action("CREATE"),
-            takes: Shape.payload.and(["name": .name, "correlationKey?": .text]),
+            takes: Shape.payload.and(.noBusinessID).and(["name": .name, "correlationKey?": .text]),
             gives: ["tenantId": .text, "messageKey processInstanceKey": .key],
             handler: correlate
         ),
@@ -33,9 +33,7 @@ enum MessageRoutes {
 
     @Sendable
     private static func publish(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: [
-            "name", "correlationKey", "timeToLive", "messageId", "variables", "tenantId", "businessId",
-        ])
+        let body = try call.object()
         try body.refuse("businessId")
         let messageID = try body.string("messageId")
         let command = Command.PublishMessage(
@@ -52,7 +50,7 @@ enum MessageRoutes {
 
     @Sendable
     private static func correlate(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["name", "correlationKey", "variables", "tenantId", "businessId"])
+        let body = try call.object()
         try body.refuse("businessId")
         let command = Command.CorrelateMessage(
             name: try body.requiredString("name"),

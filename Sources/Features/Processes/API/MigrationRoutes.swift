@@ -38,10 +38,7 @@ enum MigrationRoutes {
 
     @Sendable
     private static func migrate(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: [
-            "processDefinitionId", "processDefinitionVersion", "tenantId", "rules", "mappingInstructions", "reason",
-            "canary", "maxFailures", "rate", "allowPast", "rejectOverlap",
-        ])
+        let body = try call.object()
         var command = CreateRuleMigration(
             try request(in: body, call),
             reason: try call.reason(in: body),

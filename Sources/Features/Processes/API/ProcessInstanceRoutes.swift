@@ -5,11 +5,6 @@ import NIOHTTP1
 import ProcessEngine
 
 enum ProcessInstanceRoutes {
-    private static let creationProperties = [
-        "processDefinitionId", "processDefinitionVersion", "processDefinitionKey", "variables", "tenantId",
-        "operationReference", "startInstructions", "runtimeInstructions", "awaitCompletion", "fetchVariables",
-        "requestTimeout", "tags", "businessId",
-    ]
     private static let instructionLimit = 100
 
     private static let creationShape: Shape = [
@@ -66,7 +61,7 @@ enum ProcessInstanceRoutes {
 
     @Sendable
     private static func create(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: Self.creationProperties)
+        let body = try call.object()
         try body.checkOperationReference()
         var command = Command.CreateInstance(definition: try Self.definition(body))
         command.variables = try body.variables()
@@ -74,11 +69,7 @@ enum ProcessInstanceRoutes {
         command.tags = try body.tags()
         command.businessID = try body.businessID()
         if body.has("startInstructions") {
-            let instructions = try body.objects(
-                "startInstructions",
-                allowed: ["elementId"],
-                limit: Self.instructionLimit
-            )
+            let instructions = try body.objects("startInstructions", limit: Self.instructionLimit)
             command.startElementIDs = try (instructions ?? []).map { try $0.requiredString("elementId") }
         }
         if body.has("runtimeInstructions") { command.lastElementIDs = try Self.lastElementIDs(body) }
@@ -97,11 +88,7 @@ enum ProcessInstanceRoutes {
 
     private static func lastElementIDs(_ body: RequestObject) throws -> [String] {
         let known = "TERMINATE_PROCESS_INSTANCE"
-        let instructions = try body.objects(
-            "runtimeInstructions",
-            allowed: ["type", "afterElementId"],
-            limit: Self.instructionLimit
-        )
+        let instructions = try body.objects("runtimeInstructions", limit: Self.instructionLimit)
         return try (instructions ?? []).map { instruction in
             if let type = try instruction.string("type"), type != known {
                 throw Problem.invalid("Expected '\(known)' as runtime instruction, but got \(Problem.quoted(type))")
@@ -152,7 +139,7 @@ enum ProcessInstanceRoutes {
     @Sendable
     private static func cancel(_ call: Call) async throws -> Response {
         let key = try call.key("processInstanceKey")
-        try call.object(allowed: ["operationReference"], isRequired: false).checkOperationReference()
+        try call.object(isRequired: false).checkOperationReference()
         return try await call.perform(.cancelInstance(key))
     }
 

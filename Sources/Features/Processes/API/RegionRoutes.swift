@@ -16,7 +16,7 @@ enum RegionRoutes {
             takes: ["compensate?": .boolean, "reason?": .text]
         ) { call in
             let key = try call.key("elementInstanceKey")
-            let body = try call.object(allowed: ["compensate", "reason"], isRequired: false)
+            let body = try call.object(isRequired: false)
             let compensates = try body.bool("compensate") ?? true
             return try await call.perform(
                 .abortRegion(key, compensates: compensates, reason: try call.reason(in: body))

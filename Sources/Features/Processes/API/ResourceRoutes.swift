@@ -111,7 +111,7 @@ enum ResourceRoutes {
     @Sendable
     private static func delete(_ call: Call) async throws -> Response {
         let key = try call.key("resourceKey")
-        let body = try call.object(allowed: ["operationReference", "deleteHistory"], isRequired: false)
+        let body = try call.object(isRequired: false)
         try body.checkOperationReference()
         let deletesHistory = try body.bool("deleteHistory") ?? false
         let isSpread = await call.hasSeveralGroups

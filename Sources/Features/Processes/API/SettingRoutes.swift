@@ -115,7 +115,7 @@ enum SettingRoutes {
             needs: .cluster(.updateSystem),
             takes: ["uniqueBusinessIds?": .boolean]
         ) { call in
-            let body = try call.object(allowed: ["uniqueBusinessIds"])
+            let body = try call.object()
             let options = EngineOptionsRecord(hasUniqueBusinessIDs: try body.bool("uniqueBusinessIds") ?? false)
             return try await call.perform(.changeSetting(.update, .options(options)))
         },
@@ -139,7 +139,7 @@ enum SettingRoutes {
     }
 
     private static func putVariable(_ action: Action, _ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["value", "metadata"] + (action == .create ? ["name", "kind"] : []))
+        let body = try call.object()
         guard try body.word("kind", of: ["JSON", "SECRET_REFERENCE"]) != "SECRET_REFERENCE" else {
             throw Problem.invalid("Expected the kind 'JSON': secrets are not supported by this version of Thalweg")
         }
@@ -176,8 +176,7 @@ enum SettingRoutes {
     // MARK: Listeners and options
 
     private static func putListener(_ action: Action, _ call: Call) async throws -> Response {
-        let properties = ["type", "eventTypes", "retries", "afterNonGlobal", "priority"]
-        let body = try call.object(allowed: properties + (action == .create ? ["id"] : []))
+        let body = try call.object()
         var listener = GlobalListenerRecord(
             listenerID: try action == .create ? checked(try body.requiredString("id")) : nameInPath(call),
             jobType: try body.requiredString("type"),

@@ -21,7 +21,7 @@ enum SignalRoutes {
 
     @Sendable
     private static func broadcast(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["signalName", "variables", "tenantId"])
+        let body = try call.object()
         let command = Command.broadcastSignal(
             try body.requiredString("signalName"),
             variables: try body.variables(),

@@ -48,22 +48,20 @@ enum StateChangeRoutes {
         _ summary: String,
         _ permission: Permission,
         _ action: String,
-        _ fields: KeyValuePairs<String, Shape>,
+        _ fields: Shape,
         read: @escaping @Sendable (inout ChangeInstanceState, RequestObject) throws -> Void
     ) -> Route {
-        let shape = Shape(fields.map { ($0.key, $0.value) }).and(["reason?": .text])
-        let allowed = fields.map { String($0.key.prefix { $0 != "?" }) } + ["reason"]
-        return Route(
+        Route(
             .POST,
             "/thalweg/v1/process-instances/{processInstanceKey}/" + name,
             summary + ", and record the reason",
             needs: .oneOf([permission]),
             audit: .processInstance.action(action),
-            takes: shape,
+            takes: fields.and(["reason?": .text]),
             gives: ["tenantId": .tenant, "changeKey": .key]
         ) { call in
             let key = try call.key("processInstanceKey")
-            let body = try call.object(allowed: allowed, isRequired: kind != .termination)
+            let body = try call.object(isRequired: kind != .termination)
             var command = ChangeInstanceState(kind, of: key, reason: try call.reason(in: body))
             try read(&command, body)
             return try await call.make(Command(command), keyName: "changeKey")

@@ -83,7 +83,7 @@ enum UserTaskRoutes {
     @Sendable
     private static func assign(_ call: Call) async throws -> Response {
         let key = try call.key("userTaskKey")
-        let body = try call.object(allowed: ["assignee", "allowOverride", "action"])
+        let body = try call.object()
         let command = Command.assignUserTask(
             key,
             assignee: try body.requiredString("assignee"),
@@ -101,7 +101,7 @@ enum UserTaskRoutes {
     @Sendable
     private static func complete(_ call: Call) async throws -> Response {
         let key = try call.key("userTaskKey")
-        let body = try call.object(allowed: ["variables", "action"], isRequired: false)
+        let body = try call.object(isRequired: false)
         let command = Command.completeUserTask(
             key,
             variables: try body.variables(),
@@ -113,9 +113,9 @@ enum UserTaskRoutes {
     @Sendable
     private static func update(_ call: Call) async throws -> Response {
         let key = try call.key("userTaskKey")
-        let body = try call.object(allowed: ["changeset", "action"], isRequired: false)
+        let body = try call.object(isRequired: false)
         // The documentation says that further attributes of the changeset are ignored.
-        let change = try body.object("changeset", allowed: nil)?.userTaskChange() ?? Command.UserTaskChange()
+        let change = try body.object("changeset")?.userTaskChange() ?? Command.UserTaskChange()
         let command = Command.updateUserTask(key, change, action: try body.string("action"))
         return try await call.perform(command)
     }

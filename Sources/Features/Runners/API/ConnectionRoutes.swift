@@ -78,7 +78,7 @@ enum ConnectionRoutes {
     private static func save(_ call: Call) async throws -> Response {
         var row = ConnectionRecord.blank
         (row.name, row.tenantID) = (try name(call), try call.queriedTenantID())
-        let body = try call.object(allowed: ["type", "settings", "secrets", "processes"])
+        let body = try call.object()
         let form = try ConnectionForm(body)
         try await form.check(asTypeOfPlugin: call)
         (row.type, row.settings) = (form.type, JSONValue.object(form.settings).serialized())
@@ -119,7 +119,7 @@ enum ConnectionRoutes {
 
     @Sendable
     private static func reveal(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["jobLeaseToken", "name"])
+        let body = try call.object()
         let claim = try await call.claim(in: body)
         let named = [claim.connection, claim.sourceConnection, claim.targetConnection]
         guard let name = try body.string("name") ?? claim.connection, named.contains(name) else {

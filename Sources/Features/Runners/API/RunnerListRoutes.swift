@@ -41,7 +41,7 @@ enum RunnerListRoutes {
 
     @Sendable
     private static func heartbeat(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["token", "name", "settings", "isEnding"])
+        let body = try call.object()
         let (token, name) = (try body.requiredString("token"), try body.requiredString("name"))
         guard max(token.utf8.count, name.utf8.count) <= nameBytes else {
             throw Problem.invalid("'token' and 'name' must have at most \(nameBytes) bytes")

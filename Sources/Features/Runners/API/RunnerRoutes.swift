@@ -78,12 +78,8 @@ enum RunnerRoutes {
 
     @Sendable
     private static func appendLog(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["jobLeaseToken", "entries"])
-        let entries = try body.objects(
-            "entries",
-            allowed: ["sequence", "stream", "text"],
-            limit: AppendJobLog.pieceLimit
-        )
+        let body = try call.object()
+        let entries = try body.objects("entries", limit: AppendJobLog.pieceLimit)
         let pieces = try (entries ?? []).map { entry in
             AppendJobLog.Piece(
                 sequence: try entry.requiredInteger("sequence", in: 1...Int64.max),
@@ -97,7 +93,7 @@ enum RunnerRoutes {
 
     @Sendable
     private static func checkpoint(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["jobLeaseToken", "checkpoint"])
+        let body = try call.object()
         let text = try body.string("checkpoint")
         guard (text?.utf8.count ?? 0) <= JobCheckpoint.sizeLimit else {
             throw Problem.invalid("'checkpoint' must have at most \(JobCheckpoint.sizeLimit) bytes")
@@ -114,7 +110,7 @@ enum RunnerRoutes {
 
     @Sendable
     private static func lock(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["jobLeaseToken", "name", "action", "holder", "permits", "timeToLive"])
+        let body = try call.object()
         let claim = try await call.claim(in: body, kind: "lock")
         var lock = LockRecord.blank
         (lock.name, lock.holder) = (try body.requiredString("name"), try body.string("holder") ?? "")
@@ -171,7 +167,7 @@ enum RunnerRoutes {
 
     @Sendable
     private static func alarm(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["jobLeaseToken", "name", "action", "severity", "summary"])
+        let body = try call.object()
         let claim = try await call.claim(in: body, kind: "alarm")
         let name = try body.requiredString("name")
         // Without a dot in names, no tenant's alarm can be taken for another's.

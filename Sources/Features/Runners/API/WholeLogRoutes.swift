@@ -78,7 +78,7 @@ enum WholeLogRoutes {
 
     @Sendable
     private static func append(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["jobLeaseToken", "offset", "length", "frames"])
+        let body = try call.object()
         let claim = try await call.claim(in: body, mayBeOver: true)
         var place = JobLogPart()
         (place.jobKey, place.attempt) = (try call.key("jobKey").rawValue, Int64(claim.attempt))

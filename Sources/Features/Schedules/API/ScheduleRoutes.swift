@@ -153,7 +153,7 @@ enum ScheduleRoutes {
             takes: ["reason?": .text, "dropQueued?": .boolean],
             query: .inTenant
         ) { call in
-            let body = try call.object(allowed: ["reason", "dropQueued"], isRequired: false)
+            let body = try call.object(isRequired: false)
             let (reason, drops) = (try body.string("reason"), try body.bool("dropQueued") ?? false)
             return try await call.perform(Command(PauseSchedule(try address(call), reason: reason, dropsQueued: drops)))
         },
@@ -166,7 +166,7 @@ enum ScheduleRoutes {
             takes: ["catchUp?": .boolean],
             query: .inTenant
         ) { call in
-            let catchesUp = try call.object(allowed: ["catchUp"], isRequired: false).bool("catchUp") ?? false
+            let catchesUp = try call.object(isRequired: false).bool("catchUp") ?? false
             return try await call.perform(Command(PauseSchedule(resuming: try address(call), catchesUp: catchesUp)))
         },
         Route(
@@ -225,7 +225,7 @@ enum ScheduleRoutes {
 
     @Sendable
     private static func run(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["variables", "ignoreOverlap"], isRequired: false)
+        let body = try call.object(isRequired: false)
         let command = RunSchedule(
             try address(call),
             variables: body.has("variables") ? try body.requiredValue("variables") : [],
@@ -242,7 +242,7 @@ enum ScheduleRoutes {
 
     @Sendable
     private static func backfill(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["from", "until"])
+        let body = try call.object()
         let (from, until) = (try body.requiredString("from"), try body.requiredString("until"))
         let command = BackfillSchedule(try address(call), from: from, until: until)
         try await call.checkQuota(of: command.tenantID, startsInstance: true)
@@ -252,7 +252,7 @@ enum ScheduleRoutes {
 
     @Sendable
     private static func preview(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["name", "definition", "from", "count"])
+        let body = try call.object()
         let command = PreviewSchedule(
             try address(call, name: body.has("definition") ? body.string("name") ?? "" : body.requiredString("name")),
             definition: body.has("definition") ? try body.requiredValue("definition") : [],

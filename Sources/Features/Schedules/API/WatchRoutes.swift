@@ -64,7 +64,7 @@ enum WatchRoutes {
 
     @Sendable
     private static func poll(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["runner", "lease", "types", "running", "healthy", "declined", "failures"])
+        let body = try call.object()
         let (name, limit) = (try body.requiredString("runner"), PollWatches.watchLimit)
         guard name.utf8.count <= 512 else { throw Problem.invalid("Expected at most 512 bytes for 'runner'") }
         var command = PollWatches(runner: name, lease: try body.requiredInteger("lease", in: leases))
@@ -73,7 +73,7 @@ enum WatchRoutes {
         command.running = try body.strings("running", limit: 2 * limit) ?? []
         command.healthy = try body.strings("healthy", limit: 2 * limit) ?? []
         command.declined = try body.strings("declined", limit: 10 * limit) ?? []
-        for failure in try body.objects("failures", allowed: ["watchToken", "error"], limit: 2 * limit) ?? [] {
+        for failure in try body.objects("failures", limit: 2 * limit) ?? [] {
             command.failed.append(try failure.requiredString("watchToken"))
             command.errors.append(try failure.string("error") ?? "")
         }
@@ -82,7 +82,7 @@ enum WatchRoutes {
 
     @Sendable
     private static func open(_ call: Call) async throws -> Response {
-        let token = try call.object(allowed: ["watchToken"]).requiredString("watchToken")
+        let token = try call.object().requiredString("watchToken")
         let command = OpenWatch(try ScheduleRoutes.address(call), token: token)
         var grant = try await answer(to: command, call).objectValue ?? JSONObject()
         guard let name = grant["connection"]?.stringValue, !name.isEmpty else {
@@ -101,7 +101,7 @@ enum WatchRoutes {
 
     @Sendable
     private static func deliver(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["watchToken", "sequence", "id", "trigger", "cursor", "clearCursor"])
+        let body = try call.object()
         var command = DeliverWatchedEvent(
             try ScheduleRoutes.address(call),
             token: try body.requiredString("watchToken"),

@@ -50,7 +50,7 @@ enum ServiceRoutes {
 
     @Sendable
     private static func list(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["service", "prefix", "after", "limit", "tenantId"])
+        let body = try call.object()
         var command = ListServices(tenantID: try body.tenantID())
         (command.service, command.after) = (try body.string("service"), try body.string("after"))
         (command.prefix, command.limit) = (try body.string("prefix"), try body.integer("limit", in: limits))
@@ -59,9 +59,7 @@ enum ServiceRoutes {
 
     @Sendable
     private static func select(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: [
-            "service", "rule", "decisionId", "processDefinitionId", "elementId", "variables", "tenantId",
-        ])
+        let body = try call.object()
         var command = SelectService(tenantID: try body.tenantID())
         command.service = try body.string("service")
         command.rule = try body.string("rule")

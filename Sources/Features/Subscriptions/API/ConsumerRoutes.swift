@@ -37,7 +37,7 @@ enum ConsumerRoutes {
             takes: ["cursor": .name],
             query: .inTenant
         ) { call in
-            let text = try call.object(allowed: ["cursor"]).requiredString("cursor")
+            let text = try call.object().requiredString("cursor")
             _ = try await subscription(call, acknowledging: cursor(text))
             return .done()
         },
@@ -94,7 +94,7 @@ enum ConsumerRoutes {
 
     @Sendable
     private static func pull(_ call: Call) async throws -> Response {
-        let body = try call.object(allowed: ["limit", "wait", "acknowledge"], isRequired: false)
+        let body = try call.object(isRequired: false)
         let limit = Int(try body.integer("limit", in: limits) ?? 1_000)
         let wait = Duration.milliseconds(try body.integer("wait", in: waits) ?? 0)
         let row = try await subscription(call, acknowledging: body.string("acknowledge").map(cursor))

@@ -9,10 +9,6 @@ import Subscriptions
 
 /// Publishing CloudEvents, in the structured and the binary mode of their HTTP binding.
 enum PublicationRoutes {
-    private static let attributes = [
-        "specversion", "type", "source", "id", "subject", "time", "dataschema", "datacontenttype",
-    ]
-
     static let routes: [Route] = [
         Route(
             .POST,
@@ -71,9 +67,7 @@ enum PublicationRoutes {
 
     /// In binary mode the attributes are header fields, and the body is the data.
     private static func structured(_ call: Call) throws -> RequestObject {
-        guard call.request.header("ce-specversion") != nil else {
-            return try call.object(allowed: attributes + ["data"])
-        }
+        guard call.request.header("ce-specversion") != nil else { return try call.object() }
         var writer = JSONWriter()
         writer.beginObject()
         for (name, value) in call.request.headers where name.lowercased().hasPrefix("ce-") {
@@ -86,6 +80,6 @@ enum PublicationRoutes {
             writer.raw(data)
         }
         writer.endObject()
-        return try RequestObject(writer.bytes, allowed: attributes + ["data"], depth: call.limits.jsonDepth)
+        return try RequestObject(writer.bytes, shape: call.requestShape, depth: call.limits.jsonDepth)
     }
 }

@@ -27,14 +27,8 @@ enum SubscriptionRequest {
     @Sendable
     static func save(_ call: Call) async throws -> Response {
         let address = try call.subscriptionAddress()
-        let body = try call.object(
-            allowed: ["types", "source", "subject", "filter", "from", "lagAlarm", "owner", "webhook"],
-            isRequired: false
-        )
-        let webhook = try body.object(
-            "webhook",
-            allowed: ["url", "secret", "concurrency", "maxAttempts", "retryDelay", "timeout"]
-        )
+        let body = try call.object(isRequired: false)
+        let webhook = try body.object("webhook")
         let settings = try settings(body, webhook)
         let (from, owner) = (try body.string("from") ?? "latest", try body.string("owner"))
         let given = try webhook?.string("secret")

@@ -68,7 +68,7 @@ enum SubscriptionRoutes {
             query: .inTenant
         ) { call in
             var seek = ChangeSubscription(try call.subscriptionAddress(), .seek)
-            let text = try call.object(allowed: ["to"]).requiredString("to")
+            let text = try call.object().requiredString("to")
             seek.cursor = try await call.position(text, field: "to").text
             _ = try await call.subscriptions(seek)
             return .done()
@@ -119,7 +119,7 @@ enum SubscriptionRoutes {
             note: "All of them, unless one is named"
         ) { call in
             var command = ChangeSubscription(try call.subscriptionAddress(), action)
-            command.letter = try call.object(allowed: ["deadLetterKey"], isRequired: false).key("deadLetterKey")
+            command.letter = try call.object(isRequired: false).key("deadLetterKey")
             return .json(JSONValue(members: ["count": .int(try await call.subscriptions(command).changed)]))
         }
     }

@@ -1,6 +1,6 @@
 package import JSON
 
-/// The form of a JSON value, written briefly; it becomes a JSON Schema.
+/// The form of a JSON value, written briefly; it becomes a JSON Schema, and a request is checked against it.
 ///
 /// `["name": .text, "retries?": .integer]` is an object, in which a name with `?` may be absent and several names in
 /// one key share their shape. `[.text]` is an array.
@@ -72,6 +72,22 @@ package indirect enum Shape: Sendable {
         case .named(_, let shape): shape.properties
         case .plain, .list, .anyOf: []
         }
+    }
+
+    /// Whether this is an object that refuses undeclared properties.
+    var isClosed: Bool {
+        switch self {
+        case .object(_, let isOpen): !isOpen
+        case .named(_, let shape): shape.isClosed
+        case .plain, .list, .anyOf: false
+        }
+    }
+
+    /// The shape of a property, or of its elements if it is an array.
+    func element(_ name: String) -> Shape {
+        let shape = self.properties.first { $0.name == name }?.shape ?? .anything
+        if case .list(let element) = shape { return element }
+        return shape
     }
 
     /// An object with the properties of this one and of another.

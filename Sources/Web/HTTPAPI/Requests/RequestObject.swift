@@ -1,28 +1,21 @@
 package import JSON
 package import StateMachine
 
-/// A JSON object of a request: closed (an unknown property is refused), its members read by name and type. The values
-/// stay bytes of the body until they are asked for, so variables are decoded only
-/// where they are not in canonical form.
+/// A JSON object of a request. Its `Shape` says which properties it may have, and members are read by name and type.
+/// Values stay bytes of the body until they are read, so variables are decoded only if they are not in canonical form.
 package struct RequestObject {
-    static let empty = RequestObject(bytes: [], members: [], path: "")
+    static let empty = RequestObject()
 
     private static let nameListLimit = 10_000
     private static let variableNameLimit = 32_768
 
     private let bytes: [UInt8]
     private let members: [JSONScanner.Member]
+    private let shape: Shape
     /// Prefix of the properties' names in messages: empty, or for example "changeset.".
     private let path: String
 
-    private init(bytes: [UInt8], members: [JSONScanner.Member], path: String) {
-        self.bytes = bytes
-        self.members = members
-        self.path = path
-    }
-
-    /// - Parameter allowed: names of all properties; nil lets unknown ones pass unread.
-    package init(_ bytes: [UInt8], allowed: [String]?, depth: Int, path: String = "") throws(Problem) {
+    package init(_ bytes: [UInt8], shape: Shape, depth: Int, path: String = "") throws(Problem) {
         do {
             self.members = try JSONScanner.topLevelMembers(of: bytes, limits: JSONLimits(depth: depth))
         } catch {
@@ -30,15 +23,17 @@ package struct RequestObject {
         }
         self.bytes = bytes
         self.path = path
-        guard let allowed else { return }
-        for member in self.members where !allowed.contains(member.key) {
-            guard !allowed.isEmpty else {
-                throw .invalid("Unknown field \(Problem.quoted(path + member.key)). This request takes no fields")
-            }
-            let names = allowed.map { "'\($0)'" }.joined(separator: ", ")
-            throw .invalid("Unknown field \(Problem.quoted(path + member.key)). Use one of \(names)")
+        self.shape = shape
+        guard shape.isClosed else { return }
+        let known = shape.properties
+        for member in self.members where !known.contains(where: { $0.name == member.key }) {
+            let names = known.map { "'\($0.name)'" }.joined(separator: ", ")
+            let advice = known.isEmpty ? "This request takes no fields" : "Use one of \(names)"
+            throw .invalid("Unknown field \(Problem.quoted(path + member.key)). \(advice)")
         }
     }
+
+    private init() { (self.bytes, self.members, self.shape, self.path) = ([], [], .anything, "") }
 
     package static func malformed(_ error: JSONError) -> Problem {
         .invalid("The body is malformed at line \(error.line), column \(error.column): \(error.message)")
@@ -179,7 +174,7 @@ package struct RequestObject {
     }
 
     /// An array of objects.
-    package func objects(_ name: String, allowed: [String], limit: Int) throws(Problem) -> [RequestObject]? {
+    package func objects(_ name: String, limit: Int) throws(Problem) -> [RequestObject]? {
         guard let range = self.range(name) else { return nil }
         guard let elements = (try? JSONParser.parse(self.bytes[range]))?.arrayValue else {
             throw self.mismatch("an array of objects", name, range)
@@ -189,6 +184,7 @@ package struct RequestObject {
                 "Expected at most \(limit) elements for '\(self.path)\(name)', but got \(elements.count)"
             )
         }
+        let shape = self.shape.element(name)
         var objects: [RequestObject] = []
         for (position, element) in elements.enumerated() {
             guard case .object = element else {
@@ -197,30 +193,26 @@ package struct RequestObject {
                 )
             }
             let path = "\(self.path)\(name)[\(position)]."
-            objects.append(
-                try RequestObject(element.serialized(), allowed: allowed, depth: JSONLimits.deepest, path: path)
-            )
+            objects.append(try RequestObject(element.serialized(), shape: shape, depth: JSONLimits.deepest, path: path))
         }
         return objects
     }
 
-    package func object(_ name: String, allowed: [String]?) throws(Problem) -> RequestObject? {
+    package func object(_ name: String) throws(Problem) -> RequestObject? {
         guard let range = self.range(name) else { return nil }
         guard self.bytes[range.lowerBound] == UInt8(ascii: "{") else {
             throw self.mismatch("an object", name, range)
         }
         return try RequestObject(
             Array(self.bytes[range]),
-            allowed: allowed,
+            shape: self.shape.element(name),
             depth: JSONLimits.deepest,
             path: "\(self.path)\(name)."
         )
     }
 
-    package func requiredObject(_ name: String, allowed: [String]?) throws(Problem) -> RequestObject {
-        guard let object = try self.object(name, allowed: allowed) else {
-            throw self.mismatch("an object", name, nil)
-        }
+    package func requiredObject(_ name: String) throws(Problem) -> RequestObject {
+        guard let object = try self.object(name) else { throw self.mismatch("an object", name, nil) }
         return object
     }
 

@@ -142,6 +142,7 @@ final class APIResponder: Sendable {
             if let known = self.table.routes[position].queryParameters { try call.checkQuery(known) }
             // Only now: what a stranger has uploaded is never read back.
             if !call.request.content.isWhole { try await call.request.content.load() }
+            if let shape = self.table.routes[position].requestShape { call.requestShape = shape }
             let handler = self.table.routes[position].handler
             return try await handler(call)
         } catch let problem as Problem {

@@ -18,7 +18,10 @@ package struct Call: Sendable {
     var itemPermission: Permission?
     /// See `seeingAll`.
     var seesAll = false
+    /// What the route `takes`.
+    package internal(set) var requestShape = Call.noProperties
 
+    private static let noProperties: Shape = [:]
     private static let keyLengthLimit = 25
 
     package var limits: HTTPAPIConfiguration.Limits { self.backend.configuration.limits }
@@ -44,7 +47,6 @@ package struct Call: Sendable {
         }
         return Key(rawValue: number)
     }
-
 }
 
 // MARK: - Body
@@ -71,10 +73,10 @@ extension Call {
     }
 
     /// The members of a JSON object in the body; an empty body is an empty object unless `isRequired`.
-    package func object(allowed: [String], isRequired: Bool = true) throws(Problem) -> RequestObject {
+    package func object(isRequired: Bool = true) throws(Problem) -> RequestObject {
         let bytes = try self.jsonBody()
         if bytes.isEmpty, !isRequired { return .empty }
-        return try RequestObject(bytes, allowed: allowed, depth: self.limits.jsonDepth)
+        return try RequestObject(bytes, shape: self.requestShape, depth: self.limits.jsonDepth)
     }
 }
 

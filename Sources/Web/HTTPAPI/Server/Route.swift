@@ -66,7 +66,7 @@ package struct Route: Sendable {
     ///   - audit: how the audit log classifies it.
     ///   - body: by default JSON, or ignored for GET and DELETE.
     ///   - isRateLimited: false for health checks, which a proxy sends from the same address as all other requests.
-    ///   - takes: the request's body.
+    ///   - takes: the request's body. `Call.object()` refuses properties that it does not declare.
     ///   - query: the query parameters, as an object. Below `/v2`, others are rejected.
     ///   - flags: further boolean query parameters, below `/v2`.
     ///   - gives: the JSON body of the response, which has `status`.
