@@ -2,13 +2,16 @@
 
 import ftplib
 import json
+import sqlite3
 import subprocess
 import unittest
 import zipfile
+from contextlib import closing
 
-from connectors import Echo
+from connectors import REST, Echo, task_model
 from ftps_nodes import PASSWORD, Nodes
 from harness import binary_under_test, long, start_thalweg, temporary_folder, wait_for
+from plugin_support import Plugins, lab
 
 
 class TenantTests(unittest.TestCase):
@@ -25,13 +28,15 @@ class TenantTests(unittest.TestCase):
             "max-memory-megabytes": ["256", "north=512"],
         }
         options = [f"--runner-{name}={value}" for name, values in allowed.items() for value in values]
-        options += ["--runner", "--auth", "--multi-tenancy"]
+        options += ["--runner", "--auth", "--multi-tenancy", "--camunda-connectors"]
         cls.thalweg = thalweg = start_thalweg(cls.addClassCleanup, options=options, runner=False)
         thalweg.api.call("POST", "/v2/setup/user", {"username": "ada", "password": PASSWORD})
         thalweg.environment |= {"THALWEG_USER": "ada", "THALWEG_PASSWORD": PASSWORD}
         token = json.loads(thalweg.cli("tokens", "create", "--name", "test", "--json").stdout)["token"]
         del thalweg.environment["THALWEG_USER"], thalweg.environment["THALWEG_PASSWORD"]
         thalweg.environment["THALWEG_TOKEN"] = token
+        cls.api = thalweg.api
+        cls.api.authorization = f"Bearer {token}"
         for tenant in ("north", "south"):
             thalweg.cli("tenants", "create", tenant)
 
@@ -50,13 +55,50 @@ class TenantTests(unittest.TestCase):
         self.assertEqual(read["content"], "for all")
 
     def test_hosts(self):
+        before = len(self.server.requests)
         self.assertEqual(self.run_step("north", http={"url": self.server.url})["status"], 200)
         self.assertIn("NOT_ALLOWED", self.run_step("south", http={"url": self.server.url}))
         for tenant in ("north", "south"):
             self.thalweg.cli("connections", "set", "shop", "--type", "http", "--setting", f"url={self.server.url}", "--tenant", tenant)
             tried = self.thalweg.cli("connections", "test", "shop", "--tenant", tenant, check=False)
             self.assertEqual(tried.returncode == 0, tenant == "north", tried)
-        self.assertEqual(len(self.server.requests), 2)
+        self.assertEqual(len(self.server.requests) - before, 2)
+
+    def test_connectors(self):
+        path = self.thalweg.root / "fetch.bpmn"
+        path.write_text(task_model("fetch", REST, {"method": "GET", "url": self.server.url}))
+        before = len(self.server.requests)
+        for tenant in ("north", "south"):
+            self.thalweg.cli("deploy", path, "--tenant", tenant)
+            self.api.call("POST", "/v2/process-instances", {"processDefinitionId": "fetch", "tenantId": tenant})
+        wait_for("the end", lambda: self.api.search("/v2/process-instances", processDefinitionId="fetch", state="COMPLETED"))
+        (incident,) = wait_for("the refusal", lambda: self.api.search("/v2/incidents", processDefinitionId="fetch"))
+        self.assertEqual((incident["tenantId"], "NOT_ALLOWED" in incident["errorMessage"]), ("south", True))
+        self.assertEqual(len(self.server.requests) - before, 1)
+
+    def test_watches(self):
+        path = self.folder / "north/shop.db"
+        self.run_step("north", job="none", **{"if": "false"})
+        self.run_step("south", job="none", **{"if": "false"})
+        with closing(sqlite3.connect(path, isolation_level=None)) as database:
+            database.execute("create table orders (id integer primary key)")
+            for tenant in ("north", "south"):
+                self.thalweg.cli("connections", "set", "orders", "--type", "sqlite", "--setting", f"path={path}", "--tenant", tenant)
+                trigger = {"processDefinitionId": "limited", "database": {"connection": "orders", "table": "orders"}}
+                self.api.call("PUT", f"/thalweg/v1/schedules/orders?tenantId={tenant}", trigger)
+            wait_for("the refusal", lambda: "NOT_ALLOWED" in str(self.api.call("GET", "/thalweg/v1/schedules/orders?tenantId=south")))
+            wait_for("the watch", lambda: database.execute("select 1 from sqlite_master where type = 'trigger'").fetchall())
+            database.execute("insert into orders values (1)")
+        runs = wait_for("the run", lambda: self.thalweg.runs("orders"))
+        self.assertEqual([run["tenantId"] for run in runs], ["north"])
+
+    def test_plug_ins(self):
+        plugins = Plugins(self.api)
+        plugins.enable(lab(needs={"folders": [str(self.folder / "north")]}))
+        plugins.wait("lab", "running")
+        hello = {"lab.hello": {"name": "Ada"}}
+        self.assertEqual(self.run_step("north", **hello)["greeting"], "Hello, Ada")
+        self.assertIn("NOT_ALLOWED", self.run_step("south", **hello))
 
     def test_commands_and_memory(self):
         self.assertEqual(self.run_step("north", shell={"script": "ulimit -v"})["output"], str(512 << 10))
