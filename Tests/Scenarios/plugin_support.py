@@ -145,6 +145,20 @@ def lab(id="lab", **manifest):
     return package(id, LAB, **parts | manifest) | {"thalweg_plugin.py": SDK}
 
 
+def changes_to_package(name):
+    """Every kind of request that would change a stored package as an object."""
+    return [
+        ("PUT", f"/thalweg/v1/objects/thalweg-plugins/{name}", 1),
+        ("DELETE", f"/thalweg/v1/objects/thalweg-plugins/{name}"),
+        ("DELETE", f"/v2/documents/{name}?storeId=thalweg-plugins"),
+        ("PUT", "/thalweg/v1/collections/thalweg-plugins", {"timeToLive": 1}),
+        ("DELETE", "/thalweg/v1/collections/thalweg-plugins"),
+        ("PUT", f"/dav/thalweg-plugins/{name}", 1),
+        ("DELETE", f"/dav/thalweg-plugins/{name}"),
+        ("DELETE", "/dav/thalweg-plugins/"),
+    ]
+
+
 def zipped(files):
     content = io.BytesIO()
     with zipfile.ZipFile(content, "w", zipfile.ZIP_DEFLATED) as archive:

@@ -7,7 +7,7 @@ from xml.sax.saxutils import quoteattr
 
 from ceremonies import MIGRATIONS, Case, Ceremonies, flows, line, process, rule, steer, task
 from harness import Api, wait_for
-from plugin_support import PLUGINS, Plugins, lab, package
+from plugin_support import PLUGINS, Plugins, changes_to_package, lab, package
 from subscribers import Receiver
 
 OWN = "/thalweg/v1"
@@ -285,16 +285,7 @@ class SystemData(Case):
             if "kept" in item["name"]
         ]
         for client in (account("dev", "developer"), site.api):
-            for request in [
-                ("PUT", f"{OWN}/objects/thalweg-plugins/{name}", 1),
-                ("DELETE", f"{OWN}/objects/thalweg-plugins/{name}"),
-                ("DELETE", f"/v2/documents/{name}?storeId=thalweg-plugins"),
-                ("PUT", f"{OWN}/collections/thalweg-plugins", {"timeToLive": 1}),
-                ("DELETE", f"{OWN}/collections/thalweg-plugins"),
-                ("PUT", f"/dav/thalweg-plugins/{name}", 1),
-                ("DELETE", f"/dav/thalweg-plugins/{name}"),
-                ("DELETE", "/dav/thalweg-plugins/"),
-            ]:
+            for request in changes_to_package(name):
                 status, problem = client.send(*request)
                 self.assertEqual((status, "is read-only" in str(problem)), (403, True), request)
         self.assertEqual(site.api.call("GET", f"{PLUGINS}/kept/package"), before)

@@ -8,7 +8,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import Api, start_thalweg, temporary_folder, wait_for
-from plugin_support import PLUGINS, Plugins, lab, package, write, zipped
+from plugin_support import PLUGINS, Plugins, changes_to_package, lab, package, write, zipped
 
 MODEL = """<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0">
 <process id="drawn" isExecutable="true"><startEvent id="start"/><sequenceFlow id="f" sourceRef="start" targetRef="hi"/>
@@ -47,6 +47,13 @@ class Parts(unittest.TestCase):
         bundle = "name: hi\nsteps:\n  - {id: hi, lab.hello: {name: Ada}}\n  - lab.hello: {name: =hi.greeting}\n"
         run = self.thalweg.run_bundle(bundle + "outputs: {text: =hi.greeting}")
         self.assertEqual(run["outputs"], {"text": "Hello, Ada"})
+
+    def test_packages_are_read_only_without_logins_too(self):
+        api = self.thalweg.api
+        name = api.search("/thalweg/v1/objects", collection="thalweg-plugins")[0]["name"]
+        for request in changes_to_package(name):
+            status, problem = api.send(*request)
+            self.assertEqual((status, "is read-only" in str(problem)), (403, True), request)
 
     def test_a_dropped_zip_that_leads_outside_is_rejected_until_it_is_removed(self):
         self.plugins.wait("escape.zip", "rejected")

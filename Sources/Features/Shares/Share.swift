@@ -74,11 +74,13 @@ package struct Share: Sendable {
     // MARK: Permissions
 
     func allows(_ permission: Permission, at name: ObjectName) -> Bool {
-        call.access?.allows(permission, at: name) ?? true
+        call.access?.allows(permission, at: name)
+            ?? !SystemCollections.forbid(permission, in: name.collection, tenantID: name.tenantID)
     }
 
     func require(_ permission: Permission, at name: ObjectName) throws {
         try call.access?.require(permission, at: name)
+        try SystemCollections.check(permission, in: name.collection, tenantID: name.tenantID)
     }
 
     private func allowsAnything(at name: ObjectName) -> Bool { Self.permissions.contains { allows($0, at: name) } }

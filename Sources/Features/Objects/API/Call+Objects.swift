@@ -47,6 +47,9 @@ extension Call {
 
     func authorize(_ permission: Permission, on collection: String, tenantID: String) throws {
         try self.authorize { try $0.require(permission, inCollection: collection, tenantID: tenantID) }
+        do { try SystemCollections.check(permission, in: collection, tenantID: tenantID) } catch {
+            throw Problem.forbidden(error.reason)
+        }
     }
 
     /// What a transfer holds for as long as it lasts.

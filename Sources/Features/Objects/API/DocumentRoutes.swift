@@ -83,8 +83,10 @@ enum DocumentRoutes {
             needs: .oneOf([.deleteObject]),
             audit: .resource,
             query: inStore
-        ) {
-            try await $0.perform(Command(DeleteObject(named($0))))
+        ) { call in
+            let name = try named(call)
+            try call.authorize(.deleteObject, on: name.collection, tenantID: name.tenantID)
+            return try await call.perform(Command(DeleteObject(name)))
         },
         Route(
             .POST,

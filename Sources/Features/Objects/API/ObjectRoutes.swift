@@ -109,7 +109,11 @@ enum ObjectRoutes {
             audit: .resource,
             query: .inTenant,
             note: "Also needs `CREATE`; 409 unless it is empty"
-        ) { try await $0.perform(Command(DeleteCollection(collectionName($0), tenantID: tenantID($0)))) }
+        ) { call in
+            let (name, tenantID) = (try collectionName(call), try tenantID(call))
+            try call.authorize(.createObject, on: name, tenantID: tenantID)
+            return try await call.perform(Command(DeleteCollection(name, tenantID: tenantID)))
+        }
         .withStrictQuery,
         Route(
             .POST,
@@ -182,7 +186,9 @@ enum ObjectRoutes {
     @Sendable
     private static func delete(_ call: Call) async throws -> Response {
         let version = try call.queryNumber("version", in: 1...Int64.max)
-        let command = DeleteObject(try name(call), version: version, if: try condition(call))
+        let name = try name(call)
+        try call.authorize(.deleteObject, on: name.collection, tenantID: name.tenantID)
+        let command = DeleteObject(name, version: version, if: try condition(call))
         return try await conditionally { try await call.perform(Command(command)) }
     }
 
@@ -246,6 +252,7 @@ enum ObjectRoutes {
         row.keepVersions = try body.integer("keepVersions", in: ObjectLimits.versions) ?? row.keepVersions
         row.timeToLive = try body.integer("timeToLive", in: ObjectLimits.timeToLive)
         row.type = try body.string("type")
+        try call.authorize(.createObject, on: row.name, tenantID: row.tenantID)
         return try await call.perform(Command(SaveCollection(row)))
     }
 }

@@ -14,8 +14,17 @@ extension Permission {
 package enum SystemCollections {
     package static let pluginPackages = "thalweg-plugins"
 
-    static func forbid(_ permission: Permission, in collection: String, tenantID: String) -> Bool {
+    package static func forbid(_ permission: Permission, in collection: String, tenantID: String) -> Bool {
         permission != .readObject && collection == pluginPackages && tenantID == defaultTenantID
+    }
+
+    /// Routes call this too, because a server without logins checks no permissions.
+    package static func check(_ permission: Permission, in collection: String, tenantID: String) throws(Rejection) {
+        guard forbid(permission, in: collection, tenantID: tenantID) else { return }
+        throw Rejection(
+            .forbidden,
+            "The collection '\(collection)' holds the installed plug-ins and is read-only. Use 'thalweg plugins'"
+        )
     }
 }
 
@@ -36,7 +45,7 @@ extension Access {
     package func require(_ permission: Permission, inCollection collection: String, tenantID: String) throws {
         try require(tenant: tenantID)
         try require(permission, on: collection)
-        try refuseSystemChange(permission, in: collection, tenantID: tenantID)
+        try SystemCollections.check(permission, in: collection, tenantID: tenantID)
     }
 
     /// The folders that a permission is granted for, each as `COLLECTION/` or `COLLECTION/PATH/`; nil for all.
@@ -52,15 +61,7 @@ extension Access {
 
     package func require(_ permission: Permission, at name: ObjectName) throws {
         try require(tenant: name.tenantID)
-        try refuseSystemChange(permission, in: name.collection, tenantID: name.tenantID)
+        try SystemCollections.check(permission, in: name.collection, tenantID: name.tenantID)
         guard allows(permission, at: name) else { throw refusal("the permission \(permission) \(name.quoted)") }
-    }
-
-    private func refuseSystemChange(_ permission: Permission, in collection: String, tenantID: String) throws {
-        guard SystemCollections.forbid(permission, in: collection, tenantID: tenantID) else { return }
-        throw Rejection(
-            .forbidden,
-            "The collection '\(collection)' holds the installed plug-ins and is read-only. Use 'thalweg plugins'"
-        )
     }
 }
