@@ -277,8 +277,8 @@ let targets: [Target] = [
     .library(
         "Web/HTTPAPI",
         uses: [
-            "Authentication", "Console", "Gateway", "Identifiers", "JSON", "Outcomes", "StateMachine", lifecycle,
-            logging, nioCore, nioHTTP1, nioHTTP2, nioPosix, nioSSL, nioTLS,
+            "Authentication", "Console", "Gateway", "Identifiers", "JSON", "OutboundHTTP", "Outcomes", "StateMachine",
+            lifecycle, logging, nioCore, nioHTTP1, nioHTTP2, nioPosix, nioSSL, nioTLS,
         ]
     ),
     .tests("Web/AuthenticationTests", uses: ["Authentication", "Hashing"]),
@@ -376,8 +376,8 @@ let targets: [Target] = [
     .tests(
         "Runner/BuiltInJobsTests",
         uses: [
-            "BuiltInJobs", "Compression", "DMN", "FEEL", "JobKit", "JobSchema", "JSON", "ProcessKit", "Randomness",
-            "Rows", "WebAccess",
+            "BuiltInJobs", "Compression", "DMN", "FEEL", "JobKit", "JobSchema", "JSON", "OutboundHTTP", "ProcessKit",
+            "Randomness", "Rows", "WebAccess",
         ],
         exclude: ["shop.py"]
     ),

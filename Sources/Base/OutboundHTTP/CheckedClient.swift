@@ -12,10 +12,11 @@ package actor CheckedClient {
 
     private let target: WebTarget
     private let rules: AddressRules
+    private let proxies = ProxySettings.current
     private let timeout: TimeAmount
     private let connections: Int
     /// Each connects only to the address that was checked, whatever the name resolves to by then.
-    private var clients: [String: HTTPClient] = [:]
+    private var clients: [String: RoutingClient] = [:]
     /// The one that worked last comes first.
     private var addresses: [String] = []
     private var lookedUpAt = ContinuousClock.now
@@ -76,10 +77,13 @@ package actor CheckedClient {
         var request = HTTPClientRequest(url: target.url)
         request.headers = HTTPHeaders(headers + [("User-Agent", "thalweg")])
         if let body { (request.method, request.body) = (.POST, .bytes(ByteBuffer(bytes: body))) }
-        var last = DeliveryFailure("the name '\(target.host)' does not resolve")
+        var last = DeliveryFailure(
+            "the name '\(target.host)' does not resolve"
+                + (isProxied ? ". If only the proxy can resolve it, see --proxy-checks-addresses" : "")
+        )
         for address in addresses {
             do {
-                let response = try await client(for: address).execute(request, timeout: timeout)
+                let response = try await client(for: address).execute(request, deadline: .now() + timeout)
                 if let place = addresses.firstIndex(of: address) { addresses.swapAt(0, place) }
                 return response
             } catch {
@@ -90,10 +94,14 @@ package actor CheckedClient {
         throw last
     }
 
+    private nonisolated var isProxied: Bool { proxies.variable(for: target) != nil }
+
     private func lookUp() async throws(DeliveryFailure) {
         guard addresses.isEmpty || ContinuousClock.now - lookedUpAt > Self.lookupLifetime else { return }
         lookedUpAt = .now
-        let found = try await rules.addresses(of: target.host)
+        var found = isProxied && rules.networks == nil ? [] : try await rules.addresses(of: target.host)
+        // Otherwise the proxy is asked for the checked address, because it might resolve the name to another.
+        if isProxied, rules.networks == nil || proxies.checksAddresses { found = [target.host] }
         // While the name service fails, the old addresses are the best guess.
         guard !found.isEmpty else { return }
         let kept = addresses.filter(found.contains)
@@ -104,21 +112,19 @@ package actor CheckedClient {
     private func closeClients(keeping kept: [String]) async {
         let old = clients.filter { !kept.contains($0.key) }
         for address in old.keys { clients[address] = nil }
-        for client in old.values { try? await client.shutdown() }
+        for client in old.values { await client.shutDown() }
     }
 
-    private func client(for address: String) -> HTTPClient {
+    private func client(for address: String) -> RoutingClient {
         if let known = clients[address] { return known }
         var configuration = HTTPClient.Configuration.outbound(
             connectTimeout: min(timeout, .seconds(5)),
             connections: connections,
             version: .http1Only,
             authorities: rules.authorityFile.map { [$0] } ?? []
-        )
-        // Below the five seconds after which many servers close an idle connection.
-        configuration.connectionPool.idleTimeout = .seconds(4)
-        if !target.isLiteral { configuration.dnsOverride = [target.host: address] }
-        let client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+        ).closingIdleConnections
+        if address != target.host, !target.isLiteral { configuration.dnsOverride = [target.host: address] }
+        let client = RoutingClient(configuration, proxies: proxies)
         clients[address] = client
         return client
     }
@@ -144,16 +150,18 @@ package actor CheckedClient {
     }
 
     private nonisolated func failure(_ error: any Error) -> DeliveryFailure {
+        let receiver = "the receiver" + (proxies.variable(for: target).map { " through \($0)" } ?? "")
         let reason =
             switch error {
+            case let error as DeliveryFailure: error.reason
             case let error as HTTPClientError where error == .deadlineExceeded: "the receiver did not respond in time"
             case let error as HTTPClientError where error == .remoteConnectionClosed:
                 "the receiver closed the connection"
-            case let error as IOError: "cannot reach the receiver: \(String(cString: strerror(error.errnoCode)))"
+            case let error as IOError: "cannot reach \(receiver): \(String(cString: strerror(error.errnoCode)))"
             case is NIOSSLError, is NIOSSLExtraError:
                 "TLS failed. Check the receiver's certificate, and add a private authority with "
                     + rules.authoritySetting
-            default: "cannot reach the receiver: \(error)"
+            default: "cannot reach \(receiver): \(error)"
             }
         return DeliveryFailure(reason)
     }

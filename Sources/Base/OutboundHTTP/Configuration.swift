@@ -29,4 +29,11 @@ extension HTTPClient.Configuration {
         }
         return configuration
     }
+
+    /// Stays below the five seconds after which many servers close an idle connection.
+    package var closingIdleConnections: Self {
+        var configuration = self
+        configuration.connectionPool.idleTimeout = .seconds(4)
+        return configuration
+    }
 }

@@ -41,6 +41,9 @@ package struct Network: Hashable, Sendable {
         return String(nullTerminated: text)
     }
 
+    /// False for a text that is no address.
+    package func contains(address text: String) -> Bool { Network(text).map { contains($0.address) } ?? false }
+
     private func contains(_ other: [UInt8]) -> Bool {
         (0..<prefixBits).allSatisfy { bit in
             let difference: UInt8 = address[bit / 8] ^ other[bit / 8]

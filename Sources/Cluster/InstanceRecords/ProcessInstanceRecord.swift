@@ -61,6 +61,8 @@ public struct ProcessInstanceRecord: Hashable, Sendable {
     public var suspendedAt: GroupTime?
     /// When it was last migrated. Sequence flows taken before then refer to the previous definition's layout.
     public var migratedAt: GroupTime?
+    /// Its trace, and the span that has started it; nil unless it is traced. See `TraceParent`.
+    public var traceParent: String?
 
     @inlinable public init(
         key: Key = Key(0),
@@ -168,6 +170,7 @@ extension ProcessInstanceRecord: Record {
         try visitor.field("originKey", &originKey)
         try visitor.field("suspendedDate", &suspendedAt)
         try visitor.field("migratedDate", &migratedAt)
+        try visitor.field("traceParent", &traceParent, since: 3)
     }
 }
 

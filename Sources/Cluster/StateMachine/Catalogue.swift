@@ -104,8 +104,10 @@ package final class Catalogue: Sendable {
             let requester = try Requester(from: &reader)
             let start = reader.position
             let content = try kind.init(from: &reader)
-            guard reader.level == 1 else { return Command(content, by: requester) }
-            return Command(content, by: requester, encoded: reader.consumed(since: start))
+            if reader.level == 1 { return Command(content, by: requester, encoded: reader.consumed(since: start)) }
+            var command = Command(content, by: requester)
+            try reader.field("traceParent", &command.traceParent, since: TraceParent.since.rawValue)
+            return command
         }
     }
 

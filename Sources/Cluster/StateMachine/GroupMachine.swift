@@ -104,6 +104,7 @@ package final class GroupMachine {
             if !quarantined.isEmpty { try refuseQuarantined(request.command) }
             transaction.subject = request.command.requester.subject
             transaction.access = request.command.requester.access
+            transaction.traceParent = request.command.traceParent
             transaction.request = request.id
             answer = try request.command.content.execute(in: transaction, as: request.id)
             if request.id.lane != .local, let receipt = transaction.receipt ?? answer?.receipt {

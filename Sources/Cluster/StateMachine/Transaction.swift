@@ -32,6 +32,8 @@ package final class Transaction {
     package var subject: String?
     /// What they may do; nil where nothing is checked. For commands whose effect depends on it.
     package var access: Access?
+    /// The `traceparent` of the client's request, if the node that received it traces.
+    package var traceParent: String?
     /// The request being executed or repeated; nil for background work.
     package var request: RequestID?
     /// The request's receipt, if it does not follow from the answer, for example because that comes later.

@@ -18,7 +18,8 @@ enum DAVPath {
     /// Reads a URL or an absolute path in a header. The host is not compared: a proxy may have changed it.
     ///
     /// - Returns: nil if it leads outside of the share.
-    static func parse(reference: String) throws -> SharePath? {
+    static func parse(reference: String, below basePath: String) throws -> SharePath? {
+        let prefix = basePath + Self.prefix
         var path = reference[...].utf8.prefix { $0 != UInt8(ascii: "?") }
         if let scheme = ["http://", "https://"].first(where: reference.lowercased().hasPrefix) {
             path = path.dropFirst(scheme.count).drop { $0 != UInt8(ascii: "/") }
@@ -29,8 +30,8 @@ enum DAVPath {
     }
 
     /// Needs no escaping in XML or in a header.
-    static func href(_ names: [String], isFolder: Bool) -> String {
-        names.reduce(prefix) { $0 + "/" + encode($1) } + (isFolder ? "/" : "")
+    static func href(_ names: [String], isFolder: Bool, below basePath: String) -> String {
+        names.reduce(basePath + prefix) { $0 + "/" + encode($1) } + (isFolder ? "/" : "")
     }
 
     static func encode(_ name: String) -> String {

@@ -78,7 +78,7 @@ extension DAVRequest {
     }
 
     private func response(_ status: Int, with lock: ObjectLockRecord) -> Response {
-        let active = lock.xml(collection: path.names[0], seconds: lockSeconds)
+        let active = lock.xml(collection: path.names[0], below: call.basePath, seconds: lockSeconds)
         return Self.xmlResponse(status, "prop", "<D:lockdiscovery>\(active)</D:lockdiscovery>")
     }
 
@@ -95,9 +95,9 @@ extension ObjectLockRecord {
     /// - Parameters:
     ///   - collection: as the client's URL has it.
     ///   - seconds: by default the time that is left.
-    func xml(collection: String, seconds: Int64? = nil) -> String {
+    func xml(collection: String, below basePath: String, seconds: Int64? = nil) -> String {
         let names = name.name.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
-        let root = DAVPath.href([collection] + names, isFolder: name.isFolder)
+        let root = DAVPath.href([collection] + names, isFolder: name.isFolder, below: basePath)
         let seconds = seconds ?? max(1, (expiresAt - SystemClock.now) / 1_000)
         return """
             <D:activelock><D:locktype><D:write/></D:locktype>\

@@ -11,6 +11,7 @@ extension DAVRequest {
     func findProperties() async throws -> Response {
         let body = call.request.body.isEmpty ? nil : try DAVElement.parse(call.request.body, root: "propfind")
         var writer = try PropertyWriter(body)
+        writer.basePath = call.basePath
         let depth = try depth(["infinity", "0", "1"])
         let entry = try await existingTarget(withProperties: writer.wantsDead)
         guard depth != "infinity" || !entry.isFolder else {
@@ -18,7 +19,7 @@ extension DAVRequest {
         }
         if writer.wantsLocks { writer.note(try await share.locks(beside: path)) }
         writer.text = Self.xmlDeclaration + "<D:multistatus xmlns:D=\"DAV:\">\n"
-        let href = DAVPath.href(path.names, isFolder: entry.isFolder)
+        let href = DAVPath.href(path.names, isFolder: entry.isFolder, below: call.basePath)
         writer.add(entry, href: href)
         var spooled = call.spooledBody()
         if depth == "1", entry.isFolder {
@@ -52,7 +53,8 @@ extension DAVRequest {
         let names = changes.map(\.name).filter { seen.insert($0).inserted }
         let (live, dead) = (names.filter { LiveProperty($0) != nil }, names.filter { LiveProperty($0) == nil })
         if live.isEmpty { try await share.setProperties(of: entry, changes) }
-        var text = "<D:response><D:href>\(DAVPath.href(path.names, isFolder: entry.isFolder))</D:href>"
+        let href = DAVPath.href(path.names, isFolder: entry.isFolder, below: call.basePath)
+        var text = "<D:response><D:href>\(href)</D:href>"
         for (names, status) in [(live, "403 Forbidden"), (dead, live.isEmpty ? "200 OK" : "424 Failed Dependency")] {
             if !names.isEmpty { PropertyWriter.appendGroup(names.map(DAVElement.empty).joined(), status, to: &text) }
         }

@@ -82,7 +82,7 @@ struct DAVRequest {
         for list in conditions.lists {
             var (path, entry) = (SharePath?.some(path), target)
             if let resource = list.resource {
-                path = try DAVPath.parse(reference: resource)
+                path = try DAVPath.parse(reference: resource, below: call.basePath)
                 entry = if let path { try await share.entry(at: path) } else { nil }
             }
             var tokens: [String] = []
@@ -148,8 +148,9 @@ struct DAVRequest {
         guard let reference = header("Destination"), ["T", "F"].contains(overwrite) else {
             throw ShareError(.invalid, "Send the header 'Destination', and 'Overwrite' only as T or F")
         }
-        guard let destination = try DAVPath.parse(reference: reference) else {
-            throw Problem(status: 502, title: "BAD_GATEWAY", detail: "The destination must be below \(DAVPath.prefix)/")
+        guard let destination = try DAVPath.parse(reference: reference, below: call.basePath) else {
+            let detail = "The destination must be below \(call.basePath)\(DAVPath.prefix)/"
+            throw Problem(status: 502, title: "BAD_GATEWAY", detail: detail)
         }
         let (entry, replaces) = (try await existingTarget(), overwrite == "T")
         let isDeep = try !entry.isFolder || depth(isMove ? ["infinity"] : ["infinity", "0"]) != "0"

@@ -23,6 +23,7 @@ struct PropertyWriter {
     private static let supportedLocks = "<D:supportedlock>\(lockEntries.joined())</D:supportedlock>"
 
     var text = ""
+    var basePath = ""
     private var live = LiveProperty.allCases
     /// With the empty element of each; nil for all.
     private var dead: [(name: DAVElement.Name, empty: String)]?
@@ -123,7 +124,8 @@ struct PropertyWriter {
             guard let name = entry.object, !locks.isEmpty || !deepLocks.isEmpty else { return "<D:lockdiscovery/>" }
             let active = (deepLocks + (locks[name.name] ?? [])).filter { $0.covers(name) }
             return
-                "<D:lockdiscovery>\(active.map { $0.xml(collection: entry.path.names[0]) }.joined())</D:lockdiscovery>"
+                "<D:lockdiscovery>" + active.map { $0.xml(collection: entry.path.names[0], below: basePath) }.joined()
+                + "</D:lockdiscovery>"
         }
     }
 }

@@ -45,9 +45,8 @@ package final class WebClient: JobResource {
     package static let isPerTenant = true
     private static let tokenLimit = 1_000
 
-    private let client: HTTPClient
-    private let proxiedClient: HTTPClient?
-    private let proxy: ProxySettings
+    private let client: RoutingClient
+    private let proxies: ProxySettings
     private let authorities: [String]
     private let hosts: AllowedHosts
     /// By all that a connection says, so only who has the same secret gets the same token.
@@ -55,22 +54,13 @@ package final class WebClient: JobResource {
 
     package init(_ allowances: Allowances) {
         let configuration = HTTPClient.Configuration.outbound(connections: 256, authorities: allowances.authorities)
-        client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+        proxies = ProxySettings(allowances.environment)
+        client = RoutingClient(configuration, proxies: proxies)
         hosts = AllowedHosts(allowances.hosts)
         authorities = allowances.authorities
-        let proxy = ProxySettings(allowances.environment)
-        self.proxy = proxy
-        proxiedClient = proxy.server.map { server in
-            var configuration = configuration
-            configuration.proxy = server
-            return HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
-        }
     }
 
-    package func shutDown() async {
-        try? await client.shutdown()
-        try? await proxiedClient?.shutdown()
-    }
+    package func shutDown() async { await client.shutDown() }
 
     /// Sends one request. The attempt's time-out ends it, by cancelling the task.
     package func send(
@@ -86,11 +76,11 @@ package final class WebClient: JobResource {
         (request.method, request.headers) = (HTTPMethod(rawValue: method), headers)
         request.body = content
         request.tlsConfiguration = try security(for: url, attempt.connection)
-        let proxied = try url.origin.map(proxy.applies) == true ? proxiedClient : nil
         do {
-            return try await (proxied ?? client).execute(request, deadline: .distantFuture)
+            return try await client.execute(request, deadline: .distantFuture)
         } catch {
-            throw error as? JobFailure ?? Self.failure(error, url, isProxied: proxied != nil)
+            let proxy = WebTarget(request.url).flatMap(proxies.variable)
+            throw error as? JobFailure ?? Self.failure(error, url, proxy: proxy)
         }
     }
 
@@ -147,12 +137,12 @@ package final class WebClient: JobResource {
         return bytes
     }
 
-    private static func failure(_ error: any Error, _ url: URL, isProxied: Bool = false) -> JobFailure {
+    private static func failure(_ error: any Error, _ url: URL, proxy: String? = nil) -> JobFailure {
         let isUntrusted = "\(error)".contains("CERTIFICATE_VERIFY_FAILED")
         let reason =
             isUntrusted
             ? "its certificate has expired or is not trusted; see --trust, or a connection's 'ca'" : "\(error)"
-        let route = isProxied ? " through HTTPS_PROXY" : ""
+        let route = proxy.map { " through \($0)" } ?? ""
         return JobFailure("NETWORK", "no answer from \(url.origin?.host ?? "")\(route): \(reason.prefix(500))")
     }
 

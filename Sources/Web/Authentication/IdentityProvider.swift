@@ -143,15 +143,21 @@ package final class IdentityProvider: Sendable {
         -> (status: UInt, body: [UInt8])
     {
         guard isSafe(url: url) else { throw ProviderFailure.invalid("'\(url.prefix(200))' is not an HTTPS address") }
-        return try await HTTPClient.withHTTPClient(configuration: .outbound(readTimeout: .seconds(5))) { client in
-            var request = HTTPClientRequest(url: url)
-            if let authorization { request.headers.add(name: "Authorization", value: authorization) }
-            if let form {
-                (request.method, request.body) = (.POST, .bytes(ByteBuffer(string: form)))
-                request.headers.add(name: "Content-Type", value: "application/x-www-form-urlencoded")
-            }
-            let response = try await client.execute(request, timeout: .seconds(5))
-            return (response.status.code, Array(try await response.body.collect(upTo: documentBytes).readableBytesView))
+        var request = HTTPClientRequest(url: url)
+        if let authorization { request.headers.add(name: "Authorization", value: authorization) }
+        if let form {
+            (request.method, request.body) = (.POST, .bytes(ByteBuffer(string: form)))
+            request.headers.add(name: "Content-Type", value: "application/x-www-form-urlencoded")
         }
+        // Plain HTTP is safe only because it does not leave this machine.
+        let client = url.hasPrefix("https:") ? clients.secure : clients.local
+        let response = try await client.execute(request, deadline: .now() + .seconds(5))
+        return (response.status.code, Array(try await response.body.collect(upTo: documentBytes).readableBytesView))
     }
+
+    /// They last as long as the process.
+    private static let clients = (
+        secure: RoutingClient(.outbound(readTimeout: .seconds(5)).closingIdleConnections),
+        local: RoutingClient(.outbound(readTimeout: .seconds(5)).closingIdleConnections, proxies: .none)
+    )
 }

@@ -1,4 +1,5 @@
 package import Gateway
+package import OutboundHTTP
 import StateMachine
 
 /// The API's address and limits. The caller decides which addresses are safe.
@@ -59,6 +60,12 @@ package struct HTTPAPIConfiguration: Sendable {
     package var tls: ServerTLS?
     /// The names that a request's `Host` may have besides IP addresses, in lower case.
     package var hostNames: Set<String> = ["localhost"]
+    /// A path like `/flow`, below which everything is served as well; empty for none.
+    package var basePath = ""
+    /// The reverse proxies whose `X-Forwarded-For` and `X-Forwarded-Proto` count.
+    package var trustedProxies: [Network] = []
+    /// Whether commands carry the `traceparent` of their requests.
+    package var continuesTraces = false
     /// The Camunda version whose API is served; clients choose their features by it (`gatewayVersion`).
     package var compatibleVersion: String
     package var console = ConsoleSettings()

@@ -1,5 +1,6 @@
 import Foundation
 import JSON
+import OutboundHTTP
 import ProcessKit
 import Testing
 
@@ -60,9 +61,9 @@ import Testing
         let settings = ProxySettings([
             "HTTPS_PROXY": "proxy:3128", "NO_PROXY": ".Example.com,shop:8443,10.0.0.0/8,fd00::/8",
         ])
-        let origin = try #require(URL(string: address)?.origin)
+        let target = try #require(WebTarget(address))
 
-        #expect(try settings.applies(to: origin) == isProxied)
+        #expect((settings.variable(for: target) != nil) == isProxied)
     }
 
     @Test func `a connection brings its own CA and client certificate, for its own server only`() async throws {

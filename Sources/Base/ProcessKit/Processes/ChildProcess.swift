@@ -46,6 +46,11 @@ package final class ChildProcess: Sendable {
     /// open.
     private static let spawning = Mutex(())
 
+    /// Swift's Glibc does not declare it.
+    private static let addCloseFrom = dlsym(nil, "posix_spawn_file_actions_addclosefrom_np").map {
+        unsafeBitCast($0, to: (@convention(c) @Sendable (UnsafeMutableRawPointer, Int32) -> Int32).self)
+    }
+
     /// Starts `arguments[0]`, which is looked up in PATH.
     /// - Parameters:
     ///   - errors: file for standard error, appended to.
@@ -99,6 +104,8 @@ package final class ChildProcess: Sendable {
         case .descriptor(let descriptor): posix_spawn_file_actions_adddup2(&actions, descriptor, 1)
         case .errors: posix_spawn_file_actions_adddup2(&actions, 2, 1)
         }
+        // Not every library marks its sockets as close-on-exec, and a child must not keep a server's port open.
+        _ = Self.addCloseFrom?(&actions, 3)
         // A separate process group keeps terminal signals from the child, and lets a shell be killed with its own
         // children.
         var attributes = posix_spawnattr_t()

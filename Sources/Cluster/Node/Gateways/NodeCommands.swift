@@ -20,6 +20,8 @@ package struct NodeCommands: CommandGateway {
     }
 
     package func submit(_ command: Command, options: RequestOptions) async -> RequestOutcome {
+        var command = command
+        if command.traceParent != nil, groups.clusterLevel < TraceParent.since { command.traceParent = nil }
         var outcome = await submitOnce(command, options: options)
         var (pause, waited) = (Duration.milliseconds(50), Duration.zero)
         // A new cluster or group starts at the first level, and reaches the supported one within seconds.

@@ -6,6 +6,8 @@ package import Records
 package struct Command: Sendable {
     package let content: any CommandKind
     package var requester: Requester
+    /// The `traceparent` of its request. Like the requester, it is not part of the command's hash.
+    package var traceParent: String?
     /// Its `CommandHash`, if that is known without encoding it.
     fileprivate var knownHash: Int64?
 
@@ -44,6 +46,8 @@ package struct Command: Sendable {
             $0.write(kind: number)
             requester.write(to: &$0)
             content.write(to: &$0)
+            var traceParent = traceParent
+            $0.field("traceParent", &traceParent, since: TraceParent.since.rawValue)
         }
     }
 

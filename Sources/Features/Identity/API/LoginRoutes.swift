@@ -277,9 +277,9 @@ extension Call {
     /// The header for a cookie that scripts cannot read and cross-site requests do not send.
     func cookie(_ name: String, _ value: String, path: String = "/", seconds: Int64) -> (name: String, value: String) {
         // Behind a proxy only the browser knows that it uses TLS.
-        let isSecure =
-            self.backend.configuration.tls != nil || self.request.header("Origin")?.hasPrefix("https:") == true
-        let attributes = "Path=\(path); Max-Age=\(seconds); HttpOnly; SameSite=Strict" + (isSecure ? "; Secure" : "")
+        let isSecure = self.isSecure || self.request.header("Origin")?.hasPrefix("https:") == true
+        let attributes =
+            "Path=\(self.basePath + path); Max-Age=\(seconds); HttpOnly; SameSite=Strict" + (isSecure ? "; Secure" : "")
         return ("Set-Cookie", "\(name)=\(value); \(attributes)")
     }
 }

@@ -86,6 +86,6 @@ enum SignOnRoutes {
         guard signOn.attempts.admits(call.peer.network, rate: Self.requestsPerSecond) else {
             throw Problem.tooMany("Too many logins come from this address. Retry in a second")
         }
-        return (signOn, origin + "/")
+        return (signOn, origin + call.basePath + "/")
     }
 }

@@ -9,10 +9,7 @@ import XMLReading
 /// A prefix in a bucket of S3, or of a compatible store that has conditional writes.
 struct S3Store: FileStore {
     private static let attempts = 3
-    private static let client = HTTPClient(
-        eventLoopGroupProvider: .singleton,
-        configuration: .outbound(readTimeout: .seconds(60))
-    )
+    private static let client = RoutingClient(.outbound(readTimeout: .seconds(60)))
 
     private let location: String
     private let signer: S3Signer
@@ -102,10 +99,11 @@ struct S3Store: FileStore {
             if isConditional { headers.add(name: "if-none-match", value: "*") }
             if method == .PUT { headers.add(name: "content-type", value: "application/octet-stream") }
             do {
-                let url = "\(scheme)//\(host)\(path)" + (query.isEmpty ? "" : "?\(query)")
+                var url = "\(scheme)//\(host)\(path)" + (query.isEmpty ? "" : "?\(query)")
+                let (client, _) = try Self.client.route(&url, &headers)
                 let content: HTTPClient.Body? = method == .PUT ? .byteBuffer(ByteBuffer(bytes: body)) : nil
                 let request = try HTTPClient.Request(url: url, method: method, headers: headers, body: content)
-                let response = try Self.client.execute(request: request, deadline: .now() + .minutes(10)).wait()
+                let response = try client.execute(request: request, deadline: .now() + .minutes(10)).wait()
                 let (status, answer) = (response.status.code, response.body.map { Array($0.readableBytesView) } ?? [])
                 if status / 100 == 2 || accepting.contains(status) { return (status, answer) }
                 // The rest of an error can quote the request, with its token.

@@ -283,15 +283,13 @@ enum DocumentRoutes {
         let body = try call.object(isRequired: false)
         let until = SystemClock.now.rawValue + (try body.integer("timeToLive", in: linkLifetimes) ?? 3_600_000)
         let object = try await found(call)
-        let scheme = call.backend.configuration.tls == nil ? "http" : "https"
-        let origin = "\(scheme)://\(call.request.header("Host") ?? "localhost")"
         let issuer = try await issuer(call)
         let query =
             "until=\(until)" + (issuer.map { "&issuer=\($0)" } ?? "")
             + "&signature=\(signature(object, until: until, issuer: issuer))"
         var writer = JSONWriter()
         writer.beginObject()
-        writer.member("url", "\(origin)\(linkPath)/\(object.key)?\(query)")
+        writer.member("url", "\(call.baseURL)\(linkPath)/\(object.key)?\(query)")
         writer.member("expiresAt", DateTime.text(until))
         writer.endObject()
         return answer(writer, status: 201)

@@ -9,8 +9,11 @@ extension Call {
 
     /// The command with the caller's permissions, which its group checks. Every command of a client goes through here.
     package func signed(_ command: Command) -> Command {
-        guard let caller else { return command }
-        return Command(command.content, by: Requester(caller.access))
+        var command = self.caller.map { Command(command.content, by: Requester($0.access)) } ?? command
+        if self.backend.configuration.continuesTraces {
+            command.traceParent = self.request.header("traceparent").flatMap(TraceParent.init(header:))?.text
+        }
+        return command
     }
 
     /// Checks permissions on this node, not in a group.

@@ -45,7 +45,12 @@ struct OpenAPIDocument {
 
     private static func response(_ text: KeyPath<Texts, ByteBuffer>, _ call: Call) -> Response {
         let texts = call.backend.shared { Texts(call.backend.content.routes) }
-        return Response(status: 200, contentType: "application/json", body: texts[keyPath: text])
+        var body = texts[keyPath: text]
+        if !call.basePath.isEmpty {
+            body.moveWriterIndex(to: body.writerIndex - "}".utf8.count)
+            body.writeString(#","servers":[{"url":"\#(call.basePath)"}]}"#)
+        }
+        return Response(status: 200, contentType: "application/json", body: body)
     }
 
     private static func text(

@@ -26,6 +26,8 @@ enum ConsoleRoutes {
     @Sendable
     private static func file(_ call: Call) async throws -> Response {
         let path = call.request.target.path
+        // The page's links are relative, so the base path needs its slash.
+        guard !path.isEmpty else { return Response(status: 308, fields: [("Location", call.basePath + "/")]) }
         let site = call.backend.shared { ConsoleSite(adding: call.backend.content.console) }
         guard let file = site.file(at: path) else { throw Problem.unknownPath(path) }
         let tag = "\"\(site.version)\""

@@ -28,9 +28,9 @@ final class APIResponder: Sendable {
     func target(of head: HTTPRequestHead) -> Target {
         let uri = head.uri[...]
         let queryStart = uri.utf8.firstIndex(of: UInt8(ascii: "?"))
-        let path = uri[..<(queryStart ?? uri.endIndex)]
         let query = queryStart.map { uri[uri.utf8.index(after: $0)...] } ?? ""
-        let match = self.table.match(head.method, path)
+        let whole = uri[..<(queryStart ?? uri.endIndex)]
+        let (path, match) = self.match(head.method, whole)
         var use = BodyUse.ignored
         var limits = self.backend.configuration.limits
         if case .found(let route, _) = match {
@@ -44,8 +44,22 @@ final class APIResponder: Sendable {
             match: match,
             bodyLimit: use == .multipart ? limits.deploymentBytes : limits.bodyBytes,
             keepsBody: use != .ignored,
-            mayStream: use == .stream
+            mayStream: use == .stream,
+            isBelowBasePath: path.startIndex != whole.startIndex
         )
+    }
+
+    /// Routes are served below the base path and also without it, for probes and for clients that use no proxy.
+    private func match(_ method: HTTPMethod, _ whole: Substring) -> (path: Substring, RouteTable.Match) {
+        let base = self.backend.configuration.basePath.utf8
+        if !base.isEmpty, whole.utf8.starts(with: base) {
+            let rest = Substring(whole.utf8.dropFirst(base.count))
+            switch self.table.match(method, rest.isEmpty ? "/" : rest) {
+            case .unknownPath: break
+            case let match: return (rest, match)
+            }
+        }
+        return (whole, self.table.match(method, whole))
     }
 
     /// Answers one request; never throws.
@@ -131,7 +145,7 @@ final class APIResponder: Sendable {
     /// Neither the call nor the route is copied: each holds a dozen references or more.
     private func response(to call: inout Call, at position: Int) async -> Response {
         do {
-            if self.table.routes[position].isRateLimited { try self.backend.checkRate(of: call.client.peer) }
+            if self.table.routes[position].isRateLimited { try self.backend.checkRate(of: call.peer) }
             try call.request.checkHost(self.backend.configuration.hostNames)
             try call.request.checkOrigin()
             if let gate = self.backend.gate {

@@ -27,7 +27,6 @@ package struct Call: Sendable {
     package var limits: HTTPAPIConfiguration.Limits { self.backend.configuration.limits }
 
     package var services: Services { self.backend.configuration.services }
-    package var peer: Peer { self.client.peer }
 
     /// Counts the request as a long wait for as long as the result lives.
     package func beginWait() throws(Problem) -> any Sendable {

@@ -4,14 +4,29 @@ import Synchronization
 
 /// The other end of a connection. The streams of an HTTP/2 connection share it.
 package final class Peer: Sendable {
-    package let proof = ConnectionProof()
+    package let proof: ConnectionProof
     /// The IP address.
     package let address: String
     /// The key for limits: the address, or for IPv6 its /64 prefix, which belongs to one customer.
     package let network: String
     private let wasAdmitted = Atomic(false)
+    /// The reverse proxy whose connection this client uses.
+    private let proxy: Peer?
 
-    init(_ socketAddress: SocketAddress?) {
+    /// Reads an entry of `X-Forwarded-For`. Some proxies add the port.
+    convenience init?(forwarded text: Substring, over proxy: Peer) {
+        var host = text
+        if text.first == "[" {
+            host = text.dropFirst().prefix { $0 != "]" }
+        } else if text.contains("."), text.count(where: { $0 == ":" }) == 1 {
+            host = text.prefix { $0 != ":" }
+        }
+        guard let address = try? SocketAddress(ipAddress: String(host), port: 0) else { return nil }
+        self.init(address, over: proxy)
+    }
+
+    init(_ socketAddress: SocketAddress?, over proxy: Peer? = nil) {
+        (self.proxy, self.proof) = (proxy, proxy?.proof ?? ConnectionProof())
         self.address = socketAddress?.ipAddress ?? ""
         guard case .v6(let socket)? = socketAddress, !self.address.contains(".") else {
             self.network = self.address
@@ -24,5 +39,5 @@ package final class Peer: Sendable {
     /// Whether a request on this connection has had valid credentials.
     var isKnown: Bool { self.wasAdmitted.load(ordering: .relaxed) }
 
-    package func noteAdmitted() { self.wasAdmitted.store(true, ordering: .relaxed) }
+    package func noteAdmitted() { (self.proxy ?? self).wasAdmitted.store(true, ordering: .relaxed) }
 }

@@ -13,6 +13,8 @@ package struct Target: Sendable {
     let keepsBody: Bool
     /// See `BodyUse.stream`.
     var mayStream = false
+    /// Whether `--base-path` has been removed from `path`.
+    var isBelowBasePath = false
 }
 
 /// A request that has been received completely, or up to the point where it was refused.

@@ -1,6 +1,6 @@
 // Sends the API requests of a plug-in's page. They carry a scoped token, never the reader's session.
 
-import { command } from './api.mjs';
+import { basePath, command } from './api.mjs';
 
 const requestTime = 120_000;
 /** Tokens last ten minutes. */
@@ -37,6 +37,7 @@ async function forwarded(page, hasLogin, { method, path, body }, isRepeat = fals
     const headers = { 'Content-Type': 'application/json', 'X-Requested-With': 'Thalweg' };
     if (hasLogin) headers.Authorization = `Bearer ${await scopedToken(page, isRepeat)}`;
     const signal = AbortSignal.timeout(requestTime);
+    address.pathname = basePath + address.pathname;
     const response = await fetch(address, { method, headers, body, signal, credentials: 'omit', cache: 'no-store' });
     // The token has ended with an earlier session.
     if (response.status === 401 && !isRepeat) return forwarded(page, hasLogin, { method, path, body }, true);

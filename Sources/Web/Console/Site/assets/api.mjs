@@ -19,6 +19,9 @@ export class Problem extends Error {
     }
 }
 
+/** The server's `--base-path` if the page came from below it, or else empty. It precedes every path in a URL. */
+export const basePath = (globalThis.location?.pathname ?? '/').replace(/\/$/, '');
+
 /** The cluster of the fleet that this tab shows; nothing for the node's own. */
 export const shownCluster = () => new URLSearchParams(globalThis.location?.search).get('cluster') ?? undefined;
 
@@ -58,7 +61,7 @@ async function request(method, path, { body, signal, headers, cluster, time = qu
     let response;
     let text;
     try {
-        response = await fetch(sent.path, {
+        response = await fetch(basePath + sent.path, {
             method: sent.method,
             signal: signal ? AbortSignal.any([signal, end]) : end,
             cache: 'no-store',
@@ -130,14 +133,14 @@ export const probe = (path, body, { method = body ? 'POST' : 'GET', ...options }
 export async function openStream(path, lastID, signal) {
     const sent = addressed('GET', path);
     const headers = lastID ? { ...sent.fields, 'Last-Event-ID': lastID } : sent.fields;
-    const response = await fetch(sent.path, { headers, signal, cache: 'no-store' });
+    const response = await fetch(basePath + sent.path, { headers, signal, cache: 'no-store' });
     return response.ok ? response.body : answered(response, await response.text());
 }
 
 /** The content of a file. A plain link would not reach another cluster of the fleet. */
 export async function download(path) {
     const sent = addressed('GET', path);
-    const response = await fetch(sent.path, { headers: sent.fields });
+    const response = await fetch(basePath + sent.path, { headers: sent.fields });
     return response.ok ? response.blob() : answered(response, await response.text());
 }
 

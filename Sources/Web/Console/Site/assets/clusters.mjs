@@ -1,6 +1,6 @@
 // Which cluster is shown, and at which of its nodes.
 
-import { shownCluster } from './api.mjs';
+import { basePath, shownCluster } from './api.mjs';
 import { h } from './element.mjs';
 import { t } from './text.mjs';
 
@@ -23,7 +23,7 @@ export const shownName = ({ about }) => shownCluster() ?? (about && nameOf(about
  * browser loads everything anew, and nothing of one cluster is left in a page of another.
  */
 export const linkToCluster = (name, hash = '#/') =>
-    (name ? `/?${new URLSearchParams({ cluster: name })}` : '/') + hash;
+    `${basePath}/${name ? `?${new URLSearchParams({ cluster: name })}` : ''}${hash}`;
 
 export const clusterTag = (name, colour) => h('span', { class: 'cluster-tag', 'data-colour': colour }, name);
 
@@ -36,7 +36,7 @@ export function otherNodes({ about }) {
 
 /** Another origin's answer cannot be read, but that there is one can be seen. */
 async function answering(origin) {
-    await fetch(`${origin}/thalweg/v1/live`, {
+    await fetch(`${origin}${basePath}/thalweg/v1/live`, {
         mode: 'no-cors',
         cache: 'no-store',
         signal: AbortSignal.timeout(1_500),
@@ -50,7 +50,7 @@ export async function moveIfLost(console) {
     if (others.length === 0) return;
     const [own, other] = await Promise.allSettled([answering(location.origin), Promise.any(others.map(answering))]);
     if (own.value || !other.value || console.question) return;
-    location.replace(`${other.value}/?moved${location.hash}`);
+    location.replace(`${other.value}${basePath}/?moved${location.hash}`);
 }
 
 /** How the cluster is, in one word: sound, degraded, or gone. */

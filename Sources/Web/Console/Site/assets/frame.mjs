@@ -1,6 +1,6 @@
 // What stands around every page: the way to the others, the state of the cluster, notices and dialogs.
 
-import { shownCluster } from './api.mjs';
+import { basePath, shownCluster } from './api.mjs';
 import { clusterState, clusterTag, colourOf, linkToCluster, otherNodes, shownName } from './clusters.mjs';
 import { h } from './element.mjs';
 import { shortTime } from './figures.mjs';
@@ -74,7 +74,7 @@ function freshness(console) {
         since && [h('strong', null, since), ' '],
         state.error ? loadingProblemText(state.error) : t('stale.no-majority'),
         state.error?.status === 0 &&
-            otherNodes(console).map(origin => [' ', h('a', { href: `${origin}/${location.hash}` }, origin)]),
+            otherNodes(console).map(origin => [' ', h('a', { href: `${origin}${basePath}/${location.hash}` }, origin)]),
     );
 }
 

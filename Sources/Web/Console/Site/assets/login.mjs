@@ -1,6 +1,6 @@
 // The way in to a server that wants to know who its readers are.
 
-import { logIn, logOut, probe, query } from './api.mjs';
+import { basePath, logIn, logOut, probe, query } from './api.mjs';
 import { h } from './element.mjs';
 import { problemText } from './notices.mjs';
 import { button, field } from './parts.mjs';
@@ -12,7 +12,8 @@ const signOnPath = '/thalweg/v1/session/sign-on';
 async function beginSignOn(console) {
     try {
         const { url, state } = await probe(signOnPath, {}, { cluster: null });
-        sessionStorage.setItem('sign-on', JSON.stringify({ state, address: `/${location.search}${location.hash}` }));
+        const address = `${basePath}/${location.search}${location.hash}`;
+        sessionStorage.setItem('sign-on', JSON.stringify({ state, address }));
         location.assign(url);
     } catch (error) {
         console.loginProblem = problemText(error);
@@ -30,7 +31,7 @@ export async function finishSignOn() {
     const attempt = JSON.parse(sessionStorage.getItem('sign-on'));
     const isOwn = attempt?.state === state;
     sessionStorage.removeItem('sign-on');
-    history.replaceState(null, '', isOwn ? attempt.address : '/');
+    history.replaceState(null, '', isOwn ? attempt.address : `${basePath}/`);
     if (!isOwn) return t('login.not-begun');
     if (error) return t('login.refused', { error });
     try {

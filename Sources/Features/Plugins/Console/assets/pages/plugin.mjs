@@ -1,6 +1,6 @@
 // A page that a plug-in brings, in a sandboxed frame.
 
-import { shownCluster } from '../api.mjs';
+import { basePath, shownCluster } from '../api.mjs';
 import { h } from '../element.mjs';
 import { heading, nothing } from '../parts.mjs';
 import { connect } from '../plugin-bridge.mjs';
@@ -23,7 +23,7 @@ function frame({ data: { page }, about }) {
         class: 'plugin-frame',
         title: page.title,
         sandbox: 'allow-scripts allow-forms',
-        src: '/plugin-frame',
+        src: `${basePath}/plugin-frame`,
         mount: node => node.addEventListener('load', () => connect(node, page, options), { once: true }),
     });
 }

@@ -1,6 +1,6 @@
 // Schedules and triggers: when each fires next, and what has become of its runs.
 
-import { allOf } from '../api.mjs';
+import { allOf, basePath } from '../api.mjs';
 import { lengthOf, runFilters, scheduleOf, searchRuns } from '../bundles.mjs';
 import { h } from '../element.mjs';
 import { count, dateTime, duration } from '../figures.mjs';
@@ -134,7 +134,7 @@ function runs(console) {
 }
 
 const webhookPath = ({ name, tenantId }) =>
-    `/thalweg/v1/webhooks/${name}${tenantId === '<default>' ? '' : `?tenantId=${tenantId}`}`;
+    `${basePath}/thalweg/v1/webhooks/${name}${tenantId === '<default>' ? '' : `?tenantId=${tenantId}`}`;
 
 function view(console, schedule) {
     const { data, now } = console;
