@@ -106,7 +106,7 @@ struct BatchAuthorRemoved: RemovesRow {
     init(_ key: Key) { self.key = key }
 }
 
-extension Execution {
+extension InstanceAuthorization {
     /// No model has rules before feature level 2.
     func noteAuthor(ofBatch key: Key, _ kind: BatchOperationKind) throws {
         guard let access = transaction.access, !access.isAdministrator, transaction.featureLevel >= 2,

@@ -105,9 +105,20 @@ extension [MappingInstruction] {
     fileprivate var renamed: [String] { filter { !$0.sourceID.hasSameBytes(as: $0.targetID) }.map(\.sourceID) }
 }
 
+/// Checks a caller against the authorization rules of an instance's model.
+///
 /// Permissions that depend on the state of an instance. They are checked in the transaction that makes the change, in
 /// addition to the caller's ordinary permissions.
-extension Execution {
+struct InstanceAuthorization: EnginePart, EmitsEvents, UsesTransaction, CallsBehaviors, UsesChangeCache, UsesInstances,
+    UsesMappings
+{
+    let core: Core<Self>
+
+    struct Memory {
+        /// The elements whose called instances the caller may end. Nil unless the caller is restricted.
+        fileprivate var checkedForCalls: Set<Key>?
+    }
+
     /// Nil for administrators, on a server without login, and for what running instances do through a node's runner.
     private var restrictedCaller: Access? {
         transaction.access.flatMap { $0.isAdministrator || $0.subject == "node:runner" ? nil : $0 }
@@ -158,12 +169,12 @@ extension Execution {
     ///   - cancels: whether running instances will be cancelled, too.
     func authorize(planned creation: Command.CreateInstance, unknown: Set<String>, cancels: Bool) throws {
         guard let access = restrictedCaller else { return }
-        let process = try process(wantedDefinition(creation.definition, tenantID: creation.tenantID).key)
+        let process = try process(instances.wantedDefinition(creation.definition, tenantID: creation.tenantID).key)
         guard let authorization = process.model.authorization else { return }
         var variables = creation.variables
         // An input may be among the unknown ones. Invalid inputs fail each start anyway.
-        do { variables = try withInputs(variables, of: process) } catch is StepFailure {}
-        let facts = InstanceFacts(starting: process, with: variables, in: self)
+        do { variables = try mappings.withInputs(variables, of: process) } catch is StepFailure {}
+        let facts = InstanceFacts(starting: process, with: variables, in: execution)
         _ = try Self.allowing(.start, by: authorization, for: access, facts) { source in
             try !changeCache.condition(source).mentions(unknown) && facts.holds(source)
         }
@@ -173,12 +184,13 @@ extension Execution {
     /// Before an element ends because a caller steers its instance: the instances that have been called from within it
     /// end too, so their own rules must allow that. All are checked now, because they may end in a later transaction.
     func authorizeEnd(ofCallsIn record: ElementInstanceRecord, root: Key) throws {
-        guard checkedForCalls?.contains(record.key) == false,
+        guard memory.authorization.checkedForCalls?.contains(record.key) == false,
             try !state.rows(ProcessInstanceRecord.self).scan(ProcessInstanceRecord.root, [.key(root)], limit: 1).isEmpty
         else { return }
         var open = [record]
         while let next = open.popLast() {
-            guard next.state != .terminating, checkedForCalls?.insert(next.key).inserted == true else { continue }
+            guard next.state != .terminating, memory.authorization.checkedForCalls?.insert(next.key).inserted == true
+            else { continue }
             if next.activeChildren > 0 { open += try state.activeChildren(scope: next.key, after: nil, limit: .max) }
             guard next.kind == .callActivity || next.kind == .serviceTask, let called = next.waitsFor,
                 try state.processInstance(called)?.state == .active, let process = try state.elementInstance(called)
@@ -237,11 +249,13 @@ extension Execution {
 
     private func authorize(_ actions: [InstanceAction], on instance: InstanceContext) throws {
         guard let access = restrictedCaller else { return }
-        if checkedForCalls == nil, actions.contains(where: \.canEndCalls) { checkedForCalls = [] }
+        if memory.authorization.checkedForCalls == nil, actions.contains(where: \.canEndCalls) {
+            memory.authorization.checkedForCalls = []
+        }
         guard let authorization = instance.process.model.authorization else { return }
         var decisions: [AuthorizationDecisionRecord] = []
         for action in actions where !action.objects.isEmpty {
-            let facts = InstanceFacts(of: instance, in: self)
+            let facts = InstanceFacts(of: instance, in: execution)
             var decision = AuthorizationDecisionRecord(processInstanceKey: instance.key, time: now)
             (decision.actorID, decision.action) = (access.subject, action.word)
             decision.rules = try Self.allowing(action, by: authorization, for: access, facts, isTrue: facts.holds)

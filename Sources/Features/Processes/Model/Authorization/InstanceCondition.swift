@@ -68,7 +68,7 @@ final class InstanceFacts: FEELScope {
     private init(_ process: CompiledProcess, instance: Key, planned: VariableDocument?, _ execution: Execution) {
         (self.execution, self.model, self.instance, self.planned) = (execution, process.model, instance, planned)
         variables = VariableLookup(
-            execution: execution,
+            expressions: execution.expressions,
             chain: [instance],
             instance: instance,
             tenantID: process.definition.tenantID,
@@ -80,15 +80,15 @@ final class InstanceFacts: FEELScope {
     func evaluate(_ source: String) throws -> (value: FEELValue, warning: String?) {
         let condition = try execution.changeCache.condition(source)
         (self.condition, hiddenName) = (condition, nil)
-        let environment = execution.expressionEnvironment(condition.expression.usesRandomness)
+        let environment = execution.expressions.expressionEnvironment(condition.expression.usesRandomness)
         let result: FEELResult
         do {
             result = try condition.expression.evaluate(self, environment: environment)
         } catch {
-            execution.expressionSteps += execution.environment.limits.expressionSteps
+            execution.charge(expressionSteps: execution.environment.limits.expressionSteps)
             return (.null, "\(error)")
         }
-        execution.expressionSteps += result.steps
+        execution.charge(expressionSteps: result.steps)
         if let failure = failure ?? variables.failure { throw failure }
         if let hiddenName {
             return (.null, "A variable has an entry '\(hiddenName)', which hides that name in a filter")
@@ -165,8 +165,8 @@ final class InstanceFacts: FEELScope {
 
     private func activeIDs() throws -> [String] {
         if let active { return active }
-        let records = try execution.activeElements(of: instance).records.dropFirst()
-        execution.expressionSteps += records.count
+        let records = try execution.placements.activeElements(of: instance).records.dropFirst()
+        execution.charge(expressionSteps: records.count)
         let ids = Set(records.filter { $0.state != .terminating }.map(\.elementID)).sorted()
         active = ids
         return ids
@@ -174,21 +174,11 @@ final class InstanceFacts: FEELScope {
 
     private func completedIDs() throws -> [String] {
         if let completed { return completed }
-        let records = try execution.recentElements(of: instance)
-        execution.expressionSteps += records.count
+        let records = try execution.placements.recentElements(of: instance)
+        execution.charge(expressionSteps: records.count)
         let ids = Set(records.filter { $0.state == .completed }.map(\.elementID)).sorted()
         completed = ids
         return ids
-    }
-}
-
-extension Execution {
-    private static var recentElementLimit: Int { 100_000 }
-
-    /// The element instances of a process instance, including those that have ended, newest first.
-    func recentElements(of instance: Key) throws -> [ElementInstanceRecord] {
-        try state.rows(ElementInstanceRecord.self)
-            .scan(ElementInstanceRecord.process, [.key(instance)], isReversed: true, limit: Self.recentElementLimit)
     }
 }
 

@@ -1,6 +1,13 @@
 import BPMNModel
 
-extension Execution {
+/// Activates, completes and terminates element instances, and moves tokens between them.
+struct Lifecycle: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesAdHocSubProcesses, UsesCompensations,
+    UsesConditions, UsesDataTypes, UsesExecutionListeners, UsesExpressions, UsesIncidents, UsesInstanceAuthorization,
+    UsesJoins, UsesLoops, UsesMappings, UsesPlacements, UsesRegions, UsesRemoteStarts, UsesRewinds,
+    UsesRuntimeInstructions, UsesServiceNodes, UsesSlots, UsesSuspensions, UsesTriggers, UsesUserTasks, UsesVariables
+{
+    let core: Core<Self>
+
     /// Enters an element on a flow.
     func enter(element index: Int, flow: Int32?, scope: Key) throws {
         guard let scopeRecord = try state.elementInstance(scope) else {
@@ -14,7 +21,7 @@ extension Execution {
             enqueue(.childEnded(scope: scope))
             return
         }
-        guard try !isBeingEnded(instance.record) || isInCompensatingRegion(scopeRecord, of: instance) else {
+        guard try !isBeingEnded(instance.record) || regions.isInCompensatingRegion(scopeRecord, of: instance) else {
             if try state.elementInstance(instance.key)?.state != .terminating { enqueue(.terminate(instance.key)) }
             // Keep the flow, or the scope might complete first. It is dropped when the scope is terminated.
             return enqueue(.enter(element: Int32(index), flow: flow, scope: scope))
@@ -23,21 +30,28 @@ extension Execution {
             return hold(.enter(element: Int32(index), flow: flow, scope: scope), of: instance)
         }
         if scopeRecord.kind == .adHocSubProcessInnerInstance, let flow, instance.process.isSharedJoin(index) {
-            return try handOver(flow: flow, to: index, from: scopeRecord)
+            return try adHocSubProcesses.handOver(flow: flow, to: index, from: scopeRecord)
         }
         let element = instance.element(index)
         if element.kind == .parallelGateway && element.incoming.count > 1, let flow {
-            try arrive(at: index, flow: flow, scope: scopeRecord, instance: instance)
+            try joins.arrive(at: index, flow: flow, scope: scopeRecord, instance: instance)
             return
         }
         let synchronizing = instance.process.synchronizingGateways[element.parent ?? 0]
         if let flow, synchronizing?.contains(index) ?? false {
-            return try arrive(atSynchronizing: index, flow: flow, scope: scopeRecord)
+            return try joins.arrive(atSynchronizing: index, flow: flow, scope: scopeRecord)
         }
         let quantity = element.startQuantity
-        if let flow, quantity > 1, try !gather(flow: flow, at: index, scope: scopeRecord, quantity: quantity) { return }
+        if let flow, quantity > 1, try !joins.gather(flow: flow, at: index, scope: scopeRecord, quantity: quantity) {
+            return
+        }
         if scopeRecord.kind == .adHocSubProcess {
-            return try enterAdHoc(element: index, scope: scopeRecord, instance: instance, consumedFlows: 1)
+            return try adHocSubProcesses.enterAdHoc(
+                element: index,
+                scope: scopeRecord,
+                instance: instance,
+                consumedFlows: 1
+            )
         }
         let active = newElement(index, scope: scope, instance: instance, consumedFlows: 1)
         try activate(active)
@@ -104,22 +118,22 @@ extension Execution {
             fatalError("element '\(active.element.id)' is set to trap the process")
         }
         do {
-            guard try locksEntry(of: active) else { return }
+            guard try regions.locksEntry(of: active) else { return }
             let chain = try scopeChain(active.record)
             if active.element.listeners.isEmpty {
-                try applyInputMappings(active, chain: chain)
+                try mappings.applyInputMappings(active, chain: chain)
             } else {
                 let event: Listener.Event = active.record.kind == .multiInstanceBody ? .beforeAll : .start
-                let isReady = try passListeners(event, of: active, chain: chain) {
-                    try applyInputMappings(active, chain: chain)
+                let isReady = try executionListeners.passListeners(event, of: active, chain: chain) {
+                    try mappings.applyInputMappings(active, chain: chain)
                 }
                 guard isReady else { return }
             }
-            try checkTypes(inNew: active)
-            try ElementBehaviors.behavior(of: active.element.kind).activate(active, chain: chain, in: self)
+            try dataTypes.checkTypes(inNew: active)
+            try ElementBehaviors.behavior(of: active.element.kind).activate(active, chain: chain, in: execution)
         } catch let failure as StepFailure {
             try enterActivating(active)
-            try raise(failure, at: active.record, job: nil)
+            try incidents.raise(failure, at: active.record, job: nil)
         }
     }
 
@@ -140,7 +154,7 @@ extension Execution {
         else { return }
         let active = try located(record)
         guard !active.instance.isSuspended else { return hold(.activate(key), of: active.instance) }
-        if try beginsWithPlaced(active) { return }
+        if try placements.beginsWithPlaced(active) { return }
         try activate(active)
     }
 

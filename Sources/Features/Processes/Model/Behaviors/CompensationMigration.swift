@@ -43,7 +43,7 @@ extension CompiledProcess {
     }
 }
 
-extension Execution {
+extension Compensations {
     /// Migrates the compensable activities of an active scope, at any depth, as far as the plan maps them.
     func migrateCompensations(in first: Key, by plan: CompensationPlan) throws {
         var scopes = [(old: first, new: first)]

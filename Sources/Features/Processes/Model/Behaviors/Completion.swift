@@ -2,7 +2,7 @@ import BPMNModel
 import FEEL
 import Records
 
-extension Execution {
+extension Lifecycle {
     /// Completes an element instance that is in the state; its result, if any, is in its scope already.
     func complete(_ key: Key) throws {
         guard let record = try state.elementInstance(key), !record.state.isFinal, record.state != .terminating else {
@@ -17,13 +17,18 @@ extension Execution {
     /// propagate. Without them all of it propagates (camunda8.md, section 2.3).
     func complete(_ active: ActiveElement, result: VariableDocument) throws {
         if let name = active.element.resultVariable {
-            try setLocal(name, VariableConversion.object(result), scope: active.key, instance: active.instance.key)
+            try variables.setLocal(
+                name,
+                VariableConversion.object(result),
+                scope: active.key,
+                instance: active.instance.key
+            )
         } else if !result.isEmpty {
             let chain = try scopeChain(active.record)
             if active.element.outputMappings.isEmpty {
-                try deliver(result, of: active, chain: chain[...])
+                try regions.deliver(result, of: active, chain: chain[...])
             } else {
-                try setAllLocal(result, scope: active.key, instance: active.instance.key)
+                try variables.setAllLocal(result, scope: active.key, instance: active.instance.key)
             }
         }
         try complete(active)
@@ -34,39 +39,41 @@ extension Execution {
         let flows: [Int]
         let pass: LoopPass?
         do {
-            guard try !compensatesFirst(active), try locksExit(of: active), try endsLoop(active) else { return }
-            try deliverHeldResults(of: active)
+            guard try !compensations.compensatesFirst(active), try regions.locksExit(of: active),
+                try loops.endsLoop(active)
+            else { return }
+            try dataTypes.deliverHeldResults(of: active)
             if active.element.listeners.isEmpty {
-                try applyOutputMappings(of: active)
+                try mappings.applyOutputMappings(of: active)
             } else {
                 guard try !awaitsProcess(active) else { return }
                 let chain = try scopeChain(active.record)
-                let isReady = try passListeners(.end, of: active, chain: chain) {
-                    if !active.record.awaitsProcess { try applyOutputMappings(of: active) }
+                let isReady = try executionListeners.passListeners(.end, of: active, chain: chain) {
+                    if !active.record.awaitsProcess { try mappings.applyOutputMappings(of: active) }
                 }
                 guard isReady else { return }
             }
             let quantity = Int(active.element.completionQuantity)
-            let taken = try isRepetition(active) ? [] : takenFlows(active)
+            let taken = try rewinds.isRepetition(active) ? [] : takenFlows(active)
             flows = quantity == 1 ? taken : taken.flatMap { repeatElement($0, count: quantity) }
-            pass = try loopPass(of: active) ?? adHocPass(of: active)
+            pass = try loops.loopPass(of: active) ?? adHocSubProcesses.adHocPass(of: active)
         } catch let failure as StepFailure {
             try enterCompleting(active)
-            try raise(failure, at: active.record, job: nil)
+            try incidents.raise(failure, at: active.record, job: nil)
             return
         }
-        if try isInterruptedByOutputs(active) { return }
-        if let pass { try note(pass) }
+        if try conditions.isInterruptedByOutputs(active) { return }
+        if let pass { try loops.note(pass) }
         try leave(active, flows: flows)
         if active.element.kind == .endEvent, active.element.event?.endsScope ?? false {
-            try active.element.eventBehavior?.endScope(of: active, in: self)
+            try active.element.eventBehavior?.endScope(of: active, in: execution)
         }
-        if active.element.isCompensationEvent { try beginCompensation(behind: active) }
+        if active.element.isCompensationEvent { try compensations.beginCompensation(behind: active) }
         // An event that the loop has thrown may have ended it already.
         if let pass, pass.isLast, try pass.events.isEmpty || state.elementInstance(pass.loop)?.state == .activated {
-            try stopLoop(after: pass)
+            try loops.stopLoop(after: pass)
         }
-        if let job = pass?.nextJob { try askAgain(job) }
+        if let job = pass?.nextJob { try adHocSubProcesses.askAgain(job) }
     }
 
     /// Marks an element COMPLETING when it is not left in the same step. From then on, only its boundary events can be
@@ -84,14 +91,9 @@ extension Execution {
             try emit(ElementChanged(key: active.key, state: .completing))
             let border = active.element.boundaryEvents
             let awaited = active.instance.process.awaitedEvents(of: active.index, as: active.record.kind)
-            try closeTriggers(awaited.filter { !border.contains($0) }, of: active)
+            try triggers.closeTriggers(awaited.filter { !border.contains($0) }, of: active)
         }
         if target != nil { try emit(ElementWaits(key: active.key, target: target)) }
-    }
-
-    func applyOutputMappings(of active: ActiveElement) throws {
-        if active.element.outputMappings.isEmpty { return }
-        try applyOutputMappings(active, chain: try scopeChain(active.record))
     }
 
     /// All flows without a condition, those whose condition holds, and the default flow if no condition does, in the
@@ -116,7 +118,7 @@ extension Execution {
                 ? holding.isEmpty : active.model.flows[$0].condition == nil || holding.contains($0)
         }
         if taken.isEmpty, !outgoing.isEmpty {
-            throw noFlow(outOf: active)
+            throw expressions.noFlow(outOf: active)
         }
         return taken
     }
@@ -129,19 +131,20 @@ extension Execution {
         overlay: [TextID: FEELValue] = [:]
     ) throws -> Bool {
         guard let condition = flow.condition else { return true }
-        switch try evaluate(condition, in: active, chain: chain, overlay: overlay) {
+        switch try expressions.evaluate(condition, in: active, chain: chain, overlay: overlay) {
         case .boolean(let value): return value
         case let other:
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected the condition of flow '\(flow.id)' to be a BOOLEAN, but got \(origin(of: other))"
+                message:
+                    "Expected the condition of flow '\(flow.id)' to be a BOOLEAN, but got \(expressions.describe(other))"
             )
         }
     }
 
     /// Marks the element COMPLETED and takes the flows.
     func leave(_ active: ActiveElement, flows: [Int]) throws {
-        if !active.isNew { try closeTriggers(of: active) }
+        if !active.isNew { try triggers.closeTriggers(of: active) }
         // Leaving an element resolves its incident.
         if active.record.incidentKey != nil, let incident = try state.elementInstance(active.key)?.incidentKey {
             try emit(IncidentResolved(key: incident, elementInstance: active.key))
@@ -157,9 +160,9 @@ extension Execution {
                 ElementCompleted(key: active.key, scope: active.record.scopeKey, time: now, takenFlows: taken)
             )
         }
-        try releaseVariables(of: active)
-        try keepForCompensation(active)
-        try followInstructions(after: active)
+        try regions.releaseVariables(of: active)
+        try compensations.keepForCompensation(active)
+        try runtimeInstructions.followInstructions(after: active)
         guard let scope = active.record.scopeKey else {
             try instanceCompleted(active)
             return
@@ -183,7 +186,7 @@ extension Execution {
             let active = try located(record)
             guard !active.instance.isSuspended else { return hold(.childEnded(scope: scope), of: active.instance) }
             try complete(active)
-        case .activating: try continueRewind(at: record)
+        case .activating: try rewinds.continueRewind(at: record)
         case .completing, .terminating, .completed, .terminated: return
         }
     }
@@ -205,11 +208,15 @@ extension Execution {
             // A join of the ad-hoc sub-process may have been waiting for a token that moved here.
             enqueue(.childEnded(scope: outer))
         }
-        if isBounded, try continuesLoop(active) { return }
-        if isInTurns, try beginNextInTurn(of: active) { return }
-        if try passSynchronizingGateway(in: active) { return }
+        if isBounded, try loops.continuesLoop(active) { return }
+        if isInTurns, try adHocSubProcesses.beginNextInTurn(of: active) { return }
+        if try joins.passSynchronizingGateway(in: active) { return }
         guard scope.activeChildren <= 0 else { return }
-        if try continuesLoop(active) || awaitsActivation(active) || isCompensating(active) { return }
+        if try loops.continuesLoop(active) || adHocSubProcesses.awaitsActivation(active)
+            || compensations.isCompensating(active)
+        {
+            return
+        }
         // Once its completion condition has held, an ad-hoc sub-process does not wait for missing tokens.
         let isClosed = try scope.kind == .adHocSubProcess && state.loop(scope.key)?.count != .max
         for gateway in isClosed ? [] : active.instance.process.joiningGateways[active.index] ?? [] {
@@ -222,7 +229,7 @@ extension Execution {
         let instance = active.instance.record
         try emit(InstanceEnded(key: instance.key, state: .completed, time: now))
         if let request = instance.awaitingRequest {
-            let variables = try visibleVariables(
+            let variables = try self.variables.visibleVariables(
                 chain: [instance.key],
                 instance: instance.key,
                 only: instance.awaitedVariables
@@ -235,8 +242,8 @@ extension Execution {
     /// Runs after an instance has completed or was terminated.
     func instanceEnded(_ instance: ProcessInstanceRecord) throws {
         if instance.parentInstanceKey != nil { enqueue(.calledInstanceEnded(instance: instance.key)) }
-        if !instance.tags.isEmpty, instance.parentInstanceKey == nil { try reportEnd(of: instance) }
-        try releaseLocks(of: instance)
+        if !instance.tags.isEmpty, instance.parentInstanceKey == nil { try remoteStarts.reportEnd(of: instance) }
+        try slots.releaseLocks(of: instance)
     }
 
     func created(_ instance: InstanceContext, variables: VariableDocument?) -> Answer.InstanceCreated {

@@ -7,7 +7,10 @@ enum ThrownKind {
     case escalation
 }
 
-extension Execution {
+/// Finds the event that catches an error or an escalation, and throws to it.
+struct Errors: EnginePart, UsesServiceData, UsesTriggers {
+    let core: Core<Self>
+
     /// Looks for the event that catches an error or an escalation, from an element instance outwards, across calls.
     /// Nothing propagates out of a terminating element. An error that nothing catches cancels the nearest region.
     func catchingEvent(
@@ -66,9 +69,9 @@ extension Execution {
                 ?? ErrorDescription.json(code: code, message: message, step: origin.element.id, details: variables)
             variables = VariableDocument([.init(name: name, value: error)])
         } else {
-            variables = try permitted(variables, from: origin, to: caught.host)
+            variables = try serviceData.permitted(variables, from: origin, to: caught.host)
         }
-        try trigger(caught.event, host: caught.host, variables: variables)
+        try triggers.trigger(caught.event, host: caught.host, variables: variables)
         return true
     }
 

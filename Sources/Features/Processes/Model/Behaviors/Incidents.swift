@@ -1,4 +1,7 @@
-extension Execution {
+/// Raises incidents.
+struct Incidents: EnginePart, EmitsEvents, UsesTransaction {
+    let core: Core<Self>
+
     /// Raises an incident for a failure. The element keeps its state.
     @discardableResult
     func raise(_ failure: StepFailure, at record: ElementInstanceRecord, job: JobRecord?) throws -> Key {

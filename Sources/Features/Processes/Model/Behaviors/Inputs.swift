@@ -19,7 +19,7 @@ extension ProcessModel {
     }
 }
 
-extension Execution {
+extension Mappings {
     /// The first variables of an instance, checked and with the defaults of the inputs that its process declares.
     ///
     /// - Throws: `StepFailure`, with a line for each input that is missing or wrong.
@@ -30,7 +30,7 @@ extension Execution {
             document.entries.removeAll { process.reservedVariables.contains($0.name) }
         }
         guard !inputs.isEmpty else {
-            try checkTypes(ofFirst: document, in: process)
+            try dataTypes.checkTypes(ofFirst: document, in: process)
             return document
         }
         var earlier = FEELContext()
@@ -39,7 +39,9 @@ extension Execution {
             let place = document.entries.firstIndex { $0.name.hasSameBytes(as: input.name) }
             var json = place.map { document.entries[$0].value } ?? Array("null".utf8)
             if json.elementsEqual("null".utf8), let fallback = input.fallback {
-                json = VariableConversion.json(of: try evaluateStatic(fallback, process: process, variables: earlier))
+                json = VariableConversion.json(
+                    of: try expressions.evaluateStatic(fallback, process: process, variables: earlier)
+                )
                 if let place { document.entries.remove(at: place) }
                 document.entries.append(.init(name: input.name, value: json))
             }
@@ -54,13 +56,14 @@ extension Execution {
         guard faults.isEmpty else {
             throw StepFailure(type: .calledElement, message: faults.prefix(100).joined(separator: "\n"))
         }
-        try checkTypes(ofFirst: document, in: process)
+        try dataTypes.checkTypes(ofFirst: document, in: process)
         return document
     }
 
     private func accepts(_ value: FEELValue, as input: ProcessInput, of process: CompiledProcess) throws -> Bool {
         guard value != .null else { return !input.isRequired }
         guard let check = input.check else { return true }
-        return try evaluateStatic(check, process: process, variables: FEELContext([("value", value)])) == .boolean(true)
+        return try expressions.evaluateStatic(check, process: process, variables: FEELContext([("value", value)]))
+            == .boolean(true)
     }
 }

@@ -3,7 +3,7 @@ import Identifiers
 import Records
 
 /// Applies a job's policy to its attempts (`docs/internals/runners.md`). Jobs without a policy skip this code.
-extension Execution {
+extension Jobs {
     /// The policy of a job. The lookup is skipped in a process without policies.
     func policy(of job: JobRecord, in record: ProcessInstanceRecord) throws -> JobPolicy? {
         let policies = try process(record.definitionKey).jobPolicies
@@ -11,14 +11,16 @@ extension Execution {
     }
 
     /// The variables that a worker gets with a job.
-    func variables(
+    func jobVariables(
         at element: ElementInstanceRecord,
         under policy: JobPolicy?,
         only names: [String]
     ) throws -> VariableDocument {
-        if policy?.isOfService == true, let given = try serviceVariables(at: element, only: names) { return given }
+        if policy?.isOfService == true, let given = try serviceData.serviceVariables(at: element, only: names) {
+            return given
+        }
         let chain = policy?.isIsolated ?? false ? [element.key] : try scopeChain(element)
-        return try visibleVariables(chain: chain, instance: element.processInstanceKey, only: names)
+        return try variables.visibleVariables(chain: chain, instance: element.processInstanceKey, only: names)
     }
 
     /// A worker's report of a failure, with the retries and the wait that the policy allows.

@@ -1,8 +1,12 @@
 import BPMNModel
 
+/// Runs the execution listeners of an element.
+///
 /// Execution listeners: jobs that run in sequence before an element starts its own work, or before it is left
 /// (camunda8.md, section 2.1).
-extension Execution {
+struct ExecutionListeners: EnginePart, EmitsEvents, UsesIncidents, UsesJobs, UsesLifecycle, UsesRegions, UsesVariables {
+    let core: Core<Self>
+
     /// Creates the job of the next listener, if there is one. The element waits in ACTIVATING or COMPLETING, and this
     /// is called again when the job completes.
     ///
@@ -28,17 +32,17 @@ extension Execution {
             return true
         }
         do {
-            var job = try prepareJob(listeners[place].job, for: active, chain: chain)
+            var job = try jobs.prepareJob(listeners[place].job, for: active, chain: chain)
             job.key = newKey()
             job.role = role
             job.listener = Int32(place)
             switch event {
-            case .end: try enterCompleting(active, waitsFor: job.key)
+            case .end: try lifecycle.enterCompleting(active, waitsFor: job.key)
             // It is terminating already.
             case .cancel: try emit(ElementWaits(key: active.key, target: job.key))
-            default: try enterActivating(active, waitsFor: job.key)
+            default: try lifecycle.enterActivating(active, waitsFor: job.key)
             }
-            try create(job)
+            try jobs.create(job)
         } catch let failure as StepFailure {
             if next > 0 { try emit(ElementWaits(key: active.key, target: nil)) }
             throw failure
@@ -50,11 +54,11 @@ extension Execution {
     func listenerAnswered(_ role: JobRole, at active: ActiveElement, variables: VariableDocument) throws {
         guard role != .endListener else {
             let chain = try scopeChain(active.record)
-            try deliver(variables, of: active, chain: chain.dropFirst())
-            return try complete(active)
+            try regions.deliver(variables, of: active, chain: chain.dropFirst())
+            return try lifecycle.complete(active)
         }
-        try setAllLocal(variables, scope: active.key, instance: active.instance.key)
-        if role == .cancelListener { try finishTermination(active) } else { try activate(active) }
+        try self.variables.setAllLocal(variables, scope: active.key, instance: active.instance.key)
+        if role == .cancelListener { try lifecycle.finishTermination(active) } else { try lifecycle.activate(active) }
     }
 
     /// Whether all cancel listeners of a process instance have completed.
@@ -62,11 +66,11 @@ extension Execution {
         guard active.element.listeners.contains(where: { $0.event == .cancel }) else { return true }
         // Drops the work that it was waiting for, and any incident of that work.
         let awaited = try state.awaitedJob(of: active.record)
-        if awaited?.role != .cancelListener { try dropWork(of: active.record) }
+        if awaited?.role != .cancelListener { try lifecycle.dropWork(of: active.record) }
         do {
             return try passListeners(.cancel, of: active, chain: [active.key]) {}
         } catch let failure as StepFailure {
-            try raise(failure, at: active.record, job: nil)
+            try incidents.raise(failure, at: active.record, job: nil)
             return false
         }
     }

@@ -55,7 +55,12 @@ struct Placement {
     var ancestor: ElementInstanceRecord?
 }
 
-extension Execution {
+/// Places tokens at elements without a flow, for start instructions, modifications and changes.
+struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesInstances, UsesLifecycle, UsesTriggers,
+    UsesVariables
+{
+    let core: Core<Self>
+
     /// - Throws: a rejection, if there are too many to be changed at once.
     func activeElements(of instance: Key) throws -> ActiveElements {
         let limit = environment.limits.elementsPerChange
@@ -145,7 +150,7 @@ extension Execution {
         try checkSurvives(known, around: model.elements[placement.element], ended: ended)
         for local in placement.variables {
             guard let id = local.scopeID else {
-                try set(local.variables, at: try located(instance.key).record, isLocal: true)
+                try instances.set(local.variables, at: try located(instance.key).record, isLocal: true)
                 continue
             }
             guard path.contains(where: { model.elements[$0].id.hasSameBytes(as: id) }) else {
@@ -156,10 +161,10 @@ extension Execution {
                 )
             }
             if let scope = known.first(where: { $0.elementID.hasSameBytes(as: id) }) {
-                try set(local.variables, at: scope, isLocal: true)
+                try instances.set(local.variables, at: scope, isLocal: true)
             }
         }
-        try endInterruption(of: innermost.key)
+        try triggers.endInterruption(of: innermost.key)
         var scope = innermost.key
         for index in missing {
             let active = try enterPlaced(index, scope: scope, instance: instance, variables: placement.variables)
@@ -186,7 +191,7 @@ extension Execution {
                     + "outside it"
             )
         }
-        if scopes[0].state == .activated, try isEnding(scopes.map(\.key)) {
+        if scopes[0].state == .activated, try lifecycle.isEnding(scopes.map(\.key)) {
             throw Rejection(
                 .invalidState,
                 "Element '\(target.id)' cannot be activated inside '\(scopes[0].elementID)', which is ending. Try "
@@ -211,10 +216,10 @@ extension Execution {
             first.kind != .startEvent
         else { return false }
         do {
-            try activateScope(active, start: nil, chain: try scopeChain(active.record))
+            try lifecycle.activateScope(active, start: nil, chain: try scopeChain(active.record))
             try activatePlaced(in: active.key, of: active.instance.key)
         } catch let failure as StepFailure {
-            try raise(failure, at: active.record, job: nil)
+            try incidents.raise(failure, at: active.record, job: nil)
         }
         return true
     }
@@ -271,11 +276,11 @@ extension Execution {
         instance: InstanceContext,
         variables: [ScopedVariables]
     ) throws -> ActiveElement {
-        var active = newElement(index, scope: scope, instance: instance, consumedFlows: 0)
+        var active = lifecycle.newElement(index, scope: scope, instance: instance, consumedFlows: 0)
         try emit(ElementEntered(record: active.record, consumedFlows: 0, takenFlows: []))
         active.isNew = false
         for local in variables where local.scopeID?.hasSameBytes(as: active.element.id) ?? false {
-            try setAllLocal(local.variables, scope: active.key, instance: instance.key)
+            try self.variables.setAllLocal(local.variables, scope: active.key, instance: instance.key)
         }
         return active
     }
@@ -283,7 +288,7 @@ extension Execution {
     private func activatePlacedScope(_ active: ActiveElement, for target: Element) throws {
         let problem: String
         do {
-            try activateScope(active, start: nil, chain: try scopeChain(active.record))
+            try lifecycle.activateScope(active, start: nil, chain: try scopeChain(active.record))
             guard expressionSteps > environment.limits.expressionSteps else { return }
             problem = "its expressions and those of others take too long"
         } catch let failure as StepFailure {
@@ -294,5 +299,13 @@ extension Execution {
             "Expected '\(active.element.id)' to be activated around element '\(target.id)', "
                 + "but it cannot be: \(problem)"
         )
+    }
+
+    private static var recentElementLimit: Int { 100_000 }
+
+    /// The element instances of a process instance, including those that have ended, newest first.
+    func recentElements(of instance: Key) throws -> [ElementInstanceRecord] {
+        try state.rows(ElementInstanceRecord.self)
+            .scan(ElementInstanceRecord.process, [.key(instance)], isReversed: true, limit: Self.recentElementLimit)
     }
 }

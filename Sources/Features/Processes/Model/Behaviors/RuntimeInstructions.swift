@@ -1,8 +1,12 @@
 import BPMNModel
 import Records
 
+/// Terminates an instance after the elements that its creator named.
+///
 /// Instances that run only up to a chosen element, which is how modelling tools try out a single task.
-extension Execution {
+struct RuntimeInstructions: EnginePart, EmitsEvents, QueuesSteps {
+    let core: Core<Self>
+
     /// Arranges for an instance to be terminated as soon as one of these elements has completed or was terminated.
     func terminate(_ instance: InstanceContext, after elementIDs: [String]) throws {
         let model = instance.process.model

@@ -3,7 +3,7 @@ import Records
 
 /// Changes of user tasks. A change applies immediately, or after its listeners have accepted it in sequence
 /// (camunda8.md, section 2.18). While they run, the task accepts no further command.
-extension Execution {
+extension UserTasks {
     /// Starts a change of a user task.
     ///
     /// - Returns: whether it has been applied. Otherwise the request gets its response later.
@@ -45,16 +45,16 @@ extension Execution {
             changedNames: change.changedNames
         )
         do {
-            var job = try prepareJob(next.job, for: active, chain: try scopeChain(active.record))
+            var job = try jobs.prepareJob(next.job, for: active, chain: try scopeChain(active.record))
             job.key = newKey()
             job.role = change.role
             job.listener = Int32(next.place)
             asked.job = job.key
             try emit(asked)
-            try create(job)
+            try jobs.create(job)
         } catch let failure as StepFailure {
             try emit(asked)
-            try raise(failure, at: active.record, job: nil)
+            try incidents.raise(failure, at: active.record, job: nil)
         }
     }
 
@@ -71,12 +71,12 @@ extension Execution {
             task.state = .completed
             task.completedAt = now
             try emit(UserTaskChanged(task))
-            try complete(active, result: change.variables)
+            try lifecycle.complete(active, result: change.variables)
         case .cancelingListener:
             task.state = .canceled
             task.completedAt = now
             try emit(UserTaskChanged(task))
-            try finishTermination(active)
+            try lifecycle.finishTermination(active)
         case .creatingListener where task.assignee != nil:
             // The initial assignment from the model is a separate change.
             var assignment = UserTaskChangeRecord(elementInstanceKey: active.key, role: .assigningListener)
@@ -87,7 +87,7 @@ extension Execution {
             _ = try self.change(task, by: assignment, at: active)
         default:
             try emit(UserTaskChanged(task))
-            try set(change.variables, at: active.record, isLocal: change.isLocal)
+            try instances.set(change.variables, at: active.record, isLocal: change.isLocal)
         }
     }
 
@@ -102,7 +102,7 @@ extension Execution {
 
     /// Completes the job of a task listener.
     func completeTaskListener(_ command: Command.CompleteTaskListener) throws -> Answer {
-        let job = try openJob(command.key, lease: command.lease)
+        let job = try jobs.openJob(command.key, lease: command.lease)
         let active = try located(job.elementInstanceKey)
         guard job.role.isTaskListener, var change = try state.userTaskChange(of: active.key) else {
             throw Rejection(
@@ -110,7 +110,7 @@ extension Execution {
                 "Expected a job of a task listener for such a result, but job \(job.key) is none of '\(job.elementID)'"
             )
         }
-        try checkIsRunning(active.instance)
+        try suspensions.checkIsRunning(active.instance)
         try emit(JobEnded(key: job.key, state: .completed, time: now))
         if command.isDenied {
             try deny(change, because: command, at: active)
@@ -172,7 +172,7 @@ extension Execution {
         else { return false }
         guard active.record.state != .terminating else { return true }
         try emit(ElementChanged(key: active.key, state: .terminating))
-        try closeTriggers(of: active)
+        try triggers.closeTriggers(of: active)
         if let incident = active.record.incidentKey {
             try emit(IncidentResolved(key: incident, elementInstance: active.key))
         }

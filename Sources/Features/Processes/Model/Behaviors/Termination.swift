@@ -9,22 +9,22 @@ extension ElementInstanceRecord {
     func letsGoOn(_ inner: Key) -> Bool { letsInsideGoOn || state == .activated && interruptedBy == inner }
 }
 
-extension Execution {
+extension Lifecycle {
     /// Ends an element instance and all it contains. What is too much for one step goes on in the next.
     func terminate(_ key: Key) throws {
         guard let record = try state.elementInstance(key), !record.state.isFinal else { return }
         try liftQuarantine(ofInstance: record.processInstanceKey)
         var active = try located(record)
-        try authorizeEnd(ofCallsIn: record, root: active.instance.record.rootInstanceKey)
-        if record.key == active.instance.record.rootInstanceKey { try abandonRegions(underRoot: key) }
+        try authorization.authorizeEnd(ofCallsIn: record, root: active.instance.record.rootInstanceKey)
+        if record.key == active.instance.record.rootInstanceKey { try regions.abandonRegions(underRoot: key) }
         if active.instance.isSuspended, record.scopeKey == nil {
-            try endSuspension(of: active.instance, beforeEnd: true)
+            try suspensions.endSuspension(of: active.instance, beforeEnd: true)
             active = try located(record)
         }
-        try keepFinishedWork(of: active)
+        try regions.keepFinishedWork(of: active)
         if active.element.kind.traits.hasChildren || record.activeChildren > 0 { return try terminateScope(active) }
         if active.element.kind == .callActivity || active.element.isServiceNode { return try terminateCall(active) }
-        if active.element.kind == .userTask, try asksBeforeCanceling(active) { return }
+        if active.element.kind == .userTask, try userTasks.asksBeforeCanceling(active) { return }
         try finishTermination(active)
     }
 
@@ -32,7 +32,7 @@ extension Execution {
         if active.regionDefinition != nil, try state.region(active.key)?.state == .compensating { return }
         if active.record.state != .terminating {
             try emit(ElementChanged(key: active.key, state: .terminating))
-            try closeTriggers(of: active)
+            try triggers.closeTriggers(of: active)
             // It may take long until all inside has ended: meanwhile nobody is to work for it.
             try dropWork(of: active.record)
         }
@@ -79,7 +79,7 @@ extension Execution {
         }
         if active.record.state != .terminating {
             try emit(ElementChanged(key: active.key, state: .terminating))
-            try closeTriggers(of: active)
+            try triggers.closeTriggers(of: active)
         }
         enqueue(.terminate(called))
     }
@@ -87,18 +87,18 @@ extension Execution {
     /// Marks the element TERMINATED and goes on with what interrupted it.
     func finishTermination(_ active: ActiveElement) throws {
         guard let record = try state.elementInstance(active.key), !record.state.isFinal else { return }
-        guard try dropLoop(record), try finishesAbort(of: active) else { return }
-        if record.scopeKey == nil, try !passCancelListeners(of: try located(record)) { return }
-        try closeTriggers(of: active)
+        guard try loops.dropLoop(record), try regions.finishesAbort(of: active) else { return }
+        if record.scopeKey == nil, try !executionListeners.passCancelListeners(of: try located(record)) { return }
+        try triggers.closeTriggers(of: active)
         try cancelWork(of: record)
-        try cancelBinding(of: active)
+        try serviceNodes.cancelBinding(of: active)
         if let incident = record.incidentKey {
             try emit(IncidentResolved(key: incident, elementInstance: record.key))
         }
         try emit(ElementTerminated(key: record.key, scope: record.scopeKey, time: now))
-        try releaseVariables(of: active)
-        try keepForCancellation(active)
-        try followInstructions(after: active)
+        try regions.releaseVariables(of: active)
+        try compensations.keepForCancellation(active)
+        try runtimeInstructions.followInstructions(after: active)
         guard let scope = record.scopeKey else {
             try emit(InstanceEnded(key: record.key, state: .terminated, time: now))
             if let request = active.instance.record.awaitingRequest {
@@ -110,7 +110,7 @@ extension Execution {
         if let next = record.interruptedBy { enqueue(.complete(next)) }
         // Also when an event goes on: it may have been terminated with the scope.
         enqueue(.childEnded(scope: scope))
-        try continueRewinds(in: scope)
+        try rewinds.continueRewinds(in: scope)
     }
 
     /// Takes back what an element instance waits for while it goes on itself, and what was wrong with that.
@@ -122,7 +122,7 @@ extension Execution {
     }
 
     /// Takes back the job or user task of an element instance.
-    func cancelWork(of record: ElementInstanceRecord) throws {
+    private func cancelWork(of record: ElementInstanceRecord) throws {
         guard let target = record.waitsFor else { return }
         if let job = try state.job(target) {
             switch job.state {
@@ -130,10 +130,21 @@ extension Execution {
             default: try emit(JobEnded(key: job.key, state: .canceled, time: now))
             }
         } else if var task = try state.userTask(target), !task.state.isFinal {
-            try dropTaskChange(at: record)
+            try userTasks.dropTaskChange(at: record)
             task.state = .canceled
             task.completedAt = now
             try emit(UserTaskChanged(task))
         }
+    }
+
+    /// Whether an enclosing scope is ending, so that the element instance will end too.
+    ///
+    /// - Parameter chain: its key and those of the scopes around it, innermost first.
+    func isEnding(_ chain: [Key]) throws -> Bool {
+        let ending = try zip(chain, chain.dropFirst()).first { inner, scope in
+            try !(state.elementInstance(scope)?.letsGoOn(inner) ?? false)
+        }
+        // A region ends only after its compensation handlers.
+        return try ending.map { try state.region($0.1)?.state != .compensating } ?? false
     }
 }

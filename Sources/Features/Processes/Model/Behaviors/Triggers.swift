@@ -1,6 +1,11 @@
 import BPMNModel
 
-extension Execution {
+/// Opens and closes the events that an element waits for, and continues when one occurs.
+struct Triggers: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesDataTypes, UsesJobs, UsesLifecycle,
+    UsesRegions, UsesRuntimeInstructions, UsesServiceNodes, UsesVariables
+{
+    let core: Core<Self>
+
     /// An event happened at the element with this id, for which the element instance `key` waits.
     func trigger(_ elementID: String, host key: Key, variables: VariableDocument, part: Key) throws {
         let host = try located(key)
@@ -23,8 +28,8 @@ extension Execution {
             variables = all
         }
         if elementIndex == host.index {
-            if host.serviceNode != nil { return try serviceTimerFired(at: host) }
-            try complete(host, result: variables)
+            if host.serviceNode != nil { return try serviceNodes.serviceTimerFired(at: host) }
+            try lifecycle.complete(host, result: variables)
         } else if host.element.kind == .eventBasedGateway {
             guard
                 let flow = host.element.outgoing.first(where: { host.model.flows[$0].target == elementIndex }),
@@ -32,9 +37,9 @@ extension Execution {
             else { throw ExecutionFault("Expected a flow from \(host.element.id) to its event, but there is none") }
             try closeTriggers(of: host)
             try emit(ElementCompleted(key: host.key, scope: scope, time: now, takenFlows: [Int32(flow)]))
-            let event = newElement(elementIndex, scope: scope, instance: host.instance, consumedFlows: 1)
-            try complete(event, result: variables)
-            try followInstructions(after: host)
+            let event = lifecycle.newElement(elementIndex, scope: scope, instance: host.instance, consumedFlows: 1)
+            try lifecycle.complete(event, result: variables)
+            try runtimeInstructions.followInstructions(after: host)
         } else if host.model.elements[elementIndex].kind == .startEvent {
             try startEventSubProcess(elementIndex, in: host, variables: variables)
         } else {
@@ -47,21 +52,21 @@ extension Execution {
         guard let scope = host.record.scopeKey else {
             throw ExecutionFault("Expected \(host.element.id) inside a scope, but it is a process")
         }
-        var event = newElement(elementIndex, scope: scope, instance: host.instance, consumedFlows: 0)
+        var event = lifecycle.newElement(elementIndex, scope: scope, instance: host.instance, consumedFlows: 0)
         guard event.element.isInterrupting else {
-            try complete(event, result: variables)
+            try lifecycle.complete(event, result: variables)
             return
         }
         try closeTriggers(of: host)
         // A canceled transaction is compensated after it has fully terminated.
-        try enterActivated(&event, waitsFor: event.element.event == .cancel ? host.key : nil)
+        try lifecycle.enterActivated(&event, waitsFor: event.element.event == .cancel ? host.key : nil)
         let chain = try scopeChain(event.record)
         if event.element.outputMappings.isEmpty {
-            try deliver(variables, of: event, chain: chain[...], isEarly: true)
+            try regions.deliver(variables, of: event, chain: chain[...], isEarly: true)
         } else {
-            try setAllLocal(variables, scope: event.key, instance: host.instance.key)
+            try self.variables.setAllLocal(variables, scope: event.key, instance: host.instance.key)
         }
         try emit(ElementInterrupted(key: host.key, interruptor: event.key))
-        try terminate(host.key)
+        try lifecycle.terminate(host.key)
     }
 }

@@ -2,8 +2,14 @@ import BPMNModel
 import ChangeRules
 import Records
 
+/// Applies a checked change to a running instance, and records it.
+///
 /// Applies a checked change, using a migration.
-extension Execution {
+struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesChangeChecks, UsesDataTypes,
+    UsesExpressions, UsesLifecycle, UsesMappings, UsesMigrations, UsesTriggers, UsesVariables
+{
+    let core: Core<Self>
+
     /// Checks no permission. A suspended instance stays suspended.
     ///
     /// - Returns: the key of the change's record.
@@ -25,7 +31,7 @@ extension Execution {
         try withdraw(change)
         if instance.isSuspended { try rescheduleHeldTimers(of: instance.key) }
         let kept = try change.kept.compactMap { try state.elementInstance($0.key) }
-        try migrate(instance, with: kept, by: change.plan)
+        try migrations.migrate(instance, with: kept, by: change.plan)
         for record in change.compensable where try state.rows(CompensationRecord.self).get(record.key) == nil {
             try emit(CompensationKept(record))
         }
@@ -63,7 +69,7 @@ extension Execution {
         for scope in change.dissolved {
             guard let anchor = change.anchors[scope.key] else { continue }
             if let outer = scope.scopeKey, change.elements[outer]?.interruptedBy == scope.key {
-                try endInterruption(of: outer)
+                try triggers.endInterruption(of: outer)
             }
             variables += try state.variables(scope: scope.key, processInstance: change.instance.key).map {
                 (anchor, $0)
@@ -78,16 +84,16 @@ extension Execution {
             return ElementMoved(key: record.key, scope: anchor)
         }
         try move(moves, in: change)
-        for record in ended { try terminate(record.key) }
+        for record in ended { try lifecycle.terminate(record.key) }
         let isSettled = try settle(within: 4 * environment.limits.elementsPerChange)
         for record in ended {
             guard try !isSettled || state.elementInstance(record.key)?.state.isFinal == false else { continue }
             let message = "It cannot end at once. Terminate it with a modification first"
             throw Rejection(.invalidState, Violation(.notQuiescent, record.elementID, message).text)
         }
-        _ = try activeInstance(change.instance.key)
+        _ = try changeChecks.activeInstance(change.instance.key)
         for (scope, variable) in variables {
-            try setLocal(variable.name, variable.value, scope: scope, instance: change.instance.key)
+            try self.variables.setLocal(variable.name, variable.value, scope: scope, instance: change.instance.key)
         }
     }
 
@@ -121,12 +127,12 @@ extension Execution {
             guard let index = site.path.last else { return site.anchor }
             if let known = created[site] { return known }
             let outer = try scope(at: Site(anchor: site.anchor, path: site.path.dropLast()))
-            var active = newElement(index, scope: outer, instance: instance, consumedFlows: 0)
-            try enterActivating(active)
+            var active = lifecycle.newElement(index, scope: outer, instance: instance, consumedFlows: 0)
+            try lifecycle.enterActivating(active)
             active.isNew = false
             let chain = try scopeChain(active.record)
-            try applyInputMappings(active, chain: chain)
-            try activateScope(active, start: nil, chain: chain)
+            try mappings.applyInputMappings(active, chain: chain)
+            try lifecycle.activateScope(active, start: nil, chain: chain)
             created[site] = active.key
             return active.key
         }
@@ -165,8 +171,8 @@ extension Execution {
             {
                 try recompute(timer, of: new, at: active, chain: chain)
             } else {
-                try closeTriggers([place], of: active)
-                try openTriggers(try prepareTriggers([place], for: active, chain: chain), for: active)
+                try triggers.closeTriggers([place], of: active)
+                try triggers.openTriggers(try triggers.prepareTriggers([place], for: active, chain: chain), for: active)
             }
         }
     }
@@ -175,7 +181,7 @@ extension Execution {
     private func recompute(_ timer: TimerDefinition, of event: Element, at host: ActiveElement, chain: [Key]) throws {
         for var record in try state.rows(TimerRecord.self).scan(TimerRecord.element, [.key(host.key)])
         where record.elementID.hasSameBytes(as: event.id) {
-            let value = try evaluate(timer.expression, in: host, chain: chain)
+            let value = try expressions.evaluate(timer.expression, in: host, chain: chain)
             do {
                 let (start, rules) = (host.record.startedAt, environment.timeZoneRules)
                 record.dueAt = try TimerSchedule(kind: .duration, value: value, now: start, rules: rules).dueAt

@@ -2,8 +2,12 @@ import BPMNModel
 import ChangeRules
 import Records
 
+/// Checks whether a running instance can take a changed model.
+///
 /// Decides whether an instance can continue with another model. Nothing is written.
-extension Execution {
+struct ChangeChecks: EnginePart, UsesDataTypes, UsesMigrations, UsesPlacements, UsesRewinds {
+    let core: Core<Self>
+
     /// - Throws: a rejection for an instance that has ended, is quarantined or is too large, and for wrong options.
     func checkChange(of key: Key, to target: CompiledProcess, options: ChangeOptions) throws -> CheckedChange {
         let instance = try activeInstance(key)
@@ -11,7 +15,7 @@ extension Execution {
         let pair = comparison.pair
         var change = CheckedChange(
             instance: instance,
-            elements: try activeElements(of: key),
+            elements: try placements.activeElements(of: key),
             comparison: comparison,
             plan: MigrationPlan(from: instance.process, to: target, elements: pair.elements, flows: pair.flows)
         )
@@ -86,7 +90,7 @@ extension Execution {
         for record in change.elements.records {
             let element = change.instance.element(try change.source.place(of: record.elementID))
             // Neither is a token that the rules could follow.
-            if try reentry(record.key) != nil {
+            if try rewinds.reentry(record.key) != nil {
                 let message = "'\(element.id)' is being repeated or rewound to. Try again when that has ended"
                 change.violations.add(.notQuiescent, element.id, message)
             }
@@ -100,7 +104,7 @@ extension Execution {
         if change.elements.records.first?.state == .activating {
             faults.add("process instance \(change.instance.key) to have begun, but a listener or incident holds it")
         }
-        try checkRests(change.elements, in: change.instance, &faults)
+        try migrations.checkRests(change.elements, in: change.instance, &faults)
         guard let message = faults.messages.first else { return }
         let advice = change.instance.isSuspended ? " after resuming it" : ""
         change.violations.add(.notQuiescent, change.source.model.id, message + advice)

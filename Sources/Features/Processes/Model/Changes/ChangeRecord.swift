@@ -103,7 +103,7 @@ package struct ElementMoved: EventKind, FieldCoded {
     }
 }
 
-extension Execution {
+extension ModelChanges {
     /// Adds to the list of an instance's changes.
     ///
     /// - Parameter instance: as it was before the change.

@@ -52,7 +52,7 @@ extension CheckedChange {
     }
 }
 
-extension Execution {
+extension ChangeChecks {
     /// Finds completed activities that lose their compensation handler, or gain one.
     func checkCompensations(_ change: inout CheckedChange, past: [ElementInstanceRecord]) throws {
         let (source, target) = (change.source, change.target)

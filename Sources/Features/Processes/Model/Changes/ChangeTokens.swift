@@ -3,7 +3,7 @@ import ChangeRules
 import Records
 
 /// Maps the tokens of an instance that are not in a kept element.
-extension Execution {
+extension ChangeChecks {
     /// - Returns: the markings of the instance as it is.
     func mapTokens(_ change: inout CheckedChange, _ compliance: inout Compliance) throws -> [Marking] {
         var markings = MarkingList()

@@ -2,7 +2,7 @@ import BPMNModel
 import ChangeRules
 import Records
 
-extension Execution {
+extension ChangeChecks {
     /// The variables of an instance must fit the target.
     func checkVariables(_ change: inout CheckedChange) throws {
         try checkHoistedVariables(&change)
@@ -20,7 +20,13 @@ extension Execution {
                 guard let stored = try state.variable(name, scope: record.key, processInstance: change.instance.key)
                 else { continue }
                 do {
-                    try check(name, stored.value, against: [object], in: change.target, change.instance.record)
+                    try dataTypes.check(
+                        name,
+                        stored.value,
+                        against: [object],
+                        in: change.target,
+                        change.instance.record
+                    )
                 } catch let failure as StepFailure {
                     change.violations.add(.variableType, name, failure.message)
                 }

@@ -42,19 +42,19 @@ package struct ModelChange {
     }
 
     package func run(in transaction: Transaction) throws -> Outcome {
-        let before = try Execution(transaction).activeElements(of: key).records
+        let before = try Execution(transaction).placements.activeElements(of: key).records
         var outcome = try Execution.run(in: transaction) { try run(in: $0) }
         guard outcome.changeKey != nil else { return outcome }
-        let after = try Execution(transaction).activeElements(of: key).records
+        let after = try Execution(transaction).placements.activeElements(of: key).records
         outcome.forecast = try Answer.ChangeForecast(from: before, to: after, in: transaction.state)
         return outcome
     }
 
     private func run(in execution: Execution) throws -> Outcome {
-        let instance = try execution.activeInstance(key)
+        let instance = try execution.changeChecks.activeInstance(key)
         let (process, file) = try resolveTarget(for: instance, in: execution)
-        var change = try execution.checkChange(of: key, to: process, options: options)
-        try execution.authorize(change, options, isAdHoc: file != nil)
+        var change = try execution.changeChecks.checkChange(of: key, to: process, options: options)
+        try execution.authorization.authorize(change, options, isAdHoc: file != nil)
         if let revision, revision != change.revision {
             change.violations = [
                 Violation(.stale, change.source.model.id, "The instance has moved on. Preview the change again")
@@ -70,7 +70,7 @@ package struct ModelChange {
             warnings: change.warnings
         )
         guard change.violations.isEmpty else { return outcome }
-        let changeKey = try execution.apply(change, reason: reason, author: execution.transaction.subject)
+        let changeKey = try execution.modelChanges.apply(change, reason: reason, author: execution.transaction.subject)
         if includesCalled, let file { try changeCalled(by: change.kept, to: file, in: execution, &outcome) }
         if outcome.violations.isEmpty { outcome.changeKey = changeKey }
         return outcome
@@ -89,11 +89,11 @@ package struct ModelChange {
             return (try execution.process(key), nil)
         case .file(let make):
             let content = try execution.state.resource(current.resourceKey)?.content ?? []
-            let file = try execution.store(
+            let file = try execution.modelChanges.store(
                 privateFile: try make(content, current.processID),
                 named: current.resourceName
             )
-            return (try execution.addPrivateVersion(from: file, for: instance), file)
+            return (try execution.modelChanges.addPrivateVersion(from: file, for: instance), file)
         }
     }
 
@@ -120,19 +120,19 @@ package struct ModelChange {
             }
             let instance = try execution.instance(key)
             let processID = instance.process.definition.processID
-            open += try execution.activeElements(of: key).records
+            open += try execution.placements.activeElements(of: key).records
             guard file.model(processID) != nil else { continue }
             try execution.transaction.access?.require(.modifyInstance, on: processID)
-            let process = try execution.addPrivateVersion(from: file, for: instance)
-            let change = try execution.checkChange(of: key, to: process, options: options)
-            try execution.authorize(change, options, isAdHoc: true)
+            let process = try execution.modelChanges.addPrivateVersion(from: file, for: instance)
+            let change = try execution.changeChecks.checkChange(of: key, to: process, options: options)
+            try execution.authorization.authorize(change, options, isAdHoc: true)
             func located(_ findings: [Violation]) -> [Violation] {
                 findings.map { Violation($0.rule, $0.elementID, "In called instance \(key): \($0.message)") }
             }
             outcome.violations.add(all: located(change.violations))
             outcome.warnings.add(all: located(change.warnings))
             guard change.violations.isEmpty else { continue }
-            try execution.apply(change, reason: reason, author: execution.transaction.subject)
+            try execution.modelChanges.apply(change, reason: reason, author: execution.transaction.subject)
             outcome.called.append(key)
         }
     }

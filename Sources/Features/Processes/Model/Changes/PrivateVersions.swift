@@ -16,7 +16,7 @@ struct PrivateFile {
     func model(_ processID: String) -> ProcessModel? { models.first { $0.id.hasSameBytes(as: processID) } }
 }
 
-extension Execution {
+extension ModelChanges {
     /// Private versions are permanent, like deployed ones.
     private static var privateVersionLimit: Int { 100 }
 
@@ -49,7 +49,7 @@ extension Execution {
         }
         try transaction.require(FeatureLevel(model.featureLevel))
         try checkBindings(of: model, replacing: instance.process)
-        try checkTypes(of: model, tenantID: base.tenantID)
+        try dataTypes.checkTypes(of: model, tenantID: base.tenantID)
         let lowest = try state.rows(DefinitionRecord.self)
             .scan(DefinitionRecord.version, [.text(base.processID), .text(base.tenantID)], limit: 1).first
         var definition = base

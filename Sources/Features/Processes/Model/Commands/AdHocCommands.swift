@@ -94,8 +94,8 @@ extension Command.ActivateAdHocElements: EngineCommand, FieldCoded {
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
         let names = elements.flatMap(\.variables.entries).map(\.name)
-        try execution.authorize([.modify, .variables(names)], at: key)
-        return try execution.activateAdHoc(self)
+        try execution.authorization.authorize([.modify, .variables(names)], at: key)
+        return try execution.adHocSubProcesses.activateAdHoc(self)
     }
 }
 
@@ -119,6 +119,6 @@ extension Command.CompleteAdHocJob: EngineCommand, FieldCoded {
     package var culprit: Culprit { .key(.job, key) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.completeAdHocJob(self)
+        try execution.adHocSubProcesses.completeAdHocJob(self)
     }
 }

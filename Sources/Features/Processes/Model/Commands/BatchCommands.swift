@@ -95,7 +95,7 @@ extension Command.CreateBatchOperation: EngineCommand, FieldCoded {
     package var culprit: Culprit { .nobody }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.createBatchOperation(self)
+        try execution.batchOperations.createBatchOperation(self)
     }
 }
 
@@ -114,7 +114,7 @@ extension Command.AddBatchItems: EngineCommand, FieldCoded {
     package var culprit: Culprit { .nobody }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.addBatchItems(self)
+        try execution.batchOperations.addBatchItems(self)
     }
 }
 
@@ -131,7 +131,7 @@ extension Command.ControlBatchOperation: EngineCommand, FieldCoded {
     var culprit: Culprit { .nobody }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.controlBatchOperation(key, action)
+        try execution.batchOperations.controlBatchOperation(key, action)
     }
 }
 
@@ -148,7 +148,7 @@ struct ActOnBatchItem: DueCommand {
     func refused(because reason: String) -> InternalCommand? {
         InternalCommand(FailBatchItem(key: key, reason: reason))
     }
-    func execute(in execution: Execution) throws { try execution.actOnBatchItem(key) }
+    func execute(in execution: Execution) throws { try execution.batchOperations.actOnBatchItem(key) }
 }
 
 struct FailBatchItem: EngineInternalCommand, FieldCoded {
@@ -166,7 +166,7 @@ struct FailBatchItem: EngineInternalCommand, FieldCoded {
 
     var mark: ExecutionMark { .none }
     var suspended: InternalCommand? { nil }
-    func execute(in execution: Execution) throws { try execution.failBatchItem(key, reason: reason) }
+    func execute(in execution: Execution) throws { try execution.batchOperations.failBatchItem(key, reason: reason) }
 }
 
 /// Marks the next items of an operation that was cancelled.
@@ -176,7 +176,7 @@ struct CancelBatchItems: DueCommand {
 
     let key: Key
 
-    func execute(in execution: Execution) throws { try execution.cancelBatchItems(of: key) }
+    func execute(in execution: Execution) throws { try execution.batchOperations.cancelBatchItems(of: key) }
 }
 
 /// Removes the next items of an operation that ended long ago or never started.
@@ -186,5 +186,5 @@ struct RemoveBatchItems: DueCommand {
 
     let key: Key
 
-    func execute(in execution: Execution) throws { try execution.removeBatchItems(of: key) }
+    func execute(in execution: Execution) throws { try execution.batchOperations.removeBatchItems(of: key) }
 }

@@ -115,8 +115,8 @@ extension Command.ModifyInstance: EngineCommand, FieldCoded {
     package var culprit: Culprit { .key(.elementInstance, key) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.authorize(self)
-        return try execution.modify(self)
+        try execution.authorization.authorize(self)
+        return try execution.modifications.modify(self)
     }
 }
 
@@ -134,8 +134,8 @@ extension Command.MigrateInstance: EngineCommand, FieldCoded {
     var culprit: Culprit { .key(.elementInstance, key) }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.authorizeMigration(of: key, to: definitionKey, mappings)
-        return try execution.migrate(self)
+        try execution.authorization.authorizeMigration(of: key, to: definitionKey, mappings)
+        return try execution.migrations.migrate(self)
     }
 }
 
@@ -153,7 +153,7 @@ extension Command.SuspendInstance: EngineCommand, FieldCoded {
     var culprit: Culprit { .key(.elementInstance, key) }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.suspend(key, includesCalled: includesCalled, keepsSignals: keepsSignals)
+        try execution.suspensions.suspend(key, includesCalled: includesCalled, keepsSignals: keepsSignals)
     }
 }
 
@@ -169,7 +169,7 @@ extension Command.ResumeInstance: EngineCommand, FieldCoded {
     var culprit: Culprit { .key(.elementInstance, key) }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.resume(key)
+        try execution.suspensions.resume(key)
     }
 }
 
@@ -186,6 +186,6 @@ extension Command.AssignBusinessID: EngineCommand, FieldCoded {
     var culprit: Culprit { .key(.elementInstance, key) }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.assignBusinessID(businessID, to: key)
+        try execution.instances.assignBusinessID(businessID, to: key)
     }
 }

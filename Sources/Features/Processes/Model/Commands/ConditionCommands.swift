@@ -38,7 +38,7 @@ extension Command.EvaluateConditions: EngineCommand, FieldCoded {
     package var culprit: Culprit { .command(.command, name: "these variables for conditional start events") }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.evaluateConditions(self)
+        try execution.conditions.evaluateConditions(self)
     }
 }
 

@@ -23,6 +23,6 @@ extension Command.DeleteResource: EngineCommand, FieldCoded {
     package var culprit: Culprit { .command(.command, name: "the deletion of resource \(key)") }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.deleteResource(key, request: request)
+        try execution.deployments.deleteResource(key, request: request)
     }
 }

@@ -48,7 +48,7 @@ extension Command.EvaluateExpression: EngineCommand, FieldCoded {
     package var culprit: Culprit { .command(.command, name: "the evaluation of an expression") }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        .content(try execution.evaluate(self))
+        .content(try execution.expressions.evaluate(self))
     }
 }
 

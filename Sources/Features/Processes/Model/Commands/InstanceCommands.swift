@@ -105,7 +105,7 @@ extension Command.Deploy: EngineCommand, FieldCoded {
     package var sizeRefusal: Rejection? { CommandSize.refusal(of: resources) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.deploy(resources, tenantID: tenantID, request: request)
+        try execution.deployments.deploy(resources, tenantID: tenantID, request: request)
     }
 }
 
@@ -139,14 +139,14 @@ extension Command.CreateInstance: EngineCommand, FieldCoded {
     }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.create(self, as: request)
+        try execution.slots.create(self, as: request)
     }
 
     package func repetition(_ receipt: Receipt, in execution: Execution) throws -> Repetition {
         guard let (key, definition) = receipt.instance else {
-            return try execution.repetition(receipt, tenantID: tenantID)
+            return try execution.receipts.repetition(receipt, tenantID: tenantID)
         }
-        return try execution.creation(key, definition, self)
+        return try execution.receipts.creation(key, definition, self)
     }
 }
 
@@ -163,8 +163,8 @@ extension Command.CancelInstance: EngineCommand, FieldCoded {
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
         // A schedule may cancel its own run during any caller's command.
-        if execution.transaction.request == request { try execution.authorize([.terminate], at: key) }
-        return try execution.cancelInstance(key)
+        if execution.transaction.request == request { try execution.authorization.authorize([.terminate], at: key) }
+        return try execution.instances.cancelInstance(key)
     }
 }
 
@@ -183,8 +183,8 @@ extension Command.SetVariables: EngineCommand, FieldCoded {
     var culprit: Culprit { .key(.elementInstance, scope) }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.authorize([.variables(variables.entries.map(\.name))], at: scope)
-        return try execution.setVariables(self, as: request)
+        try execution.authorization.authorize([.variables(variables.entries.map(\.name))], at: scope)
+        return try execution.instances.setVariables(self, as: request)
     }
 }
 
@@ -200,7 +200,7 @@ extension Command.ResolveIncident: EngineCommand, FieldCoded {
     var culprit: Culprit { .key(.incident, key) }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.resolveIncident(key)
+        try execution.incidentResolution.resolveIncident(key)
     }
 }
 
@@ -217,6 +217,6 @@ extension Command.LiftQuarantine: EngineCommand, FieldCoded {
     var culprit: Culprit { .nobody }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.liftQuarantine(subject)
+        try execution.quarantines.liftQuarantine(subject)
     }
 }

@@ -26,7 +26,7 @@ extension Command.DeleteInstance: EngineCommand, FieldCoded {
     var culprit: Culprit { .nobody }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.deleteInstance(key)
+        try execution.instances.deleteInstance(key)
     }
 }
 
@@ -39,5 +39,5 @@ struct ForgetDeletions: EngineInternalCommand, FieldCoded {
     mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {}
 
     var mark: ExecutionMark { .none }
-    func execute(in execution: Execution) throws { try execution.forgetDeletions() }
+    func execute(in execution: Execution) throws { try execution.instances.forgetDeletions() }
 }

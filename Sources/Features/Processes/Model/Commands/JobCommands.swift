@@ -156,14 +156,14 @@ extension Command.ActivateJobs: EngineCommand, FieldCoded {
     package var emptyAnswer: Answer? { .jobsActivated([]) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.redirection(of: request) ?? execution.activateJobs(self)
+        try execution.addedGroups.redirection(of: request) ?? execution.jobs.activateJobs(self)
     }
 
     package func repetition(_ receipt: Receipt, in execution: Execution) throws -> Repetition {
         guard let activations = receipt.activations else {
-            return try execution.repetition(receipt, tenantID: tenantID)
+            return try execution.receipts.repetition(receipt, tenantID: tenantID)
         }
-        let jobs = try activations.compactMap { try execution.handedOut($0, self) }
+        let jobs = try activations.compactMap { try execution.receipts.handedOut($0, self) }
         // If none of the jobs is left, another activation may find others.
         return jobs.isEmpty ? .none : .answered(.jobsActivated(jobs))
     }
@@ -184,7 +184,7 @@ extension Command.CompleteJob: EngineCommand, FieldCoded {
     var culprit: Culprit { .key(.job, key) }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.completeJob(key, variables: variables, lease: lease)
+        try execution.jobs.completeJob(key, variables: variables, lease: lease)
     }
 }
 
@@ -206,7 +206,7 @@ extension Command.FailJob: EngineCommand, FieldCoded {
     package var culprit: Culprit { .key(.job, key) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.failJob(key, self, lease: lease)
+        try execution.jobs.failJob(key, self, lease: lease)
     }
 }
 
@@ -227,7 +227,7 @@ extension Command.ThrowJobError: EngineCommand, FieldCoded {
     package var culprit: Culprit { .key(.job, key) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.throwJobError(key, self, lease: lease)
+        try execution.jobs.throwJobError(key, self, lease: lease)
     }
 }
 
@@ -247,6 +247,6 @@ extension Command.JobChange: EngineCommand, FieldCoded {
     package var culprit: Culprit { .key(.job, key) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.updateJob(key, self, lease: lease)
+        try execution.jobs.updateJob(key, self, lease: lease)
     }
 }

@@ -29,7 +29,7 @@ extension Command.ChangeLayout: EngineCommand, FieldCoded {
     var culprit: Culprit { .command(.command, name: "version \(layout.version) of the placement") }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.changeLayout(to: layout)
+        try execution.addedGroups.changeLayout(to: layout)
         return .done
     }
 }

@@ -77,7 +77,7 @@ extension Command.PublishMessage: EngineCommand, FieldCoded {
     package var culprit: Culprit { .command(.message, name: name) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.execute(self, as: request, in: slot) { try execution.publish(self) }
+        try execution.slots.execute(self, as: request, in: slot) { try execution.messages.publish(self) }
     }
 }
 
@@ -99,6 +99,8 @@ extension Command.CorrelateMessage: EngineCommand, FieldCoded {
     package var culprit: Culprit { .command(.message, name: name) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.execute(self, as: request, in: slot) { try execution.correlate(self, for: request) }
+        try execution.slots.execute(self, as: request, in: slot) {
+            try execution.messages.correlate(self, for: request)
+        }
     }
 }

@@ -52,16 +52,16 @@ extension Command.RehearseChange: CommandKind, FieldCoded {
         let state = transaction.state
         let incident = operation.kind == .resolveIncident ? key : nil
         let instance = try incident.flatMap { try state.incident($0)?.processInstanceKey } ?? key
-        let before = try Execution(transaction).activeElements(of: instance).records
+        let before = try Execution(transaction).placements.activeElements(of: instance).records
         try Execution.run(in: transaction) { execution in
             if let modification {
-                try execution.authorize(modification)
-                _ = try execution.modify(modification)
+                try execution.authorization.authorize(modification)
+                _ = try execution.modifications.modify(modification)
             } else {
-                try execution.change(key, by: operation)
+                try execution.batchOperations.change(key, by: operation)
             }
         }
-        let after = try Execution(transaction).activeElements(of: instance).records
+        let after = try Execution(transaction).placements.activeElements(of: instance).records
         let forecast = try Answer.ChangeForecast(from: before, to: after, in: state)
         throw Rehearsal(.content(forecast), work: transaction.work)
     }

@@ -74,11 +74,11 @@ struct TriggerTimer: DueCommand {
     let key: Key
 
     func payer(in state: any GroupState) throws -> Payer? {
-        try state.timer(key).flatMap { try Execution.payer(of: $0, state: state) }
+        try state.timer(key).flatMap { try Timers.payer(of: $0, state: state) }
     }
 
     func putOff(until time: GroupTime) -> InternalCommand? { InternalCommand(PutOffTimer(key: key, time: time)) }
-    func execute(in execution: Execution) throws { try execution.triggerTimer(key) }
+    func execute(in execution: Execution) throws { try execution.timers.triggerTimer(key) }
 }
 
 /// The budget of the timer's instance is used up for now.
@@ -97,7 +97,7 @@ struct PutOffTimer: EngineInternalCommand, FieldCoded {
 
     var mark: ExecutionMark { ExecutionMark(kind: .timer, id: key.rawValue) }
     var suspended: InternalCommand? { .triggerTimer(key) }
-    func execute(in execution: Execution) throws { try execution.putOffTimer(key, until: time) }
+    func execute(in execution: Execution) throws { try execution.timers.putOffTimer(key, until: time) }
 }
 
 struct ExpireJob: DueCommand {
@@ -106,7 +106,7 @@ struct ExpireJob: DueCommand {
 
     let key: Key
 
-    func execute(in execution: Execution) throws { try execution.expireJob(key) }
+    func execute(in execution: Execution) throws { try execution.jobs.expireJob(key) }
 }
 
 struct ExpireMessage: DueCommand {
@@ -115,7 +115,7 @@ struct ExpireMessage: DueCommand {
 
     let key: Key
 
-    func execute(in execution: Execution) throws { try execution.expireMessage(key) }
+    func execute(in execution: Execution) throws { try execution.messages.expireMessage(key) }
 }
 
 struct ContinueSteps: DueCommand {
@@ -126,7 +126,7 @@ struct ContinueSteps: DueCommand {
 
     /// Its instance may be quarantined. It continues when the quarantine is lifted.
     var mayBeRejected: Bool { true }
-    func execute(in execution: Execution) throws { try execution.continueSteps(key) }
+    func execute(in execution: Execution) throws { try execution.timers.continueSteps(key) }
 }
 
 // MARK: One-off commands
@@ -145,7 +145,7 @@ struct ReturnJob: EngineInternalCommand, FieldCoded {
     }
 
     var mark: ExecutionMark { ExecutionMark(kind: .job, id: key.rawValue) }
-    func execute(in execution: Execution) throws { try execution.returnJob(key, activation: activation) }
+    func execute(in execution: Execution) throws { try execution.jobs.returnJob(key, activation: activation) }
 }
 
 struct ReceiveTransfer: EngineInternalCommand, FieldCoded {
@@ -171,7 +171,7 @@ struct ReceiveTransfer: EngineInternalCommand, FieldCoded {
     }
 
     func execute(in execution: Execution) throws {
-        try execution.receive(content, sourceGroup: sourceGroup, sequence: sequence)
+        try execution.transfers.receive(content, sourceGroup: sourceGroup, sequence: sequence)
     }
 }
 
@@ -197,8 +197,8 @@ struct AcknowledgeTransfer: EngineInternalCommand, FieldCoded {
     }
 
     func execute(in execution: Execution) throws {
-        try execution.acknowledged(targetGroup: targetGroup, sequence: sequence)
-        try execution.continueMove()
+        try execution.transfers.acknowledged(targetGroup: targetGroup, sequence: sequence)
+        try execution.slots.continueMove()
     }
 }
 
@@ -219,7 +219,7 @@ struct PassOverGroup: EngineInternalCommand, FieldCoded {
         ExecutionMark(kind: .upkeep, id: Int64(targetGroup.rawValue), name: "passing over a group without a leader")
     }
 
-    func execute(in execution: Execution) throws { try execution.passOver(targetGroup, through: sequence) }
+    func execute(in execution: Execution) throws { try execution.transfers.passOver(targetGroup, through: sequence) }
 }
 
 /// Quarantines a subject that the engine identifies more precisely than its mark. Instances get an incident.
@@ -240,5 +240,7 @@ struct QuarantineCommand: EngineInternalCommand, FieldCoded {
 
     /// A quarantine is the last resort, so it cannot be quarantined itself.
     var mark: ExecutionMark { .none }
-    func execute(in execution: Execution) throws { try execution.quarantine(subject, reason: reason, mark: culprit) }
+    func execute(in execution: Execution) throws {
+        try execution.quarantines.quarantine(subject, reason: reason, mark: culprit)
+    }
 }

@@ -39,6 +39,6 @@ extension Command.ChangeSetting: EngineCommand, FieldCoded {
     package var byteCount: Int { setting.heldBytes }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.changeSetting(self, request: request)
+        try execution.sharedSettings.changeSetting(self, request: request)
     }
 }

@@ -42,8 +42,8 @@ extension Command.BroadcastSignal: EngineCommand, FieldCoded {
     }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.checkNames(variables)
-        let key = try execution.broadcastSignal(signalName, variables, tenantID: tenantID, from: nil)
+        try execution.variables.checkNames(variables)
+        let key = try execution.signals.broadcastSignal(signalName, variables, tenantID: tenantID, from: nil)
         return .made(key: key, tenantID: tenantID)
     }
 }

@@ -36,7 +36,7 @@ extension Command.MoveSlots: EngineCommand, FieldCoded {
     var culprit: Culprit { .command(.command, name: "the move of slots to group \(move.target)") }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.beginMove(move)
+        try execution.slots.beginMove(move)
         return .done
     }
 }
@@ -53,7 +53,7 @@ extension Command.RetireGroup: EngineCommand, FieldCoded {
     var culprit: Culprit { .command(.command, name: "the retirement of group \(group)") }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.retire()
+        try execution.slots.retire()
         return .done
     }
 }

@@ -105,7 +105,7 @@ extension Command.AssignUserTask: EngineCommand, FieldCoded {
     var culprit: Culprit { .key(.userTask, key) }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.assignUserTask(self, as: request)
+        try execution.userTasks.assignUserTask(self, as: request)
     }
 }
 
@@ -121,7 +121,7 @@ extension Command.UnassignUserTask: EngineCommand, FieldCoded {
     var culprit: Culprit { .key(.userTask, key) }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.unassignUserTask(key, as: request)
+        try execution.userTasks.unassignUserTask(key, as: request)
     }
 }
 
@@ -152,7 +152,7 @@ extension Command.UserTaskChange: EngineCommand {
     package var culprit: Culprit { .key(.userTask, key) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.updateUserTask(self, as: request)
+        try execution.userTasks.updateUserTask(self, as: request)
     }
 }
 
@@ -171,7 +171,7 @@ extension Command.CompleteUserTask: EngineCommand, FieldCoded {
     var culprit: Culprit { .key(.userTask, key) }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.completeUserTask(self, as: request)
+        try execution.userTasks.completeUserTask(self, as: request)
     }
 }
 
@@ -202,6 +202,6 @@ extension Command.CompleteTaskListener: EngineCommand {
     package var culprit: Culprit { .key(.job, key) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.completeTaskListener(self)
+        try execution.userTasks.completeTaskListener(self)
     }
 }

@@ -36,7 +36,7 @@ extension WatchJobs: EngineCommand, FieldCoded {
     func authorize(_ access: Access, in state: any GroupState) throws { try activation.authorize(access) }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        guard try execution.activatableJobs(activation, limit: 1).isEmpty else { return .done }
+        guard try execution.jobs.activatableJobs(activation, limit: 1).isEmpty else { return .done }
         execution.transaction.isEmptyHanded = true
         return emptyAnswer
     }

@@ -31,7 +31,7 @@ extension EngineCommand {
     }
 
     package func repetition(_ receipt: Receipt, in execution: Execution) throws -> Repetition {
-        try execution.repetition(receipt, tenantID: tenantID)
+        try execution.receipts.repetition(receipt, tenantID: tenantID)
     }
 }
 

@@ -18,7 +18,7 @@ extension ResourceFormat {
     }
 }
 
-extension Execution {
+extension DataTypes {
     /// Adds a version of a file, and notes for a type which instances started before it.
     func add(_ file: FileVersionRecord) throws {
         try emit(FileVersionAdded(file))

@@ -7,8 +7,8 @@ struct BusinessRuleTaskBehavior: ElementBehavior {
             return try JobTaskBehavior().activate(active, chain: chain, in: execution)
         }
         var active = active
-        let triggers = try execution.prepareTriggers(active.element.boundaryEvents, for: active, chain: chain)
-        let decision = try execution.resource(
+        let triggers = try execution.triggers.prepareTriggers(active.element.boundaryEvents, for: active, chain: chain)
+        let decision = try execution.linkedResources.resource(
             .decision,
             called.link,
             for: active,
@@ -16,14 +16,14 @@ struct BusinessRuleTaskBehavior: ElementBehavior {
             failure: .calledDecision
         )
         let variables = VariableLookup(
-            execution: execution,
+            expressions: execution.expressions,
             chain: chain,
             instance: active.instance.key,
             tenantID: decision.tenantID,
             overlay: [:]
         )
         // A failed evaluation is recorded, too.
-        let (output, instances) = try execution.decide(decision, variables: variables, at: active.record)
+        let (output, instances) = try execution.decisions.decide(decision, variables: variables, at: active.record)
         if let failure = instances.last?.failure {
             throw StepFailure(
                 type: .decisionEvaluation,
@@ -31,8 +31,8 @@ struct BusinessRuleTaskBehavior: ElementBehavior {
                     + failure
             )
         }
-        let result = try execution.result(of: active, setting: called.resultVariable, to: output, chain: chain)
-        if !triggers.isEmpty { try execution.enterActivated(&active) }
-        try execution.complete(active, result: result)
+        let result = try execution.mappings.result(of: active, setting: called.resultVariable, to: output, chain: chain)
+        if !triggers.isEmpty { try execution.lifecycle.enterActivated(&active) }
+        try execution.lifecycle.complete(active, result: result)
     }
 }

@@ -51,14 +51,16 @@ extension Command.EvaluateDecision: EngineCommand, FieldCoded {
     package var culprit: Culprit { .command(.command, name: "the evaluation of a decision") }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        .content(try execution.evaluate(self))
+        .content(try execution.decisions.evaluate(self))
     }
 
     /// It is evaluated anew only if its record is gone, or lacks part of the result.
     package func repetition(_ receipt: Receipt, in execution: Execution) throws -> Repetition {
         let instances = try receipt.madeKey.map { try execution.state.decisionInstances(ofEvaluation: $0) } ?? []
         guard let last = instances.last, last.isFailed || !DecisionTrace.isShortened(last.result) else { return .none }
-        return .answered(.content(try execution.result(last.isFailed ? Array("null".utf8) : last.result, instances)))
+        return .answered(
+            .content(try execution.decisions.result(last.isFailed ? Array("null".utf8) : last.result, instances))
+        )
     }
 }
 
@@ -75,7 +77,7 @@ extension Command.DeleteEvaluation: EngineCommand, FieldCoded {
     package var culprit: Culprit { .command(.command, name: "the deletion of decision evaluation \(key)") }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.deleteEvaluation(key)
+        try execution.decisions.deleteEvaluation(key)
     }
 }
 

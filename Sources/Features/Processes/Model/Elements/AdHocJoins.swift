@@ -2,7 +2,7 @@ import BPMNModel
 
 /// Joins of paths that were activated separately. Such paths run in different inner instances, so their tokens wait in
 /// the ad-hoc sub-process itself, and each flow out of the join starts a new inner instance.
-extension Execution {
+extension AdHocSubProcesses {
     /// Moves a token from an inner instance, which may then complete, to its ad-hoc sub-process.
     func handOver(flow: Int32, to index: Int, from inner: ElementInstanceRecord) throws {
         guard let outer = inner.scopeKey else { throw ExecutionFault("Expected a scope around \(inner.key)") }

@@ -12,44 +12,49 @@ struct AdHocBehavior: ElementBehavior {
             throw ExecutionFault("Expected an ad-hoc setting at '\(active.element.id)', but there is none")
         }
         var active = active
-        let elements = try execution.activeElements(definition, in: active, chain: chain)
-        var job = try active.element.job.map { try execution.prepareJob($0, for: active, chain: chain) }
-        let triggers = try execution.prepareTriggers(active.attachedEvents, for: active, chain: chain)
+        let elements = try execution.adHocSubProcesses.activeElements(definition, in: active, chain: chain)
+        var job = try active.element.job.map { try execution.jobs.prepareJob($0, for: active, chain: chain) }
+        let triggers = try execution.triggers.prepareTriggers(active.attachedEvents, for: active, chain: chain)
         if active.isNew {
             active.record.activeChildren = Int32(elements.count)
         } else {
             for _ in elements { try execution.emit(ElementFlowStarted(key: active.key)) }
         }
         job?.key = execution.newKey()
-        try execution.enterActivated(&active, waitsFor: job?.key)
-        try execution.openTriggers(triggers, for: active)
+        try execution.lifecycle.enterActivated(&active, waitsFor: job?.key)
+        try execution.triggers.openTriggers(triggers, for: active)
         try execution.emit(LoopBegan(LoopRecord(key: active.key, count: .max)))
-        if definition.output != nil { try execution.updateOutputCollection(of: active.key) }
-        try execution.setLocal(
+        if definition.output != nil { try execution.outputCollections.updateOutputCollection(of: active.key) }
+        try execution.variables.setLocal(
             "adHocSubProcessElements",
             active.instance.process.adHocElements(of: active.index),
             scope: active.key,
             instance: active.instance.key
         )
-        if let job { try execution.create(job) }
+        if let job { try execution.jobs.create(job) }
         for element in elements { execution.enqueue(.enter(element: Int32(element), flow: nil, scope: active.key)) }
     }
 }
 
-extension Execution {
+/// Activates and completes the elements of ad-hoc sub-processes.
+struct AdHocSubProcesses: EnginePart, EmitsEvents, QueuesSteps, UsesExpressions, UsesJobs, UsesLifecycle, UsesLoops,
+    UsesOutputCollections, UsesSuspensions, UsesVariables
+{
+    let core: Core<Self>
+
     fileprivate func activeElements(
         _ definition: AdHocDefinition,
         in active: ActiveElement,
         chain: [Key]
     ) throws -> [Int] {
         guard let expression = definition.activeElements else { return [] }
-        let value = try evaluate(expression, in: active, chain: chain)
+        let value = try expressions.evaluate(expression, in: active, chain: chain)
         if case .null = value { return [] }
         guard case .list(let items) = value, items.count <= environment.limits.loopRowsPerStep else {
             throw StepFailure(
                 type: .extractValue,
                 message: "Expected the active elements of '\(active.element.id)' to be a LIST of at most "
-                    + "\(environment.limits.loopRowsPerStep) ids, but got \(origin(of: value))"
+                    + "\(environment.limits.loopRowsPerStep) ids, but got \(expressions.describe(value))"
             )
         }
         return try items.map { item in
@@ -76,15 +81,15 @@ extension Execution {
         variables: VariableDocument = VariableDocument()
     ) throws {
         let place = try instance.process.place(of: scope.elementID)
-        var inner = newElement(place, scope: scope.key, instance: instance, consumedFlows: consumedFlows)
+        var inner = lifecycle.newElement(place, scope: scope.key, instance: instance, consumedFlows: consumedFlows)
         inner.record.kind = .adHocSubProcessInnerInstance
         inner.record.activeChildren = 1
         let isInTurns = instance.element(place).adHoc?.isSequential ?? false
         if isInTurns, try firstInnerInstance(of: scope.key) != nil {
             // Its element waits until the inner instance is activated.
-            try enterActivating(inner)
+            try lifecycle.enterActivating(inner)
         } else {
-            try enterActivated(&inner)
+            try lifecycle.enterActivated(&inner)
         }
         if try state.loop(scope.key)?.created == 0 { try emit(AdHocBegan(key: scope.key)) }
         var variables = variables
@@ -93,7 +98,7 @@ extension Execution {
         {
             variables = VariableDocument(variables.entries + [.init(name: name, value: Array("null".utf8))])
         }
-        try createAll(variables, scope: inner.key, instance: instance.key)
+        try self.variables.createAll(variables, scope: inner.key, instance: instance.key)
         enqueue(.enter(element: Int32(index), flow: nil, scope: inner.key))
     }
 
@@ -121,7 +126,7 @@ extension Execution {
             return true
         }
         try emit(ElementChanged(key: next.key, state: .activated))
-        for waiting in try state.takenFlows(scope: next.key) { try release(waiting) }
+        for waiting in try state.takenFlows(scope: next.key) { try lifecycle.release(waiting) }
         return true
     }
 
@@ -134,20 +139,20 @@ extension Execution {
         else { return nil }
         var pass = LoopPass(loop: scope)
         let chain = try scopeChain(active.record)
-        defer { pendingResult = nil }
+        defer { outputCollections.previewResult(nil) }
         if let output = definition.output {
-            let result = VariableConversion.json(of: try evaluate(output.element, in: active, chain: chain))
-            try checkResult(result, addedTo: loop, of: active)
+            let result = VariableConversion.json(of: try expressions.evaluate(output.element, in: active, chain: chain))
+            try loops.checkResult(result, addedTo: loop, of: active)
             pass.added = LoopInstanceRecord(key: newKey(), loopKey: scope, result: result)
-            pendingResult = pass.added
+            outputCollections.previewResult(pass.added)
         }
         if let condition = definition.completionCondition {
-            pass.isLast = try holds(condition, "the completion condition", in: active, chain: chain)
+            pass.isLast = try loops.holds(condition, "the completion condition", in: active, chain: chain)
             pass.endsRemaining = definition.cancelsRemaining
         }
         if !pass.isLast, let job = active.model.elements[active.index].job, loop.count == .max {
             let outer = try located(outer)
-            pass.nextJob = try prepareJob(job, for: outer, chain: Array(chain.dropFirst()))
+            pass.nextJob = try jobs.prepareJob(job, for: outer, chain: Array(chain.dropFirst()))
         }
         return pass
     }
@@ -155,11 +160,11 @@ extension Execution {
     /// Creates a new job for the worker, and cancels the previous one.
     func askAgain(_ job: JobRecord) throws {
         guard let record = try state.elementInstance(job.elementInstanceKey), record.state == .activated else { return }
-        try dropWork(of: record)
+        try lifecycle.dropWork(of: record)
         var job = job
         job.key = newKey()
         try emit(ElementWaits(key: record.key, target: job.key))
-        try create(job)
+        try jobs.create(job)
     }
 
     /// Whether an ad-hoc sub-process without active elements stays open. It does until its completion condition holds
@@ -188,7 +193,7 @@ extension Execution {
             )
         }
         let active = try located(record)
-        try checkIsRunning(active.instance)
+        try suspensions.checkIsRunning(active.instance)
         try begin(command.elements, in: active, cancelsRemaining: command.cancelsRemaining)
         return .done
     }
@@ -199,7 +204,7 @@ extension Execution {
         cancelsRemaining: Bool
     ) throws {
         let places = try elements.map { element in
-            try checkNames(element.variables)
+            try variables.checkNames(element.variables)
             guard let place = active.instance.process.adHocElement(element.elementID, of: active.index) else {
                 throw Rejection(
                     .invalidArgument,
@@ -228,7 +233,7 @@ extension Execution {
 
     /// Completes the job of an ad-hoc sub-process.
     func completeAdHocJob(_ command: Command.CompleteAdHocJob) throws -> Answer {
-        let job = try openJob(command.key, lease: command.lease)
+        let job = try jobs.openJob(command.key, lease: command.lease)
         let active = try located(job.elementInstanceKey)
         guard active.record.kind == .adHocSubProcess, job.role == .adHocSubProcess else {
             throw Rejection(
@@ -243,8 +248,8 @@ extension Execution {
                 "Expected elements to activate or a fulfilled completion condition, but got both"
             )
         }
-        try checkNames(command.variables)
-        try checkIsRunning(active.instance)
+        try variables.checkNames(command.variables)
+        try suspensions.checkIsRunning(active.instance)
         try emit(JobEnded(key: command.key, state: .completed, time: now))
         try go(on: active, with: command)
         return .done
@@ -252,11 +257,11 @@ extension Execution {
 
     /// Applies the worker's choice.
     func go(on active: ActiveElement, with choice: Command.CompleteAdHocJob) throws {
-        try setAllLocal(choice.variables, scope: active.key, instance: active.instance.key)
+        try variables.setAllLocal(choice.variables, scope: active.key, instance: active.instance.key)
         guard choice.isFulfilled else {
             return try begin(choice.elements, in: active, cancelsRemaining: choice.cancelsRemaining)
         }
-        try stopLoop(after: LoopPass(loop: active.key, isLast: true, endsRemaining: choice.cancelsRemaining))
+        try loops.stopLoop(after: LoopPass(loop: active.key, isLast: true, endsRemaining: choice.cancelsRemaining))
         enqueue(.childEnded(scope: active.key))
     }
 }

@@ -24,17 +24,17 @@ struct CallActivityBehavior: ElementBehavior {
             )
         }
         let businessID = try businessID(definition, active: active, chain: chain, in: execution)
-        let triggers = try execution.prepareTriggers(active.element.boundaryEvents, for: active, chain: chain)
+        let triggers = try execution.triggers.prepareTriggers(active.element.boundaryEvents, for: active, chain: chain)
         let given =
             definition.propagateAllParentVariables
-            ? try execution.visibleVariables(chain: chain, instance: active.instance.key, only: [])
-            : try execution.visibleLocals(of: active)
-        let variables = try execution.withInputs(given, of: called)
+            ? try execution.variables.visibleVariables(chain: chain, instance: active.instance.key, only: [])
+            : try execution.variables.visibleLocals(of: active)
+        let variables = try execution.mappings.withInputs(given, of: called)
         let child = execution.newKey()
-        try execution.enterActivated(&active, waitsFor: child)
-        try execution.openTriggers(triggers, for: active)
+        try execution.lifecycle.enterActivated(&active, waitsFor: child)
+        try execution.triggers.openTriggers(triggers, for: active)
         let parent = active.instance.record
-        try execution.createInstance(
+        try execution.instances.createInstance(
             ProcessInstanceRecord(
                 key: child,
                 definitionKey: called.definition.key,
@@ -61,7 +61,7 @@ struct CallActivityBehavior: ElementBehavior {
         chain: [Key],
         in execution: Execution
     ) throws -> String? {
-        let text = try execution.evaluateOptionalText(
+        let text = try execution.expressions.evaluateOptionalText(
             definition.businessID,
             "the business id",
             in: active,
@@ -82,7 +82,7 @@ struct CallActivityBehavior: ElementBehavior {
         chain: [Key],
         in execution: Execution
     ) throws -> CompiledProcess {
-        let processID = try execution.evaluateString(
+        let processID = try execution.expressions.evaluateString(
             definition.processID,
             "the called process",
             in: active,
@@ -103,7 +103,7 @@ struct CallActivityBehavior: ElementBehavior {
         case .versionTag:
             let tag =
                 try definition.versionTag.map {
-                    try execution.evaluateString($0, "the version tag", in: active, chain: chain)
+                    try execution.expressions.evaluateString($0, "the version tag", in: active, chain: chain)
                 } ?? ""
             wanted += " with version tag '\(tag)'"
             found = try execution.state.definition(processID: processID, versionTag: tag, tenantID: tenantID)
@@ -118,7 +118,7 @@ struct CallActivityBehavior: ElementBehavior {
     }
 }
 
-extension Execution {
+extension Instances {
     /// A called instance ended: its variables go to the call activity, which completes, or continues terminating.
     func calledInstanceEnded(_ key: Key) throws {
         guard let child = try state.processInstance(key), let caller = child.parentElementInstanceKey,
@@ -126,22 +126,22 @@ extension Execution {
         else { return }
         let active = try located(record)
         switch active.record.state {
-        case .terminating: try finishTermination(active)
+        case .terminating: try lifecycle.finishTermination(active)
         case .activated:
             guard !active.instance.isSuspended else {
                 return hold(.calledInstanceEnded(instance: key), of: active.instance)
             }
-            if try serviceProcessEnded(child, at: active) { return }
+            if try serviceNodes.serviceProcessEnded(child, at: active) { return }
             guard child.state == .completed else {
-                try terminate(active.key)
+                try lifecycle.terminate(active.key)
                 return
             }
             var result = VariableDocument()
             let takesAll = active.element.calledElement?.propagateAllChildVariables ?? true
             if takesAll || !active.element.outputMappings.isEmpty {
-                result = try visibleVariables(chain: [child.key], instance: child.key, only: [])
+                result = try variables.visibleVariables(chain: [child.key], instance: child.key, only: [])
             }
-            try complete(active, result: result)
+            try lifecycle.complete(active, result: result)
         case .activating, .completing, .completed, .terminated: return
         }
     }

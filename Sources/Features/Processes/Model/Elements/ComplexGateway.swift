@@ -11,16 +11,20 @@ struct ComplexGatewayBehavior: ElementBehavior {
             try execution.state.complexGateways(scope: scope).first { $0.resetKey == active.key }
         }
         guard let resetting else {
-            let flows = try execution.takenFlows(active, overlay: ComplexGatewayBehavior.state(isWaitingForStart: true))
-            return try execution.leave(active, flows: flows)
+            let flows = try execution.lifecycle.takenFlows(
+                active,
+                overlay: ComplexGatewayBehavior.state(isWaitingForStart: true)
+            )
+            return try execution.lifecycle.leave(active, flows: flows)
         }
         let overlay = ComplexGatewayBehavior.state(isWaitingForStart: false)
         let flows = try active.element.outgoing.filter { index in
             let flow = active.model.flows[index]
-            return try flow.condition != nil && execution.holds(flow, active: active, chain: chain, overlay: overlay)
+            return try flow.condition != nil
+                && execution.lifecycle.holds(flow, active: active, chain: chain, overlay: overlay)
         }
         try execution.emit(ComplexGatewayReset(resetting.key))
-        try execution.leave(active, flows: flows)
+        try execution.lifecycle.leave(active, flows: flows)
     }
 
     /// The variables that the conditions of its flows can read.
@@ -29,7 +33,7 @@ struct ComplexGatewayBehavior: ElementBehavior {
     }
 }
 
-extension Execution {
+extension Joins {
     /// Fires a complex gateway that waits for its start and whose condition holds.
     ///
     /// - Returns: whether there was one.
@@ -42,7 +46,7 @@ extension Execution {
             guard !activations.contains(where: { $0.gateway == Int32(index) }) else { continue }
             let waiting = try state.takenFlows(scope: scope.key, gateway: Int32(index))
             guard !waiting.isEmpty else { continue }
-            let gateway = newElement(index, scope: scope.key, instance: scope.instance, consumedFlows: 0)
+            let gateway = lifecycle.newElement(index, scope: scope.key, instance: scope.instance, consumedFlows: 0)
             let count = waiting.reduce(0) { $0 + Int64($1.count) }
             guard try mayStart(gateway, count: count, in: scope.record) else { continue }
             let flows = waiting.map(\.flow)
@@ -52,7 +56,7 @@ extension Execution {
                     ComplexGatewayRecord(key: newKey(), scopeKey: scope.key, gateway: Int32(index), flows: flows)
                 )
             )
-            try activate(gateway)
+            try lifecycle.activate(gateway)
             enqueue(.childEnded(scope: scope.key))
             return true
         }
@@ -62,7 +66,7 @@ extension Execution {
     private func mayStart(_ gateway: ActiveElement, count: Int64, in scope: ElementInstanceRecord) throws -> Bool {
         guard let condition = gateway.element.activationCondition else { return false }
         do {
-            let value = try evaluate(
+            let value = try expressions.evaluate(
                 condition,
                 in: gateway,
                 chain: try scopeChain(gateway.record),
@@ -72,7 +76,7 @@ extension Execution {
         } catch let failure as StepFailure {
             // The gateway has no instance yet, so the scope gets the incident. Resolving it evaluates the condition
             // again.
-            if scope.incidentKey == nil { try raise(failure, at: scope, job: nil) }
+            if scope.incidentKey == nil { try incidents.raise(failure, at: scope, job: nil) }
         }
         return false
     }
@@ -86,10 +90,10 @@ extension Execution {
         guard scope.model.elements[index].outgoing.contains(where: { scope.model.flows[$0].condition != nil }) else {
             return try emit(ComplexGatewayReset(activation.key))
         }
-        let gateway = newElement(index, scope: scope.key, instance: scope.instance, consumedFlows: 0)
+        let gateway = lifecycle.newElement(index, scope: scope.key, instance: scope.instance, consumedFlows: 0)
         var resetting = activation
         resetting.resetKey = gateway.key
         try emit(ComplexGatewayResetting(resetting))
-        try activate(gateway)
+        try lifecycle.activate(gateway)
     }
 }

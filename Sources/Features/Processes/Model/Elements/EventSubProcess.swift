@@ -4,9 +4,9 @@ import BPMNModel
 struct EventSubProcessBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         var active = active
-        let triggers = try execution.prepareTriggers(active.attachedEvents, for: active, chain: chain)
-        try execution.enterActivated(&active)
-        try execution.openTriggers(triggers, for: active)
+        let triggers = try execution.triggers.prepareTriggers(active.attachedEvents, for: active, chain: chain)
+        try execution.lifecycle.enterActivated(&active)
+        try execution.triggers.openTriggers(triggers, for: active)
         let events = try execution.state.activeChildren(
             scope: active.key,
             processInstance: active.instance.key,
@@ -16,7 +16,7 @@ struct EventSubProcessBehavior: ElementBehavior {
     }
 }
 
-extension Execution {
+extension Triggers {
     /// Starts an event sub-process in `scope`. An interrupting one first terminates everything else in the scope, and
     /// is then the only thing that runs there.
     func startEventSubProcess(_ start: Int, in scope: ActiveElement, variables: VariableDocument) throws {
@@ -24,19 +24,19 @@ extension Execution {
         guard let index = scope.model.elements[start].parent else {
             throw ExecutionFault("Expected '\(scope.model.elements[start].id)' in an event sub-process")
         }
-        var handler = newElement(index, scope: scope.key, instance: scope.instance, consumedFlows: 0)
+        var handler = lifecycle.newElement(index, scope: scope.key, instance: scope.instance, consumedFlows: 0)
         try emit(ElementEntered(record: handler.record, consumedFlows: 0, takenFlows: []))
         handler.isNew = false
-        var event = newElement(start, scope: handler.key, instance: scope.instance, consumedFlows: 0)
-        try enterActivated(&event)
+        var event = lifecycle.newElement(start, scope: handler.key, instance: scope.instance, consumedFlows: 0)
+        try lifecycle.enterActivated(&event)
         // The event's variables are local to the event sub-process, or to the event if it has mappings.
         let reader = event.element.outputMappings.isEmpty ? handler.key : event.key
-        try setAllLocal(variables, scope: reader, instance: scope.instance.key)
-        guard event.element.isInterrupting else { return try activate(handler) }
+        try self.variables.setAllLocal(variables, scope: reader, instance: scope.instance.key)
+        guard event.element.isInterrupting else { return try lifecycle.activate(handler) }
         try closeTriggers(scope.eventSubProcessStarts, of: scope)
         try emit(ElementInterrupted(key: scope.key, interruptor: handler.key))
-        if scope.record.kind == .adHocSubProcess { try dropWork(of: scope.record) }
-        try dropFlows(of: scope.record, instance: scope.instance)
+        if scope.record.kind == .adHocSubProcess { try lifecycle.dropWork(of: scope.record) }
+        try lifecycle.dropFlows(of: scope.record, instance: scope.instance)
         enqueue(.terminateChildren(scope: scope.key))
     }
 

@@ -3,10 +3,10 @@ import BPMNModel
 /// Service and send tasks: a job worker does them.
 struct JobTaskBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
-        if active.element.isServiceNode { return try execution.activateService(active, chain: chain) }
+        if active.element.isServiceNode { return try execution.serviceNodes.activateService(active, chain: chain) }
         guard let job = active.element.job else {
             throw ExecutionFault("Expected a job definition at '\(active.element.id)', but there is none")
         }
-        try execution.activateJob(active, definition: job, chain: chain)
+        try execution.jobs.activateJob(active, definition: job, chain: chain)
     }
 }

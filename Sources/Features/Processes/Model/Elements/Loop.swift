@@ -12,12 +12,14 @@ struct LoopBehavior: ElementBehavior, Resumable {
         guard let loop = active.element.loop else {
             throw ExecutionFault("Expected a loop at '\(active.element.id)', but there is none")
         }
-        if active.serviceNode?.providerCounts != nil { return try execution.activateService(active, chain: chain) }
+        if active.serviceNode?.providerCounts != nil {
+            return try execution.serviceNodes.activateService(active, chain: chain)
+        }
         var active = active
-        let input = try execution.evaluateInput(loop, in: active, chain: chain)
-        let triggers = try execution.prepareTriggers(active.element.boundaryEvents, for: active, chain: chain)
-        try execution.enterActivated(&active)
-        try execution.openTriggers(triggers, for: active)
+        let input = try execution.loops.evaluateInput(loop, in: active, chain: chain)
+        let triggers = try execution.triggers.prepareTriggers(active.element.boundaryEvents, for: active, chain: chain)
+        try execution.lifecycle.enterActivated(&active)
+        try execution.triggers.openTriggers(triggers, for: active)
         try Self.begin(loop, at: active, with: input, in: execution)
     }
 
@@ -28,7 +30,7 @@ struct LoopBehavior: ElementBehavior, Resumable {
         in execution: Execution
     ) throws {
         try execution.emit(LoopBegan(LoopRecord(key: active.key, count: input.count)))
-        if loop.output != nil { try execution.updateOutputCollection(of: active.key) }
+        if loop.output != nil { try execution.outputCollections.updateOutputCollection(of: active.key) }
         for (number, items) in input.rows.enumerated() {
             try execution.emit(
                 LoopItemsStored(LoopItemsRecord(loopKey: active.key, number: Int32(number), items: items))
@@ -47,7 +49,7 @@ struct LoopBehavior: ElementBehavior, Resumable {
     /// The budget that an inner instance may use before it reaches a wait state.
     private static let unitsPerInstance: Int64 = 20
 
-    static func resume(_ key: Key, in execution: Execution) throws { try execution.createLoopInstance(key) }
+    static func resume(_ key: Key, in execution: Execution) throws { try execution.loops.createLoopInstance(key) }
 
     static func instance(ofResumed key: Key, in execution: Execution) throws -> Key? {
         try execution.state.elementInstance(key)?.processInstanceKey
@@ -60,7 +62,12 @@ private struct LoopInput {
     var rows: [[LoopItem]] = []
 }
 
-extension Execution {
+/// Runs standard and multi-instance loops.
+struct Loops: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressions, UsesLifecycle,
+    UsesOutputCollections, UsesServiceNodes, UsesVariables
+{
+    let core: Core<Self>
+
     fileprivate func evaluateInput(
         _ loop: LoopDefinition,
         in active: ActiveElement,
@@ -69,7 +76,7 @@ extension Execution {
         let limits = environment.limits
         switch loop.repetition {
         case .cardinality(let expression):
-            let count = try evaluateInteger(expression, "the loop cardinality", in: active, chain: chain)
+            let count = try expressions.evaluateInteger(expression, "the loop cardinality", in: active, chain: chain)
             guard (0...limits.loopInstances).contains(count) else {
                 throw StepFailure(
                     type: .extractValue,
@@ -86,15 +93,15 @@ extension Execution {
             }
             return LoopInput(count: maximum ?? .max)
         case .collection(let expression):
-            let value = try evaluate(expression, in: active, chain: chain)
+            let value = try expressions.evaluate(expression, in: active, chain: chain)
             guard case .list(let items) = value, items.count <= limits.loopInstances else {
                 throw StepFailure(
                     type: .extractValue,
                     message: "Expected the input collection of '\(active.element.id)' to be a LIST of at most "
-                        + "\(limits.loopInstances) items, but got \(origin(of: value))"
+                        + "\(limits.loopInstances) items, but got \(expressions.describe(value))"
                 )
             }
-            try checkPool(of: active, has: items)
+            try serviceNodes.checkPool(of: active, has: items)
             return try input(of: items, for: active)
         }
     }
@@ -110,7 +117,7 @@ extension Execution {
     /// Starts a loop whose body is activated already, with items that the engine has supplied.
     func beginLoop(_ active: ActiveElement, through items: [FEELValue]) throws {
         guard let loop = active.element.loop else { return }
-        try LoopBehavior.begin(loop, at: active, with: try input(of: items, for: active), in: self)
+        try LoopBehavior.begin(loop, at: active, with: try input(of: items, for: active), in: execution)
     }
 
     /// Rejects a result at its source, where it can still be fixed.
@@ -139,7 +146,7 @@ extension Execution {
         }
         // This runs again when one of them ends.
         if let limit = definition.concurrency, record.activeChildren >= limit { return }
-        var inner = newElement(body.index, scope: key, instance: body.instance, consumedFlows: 0)
+        var inner = lifecycle.newElement(body.index, scope: key, instance: body.instance, consumedFlows: 0)
         inner.record.kind = body.model.elements[body.index].kind
         var locals: [VariableDocument.Entry] = []
         func set(_ name: String?, _ value: [UInt8]) {
@@ -155,8 +162,8 @@ extension Execution {
         } else {
             try emit(LoopInstanceCreated(LoopInstanceRecord(key: inner.key, loopKey: key, position: loop.created)))
         }
-        try createAll(VariableDocument(locals), scope: inner.key, instance: inner.instance.key)
-        try activate(inner)
+        try variables.createAll(VariableDocument(locals), scope: inner.key, instance: inner.instance.key)
+        try lifecycle.activate(inner)
         if !definition.isSequential { enqueue(.resume(event: LoopBehavior.number, key)) }
     }
 
@@ -188,11 +195,15 @@ extension Execution {
         var pass = LoopPass(loop: scope)
         var completion = LoopInstanceCompleted(key: active.key, loop: scope)
         let chain = try scopeChain(active.record)
-        defer { pendingResult = nil }
+        defer { outputCollections.previewResult(nil) }
         if let output = definition.output {
-            completion.result = VariableConversion.json(of: try evaluate(output.element, in: active, chain: chain))
+            completion.result = VariableConversion.json(
+                of: try expressions.evaluate(output.element, in: active, chain: chain)
+            )
             try checkResult(completion.result, addedTo: loop, of: active)
-            pendingResult = LoopInstanceRecord(key: active.key, loopKey: scope, result: completion.result)
+            outputCollections.previewResult(
+                LoopInstanceRecord(key: active.key, loopKey: scope, result: completion.result)
+            )
             // The first ones wait a while, since workers finish in no strict order.
             let rows = Int32(environment.limits.loopRowsPerStep)
             let length = max(2, rows / 4)
@@ -232,12 +243,13 @@ extension Execution {
         chain: [Key],
         overlay: [TextID: FEELValue] = [:]
     ) throws -> Bool {
-        switch try evaluate(condition, in: active, chain: chain, overlay: overlay) {
+        switch try expressions.evaluate(condition, in: active, chain: chain, overlay: overlay) {
         case .boolean(let value): return value
         case let other:
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected \(what) of '\(active.element.id)' to be a BOOLEAN, but got \(origin(of: other))"
+                message:
+                    "Expected \(what) of '\(active.element.id)' to be a BOOLEAN, but got \(expressions.describe(other))"
             )
         }
     }
@@ -249,7 +261,9 @@ extension Execution {
         if let completion = pass.completion { try emit(completion) }
         if let joining = pass.joining { try emit(joining) }
         if let added = pass.added { try emit(LoopResultAdded(added)) }
-        if pass.added != nil || pass.completion?.result.isEmpty == false { try updateOutputCollection(of: pass.loop) }
+        if pass.added != nil || pass.completion?.result.isEmpty == false {
+            try outputCollections.updateOutputCollection(of: pass.loop)
+        }
         // Throws before the instance is left, while the loop's boundary events are still subscribed.
         for throwEvent in pass.events { try throwEvent() }
     }
@@ -257,7 +271,7 @@ extension Execution {
     /// Terminates the remaining inner instances, or waits for them. Their parent then completes.
     func stopLoop(after pass: LoopPass) throws {
         guard pass.endsRemaining else { return try emit(LoopClosed(key: pass.loop)) }
-        try enterCompleting(try located(pass.loop))
+        try lifecycle.enterCompleting(try located(pass.loop))
         enqueue(.terminateChildren(scope: pass.loop))
     }
 
@@ -269,12 +283,12 @@ extension Execution {
         }
         // Cancels the worker's job and the pending tokens.
         if isAdHoc {
-            try dropWork(of: active.record)
-            try dropFlows(of: active.record, instance: active.instance)
+            try lifecycle.dropWork(of: active.record)
+            try lifecycle.dropFlows(of: active.record, instance: active.instance)
         }
         let output = isAdHoc ? active.element.adHoc?.output : active.element.loop?.output
         guard try removeLoopRows(loop, keepsResults: output != nil) else {
-            try enterCompleting(active)
+            try lifecycle.enterCompleting(active)
             enqueue(.complete(active.key))
             return false
         }
@@ -289,7 +303,7 @@ extension Execution {
             // An ad-hoc sub-process in a loop keeps the list if it is the result of that iteration.
             let isOwn = isAdHoc && active.element.loop?.output?.variable?.hasSameBytes(as: output.collection) ?? false
             let targets = isOwn ? chain[...] : chain.dropFirst()
-            try propagate(output.collection, json, chain: targets, instance: active.instance.key)
+            try variables.propagate(output.collection, json, chain: targets, instance: active.instance.key)
         }
         try emit(LoopEnded(active.key))
         return true

@@ -2,7 +2,7 @@ import BPMNModel
 import FEEL
 import Records
 
-extension Execution {
+extension Loops {
     /// Evaluates the events that the loop throws after an inner instance completes: signals, or escalations that its
     /// boundary events may catch. They carry the loop's progress.
     ///
@@ -28,7 +28,7 @@ extension Execution {
                 guard isMeant else { return nil }
             }
             let behavior = EventBehaviors.behavior(of: event.event)
-            return try behavior.prepareBeside(active, bringing: variables, chain: chain, in: self)
+            return try behavior.prepareBeside(active, bringing: variables, chain: chain, in: execution)
         }
     }
 }

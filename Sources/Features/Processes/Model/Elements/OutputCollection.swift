@@ -1,10 +1,18 @@
 import BPMNModel
 import Records
 
+/// Collects the results of the inner instances of a loop or an ad-hoc sub-process.
+///
 /// The output collection as a local variable of the loop or ad-hoc sub-process that collects it. The rows of the inner
 /// instances hold the results. The variable is a copy, which is null when rewriting it for each result would cost too
 /// much; expressions then read the rows.
-extension Execution {
+struct OutputCollections: EnginePart, UsesVariables {
+    let core: Core<Self>
+
+    struct Memory {
+        fileprivate var pendingResult: LoopInstanceRecord?
+    }
+
     private static let null = Array("null".utf8)
 
     /// Writes the results so far to the local variable.
@@ -23,7 +31,7 @@ extension Execution {
             count <= limits.copiedResults && Int(loop.resultBytes) <= limits.copiedResultBytes
             && Int(loop.resultBytes) * count <= limits.rewrittenResultBytes
         let value = try isSmall ? results(of: loop, in: holder) : Self.null
-        try setLocal(name, value, scope: key, instance: holder.instance.key)
+        try variables.setLocal(name, value, scope: key, instance: holder.instance.key)
     }
 
     /// The value of a variable for expressions.
@@ -57,9 +65,14 @@ extension Execution {
         }
         if json.count > 1 { json.removeLast() }
         // Charged to the instance's budget.
-        expressionSteps += json.count / 8
+        charge(expressionSteps: json.count / 8)
         return json + [UInt8(ascii: "]")]
     }
+
+    /// Lets the conditions of a loop see the result of an inner instance before it is stored; nil ends that.
+    func previewResult(_ result: LoopInstanceRecord?) { memory.outputCollections.pendingResult = result }
+
+    private var pendingResult: LoopInstanceRecord? { memory.outputCollections.pendingResult }
 }
 
 extension ActiveElement {

@@ -5,13 +5,13 @@ import BPMNModel
 struct ProcessBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         var active = active
-        let triggers = try execution.prepareTriggers(active.attachedEvents, for: active, chain: chain)
-        try execution.enterActivated(&active)
-        try execution.openTriggers(triggers, for: active)
+        let triggers = try execution.triggers.prepareTriggers(active.attachedEvents, for: active, chain: chain)
+        try execution.lifecycle.enterActivated(&active)
+        try execution.triggers.openTriggers(triggers, for: active)
         for waiting in try execution.state.takenFlows(scope: active.key) {
-            try execution.release(waiting)
+            try execution.lifecycle.release(waiting)
         }
-        try execution.activatePlaced(in: active.key, of: active.key)
+        try execution.placements.activatePlaced(in: active.key, of: active.key)
         execution.enqueue(.childEnded(scope: active.key))
     }
 }
@@ -22,7 +22,7 @@ extension ElementInstanceRecord {
     var awaitsProcess: Bool { kind == .startEvent && state == .activated && scopeKey == processInstanceKey }
 }
 
-extension Execution {
+extension Lifecycle {
     private static let noFlow: Int32 = -1
 
     /// Whether a start event with listeners must wait for its process to be activated. Its mappings are applied first,
@@ -32,7 +32,7 @@ extension Execution {
             try state.elementInstance(active.instance.key)?.state == .activating
         else { return false }
         guard !active.record.awaitsProcess else { return true }
-        try applyOutputMappings(of: active)
+        try mappings.applyOutputMappings(of: active)
         var active = active
         try enterActivated(&active)
         return true
@@ -46,7 +46,7 @@ extension Execution {
                     scopeKey: scope.key,
                     processInstanceKey: scope.processInstanceKey,
                     gateway: Int32(index),
-                    flow: flow ?? Execution.noFlow,
+                    flow: flow ?? Self.noFlow,
                     count: 1
                 )
             )
@@ -54,7 +54,7 @@ extension Execution {
     }
 
     func release(_ waiting: TakenFlowRecord) throws {
-        let flow = waiting.flow == Execution.noFlow ? nil : waiting.flow
+        let flow = waiting.flow == Self.noFlow ? nil : waiting.flow
         for _ in 0..<waiting.count {
             try emit(FlowsJoined(scope: waiting.scopeKey, gateway: waiting.gateway, flows: [waiting.flow]))
             try emit(ElementFlowStarted(key: waiting.scopeKey))

@@ -6,15 +6,15 @@ struct ScopeBehavior: ElementBehavior {
         guard let start = active.model.noneStartEvent(of: active.index) else {
             throw ExecutionFault("Expected a none start event in '\(active.element.id)', but there is none")
         }
-        try execution.activateScope(active, start: start, chain: chain)
+        try execution.lifecycle.activateScope(active, start: start, chain: chain)
     }
 }
 
-extension Execution {
+extension Lifecycle {
     /// Opens a scope's subscriptions and enters `start`. Without `start`, the caller places an element inside.
     func activateScope(_ active: ActiveElement, start: Int?, chain: [Key]) throws {
         var active = active
-        let triggers = try prepareTriggers(active.attachedEvents, for: active, chain: chain)
+        let triggers = try self.triggers.prepareTriggers(active.attachedEvents, for: active, chain: chain)
         if start != nil {
             if active.isNew {
                 active.record.activeChildren = 1
@@ -24,8 +24,8 @@ extension Execution {
             }
         }
         try enterActivated(&active)
-        try openRegion(active)
-        try openTriggers(triggers, for: active)
+        try regions.openRegion(active)
+        try self.triggers.openTriggers(triggers, for: active)
         if let start { enqueue(.enter(element: Int32(start), flow: nil, scope: active.key)) }
     }
 }

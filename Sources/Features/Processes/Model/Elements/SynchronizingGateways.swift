@@ -4,7 +4,7 @@ import BPMNModel
 /// tokens that can still arrive.
 struct InclusiveGatewayBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
-        try execution.leave(active, flows: try execution.takenFlows(active))
+        try execution.lifecycle.leave(active, flows: try execution.lifecycle.takenFlows(active))
     }
 }
 
@@ -21,7 +21,7 @@ private struct WaitingGateway {
     let activation: ComplexGatewayRecord?
 }
 
-extension Execution {
+extension Joins {
     /// A token reached a synchronizing gateway, which is re-evaluated whenever something in its scope moves or ends.
     func arrive(atSynchronizing index: Int, flow: Int32, scope: ElementInstanceRecord) throws {
         try emit(
@@ -55,7 +55,9 @@ extension Execution {
             try reset(activation, in: scope)
         } else {
             try emit(FlowsJoined(scope: scope.key, gateway: Int32(next.index), flows: next.arrived))
-            try activate(newElement(next.index, scope: scope.key, instance: scope.instance, consumedFlows: 0))
+            try lifecycle.activate(
+                lifecycle.newElement(next.index, scope: scope.key, instance: scope.instance, consumedFlows: 0)
+            )
         }
         enqueue(.childEnded(scope: scope.key))
         return true
@@ -117,7 +119,7 @@ extension Execution {
             let page = try state.activeChildren(scope: scope.key, after: last, limit: pageLimit)
             for child in page {
                 if child.kind == .adHocSubProcessInnerInstance {
-                    let occupied = try occupiedElements(in: child, of: scope.instance)
+                    let occupied = try adHocSubProcesses.occupiedElements(in: child, of: scope.instance)
                     waiting.removeAll { gateway in
                         occupied.map { !gateway.upstream.isDisjoint(with: $0) } ?? gateway.isIncomplete
                     }
@@ -127,7 +129,7 @@ extension Execution {
                 waiting.removeAll { $0.upstream.contains(index) }
             }
             // The scan is charged to the instance's budget.
-            expressionSteps += page.count
+            charge(expressionSteps: page.count)
             count += Int32(page.count)
             last = page.last?.key
             guard page.count == pageLimit else { break }

@@ -5,7 +5,7 @@ import BPMNModel
 struct ThrowEventBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         let further = active.element.furtherEvents.map { EventBehaviors.behavior(of: $0) }
-        let variables = further.isEmpty ? VariableDocument() : try execution.visibleLocals(of: active)
+        let variables = further.isEmpty ? VariableDocument() : try execution.variables.visibleLocals(of: active)
         let prepared = try further.compactMap {
             try $0.prepareBeside(active, bringing: variables, chain: chain, in: execution)
         }
@@ -17,7 +17,7 @@ struct ThrowEventBehavior: ElementBehavior {
         if let event = active.element.eventBehavior {
             try event.throwEvent(active, chain: chain, in: execution)
         } else {
-            try execution.throwByJob(active, chain: chain)
+            try execution.triggers.throwByJob(active, chain: chain)
         }
     }
 }

@@ -8,17 +8,18 @@ struct UserTaskBehavior: ElementBehavior {
             return
         }
         var active = active
-        let triggers = try execution.prepareTriggers(active.element.boundaryEvents, for: active, chain: chain)
+        let triggers = try execution.triggers.prepareTriggers(active.element.boundaryEvents, for: active, chain: chain)
         var task = try prepare(definition, active: active, chain: chain, in: execution)
         task.formKey = try active.element.form.map {
-            try execution.resource($0.kind, $0.link, for: active, chain: chain, failure: .formNotFound).key
+            try execution.linkedResources.resource($0.kind, $0.link, for: active, chain: chain, failure: .formNotFound)
+                .key
         }
-        if task.formKey == nil { task.formKey = try execution.generatedFormKey(of: active) }
+        if task.formKey == nil { task.formKey = try execution.dataTypes.generatedFormKey(of: active) }
         task.key = execution.newKey()
-        try execution.enterActivated(&active, waitsFor: task.key)
-        try execution.openTriggers(triggers, for: active)
+        try execution.lifecycle.enterActivated(&active, waitsFor: task.key)
+        try execution.triggers.openTriggers(triggers, for: active)
         let roles: [JobRole] = [.creatingListener, .assigningListener]
-        guard try roles.contains(where: { try execution.isListenedTo(active.element, as: $0) }) else {
+        guard try roles.contains(where: { try execution.userTasks.isListenedTo(active.element, as: $0) }) else {
             return try execution.emit(UserTaskCreated(task))
         }
         // The task is unassigned until all listeners have accepted it.
@@ -26,7 +27,7 @@ struct UserTaskBehavior: ElementBehavior {
         creation.attributes = task.attributes
         task.assignee = nil
         try execution.emit(UserTaskCreated(task))
-        _ = try execution.change(task, by: creation, at: active)
+        _ = try execution.userTasks.change(task, by: creation, at: active)
     }
 
     private func prepare(
@@ -36,7 +37,7 @@ struct UserTaskBehavior: ElementBehavior {
         in execution: Execution
     ) throws -> UserTaskRecord {
         let priority = try definition.priority.map {
-            try execution.evaluateInteger($0, "the priority", in: active, chain: chain)
+            try execution.expressions.evaluateInteger($0, "the priority", in: active, chain: chain)
         }
         guard (0...100).contains(priority ?? 50) else {
             throw StepFailure(
@@ -51,26 +52,31 @@ struct UserTaskBehavior: ElementBehavior {
             elementID: active.element.id,
             name: active.element.name,
             state: .created,
-            assignee: try execution.evaluateOptionalText(
+            assignee: try execution.expressions.evaluateOptionalText(
                 definition.assignee,
                 "the assignee",
                 in: active,
                 chain: chain
             ),
-            candidateUsers: try execution.evaluateNames(
+            candidateUsers: try execution.expressions.evaluateNames(
                 definition.candidateUsers,
                 "the candidate users",
                 in: active,
                 chain: chain
             ),
-            candidateGroups: try execution.evaluateNames(
+            candidateGroups: try execution.expressions.evaluateNames(
                 definition.candidateGroups,
                 "the candidate groups",
                 in: active,
                 chain: chain
             ),
-            dueDate: try execution.evaluateDate(definition.dueDate, "the due date", in: active, chain: chain)?.time,
-            followUpDate: try execution.evaluateDate(
+            dueDate: try execution.expressions.evaluateDate(
+                definition.dueDate,
+                "the due date",
+                in: active,
+                chain: chain
+            )?.time,
+            followUpDate: try execution.expressions.evaluateDate(
                 definition.followUpDate,
                 "the follow-up date",
                 in: active,
@@ -78,7 +84,7 @@ struct UserTaskBehavior: ElementBehavior {
             )?
             .time,
             priority: priority ?? 50,
-            externalFormReference: try execution.evaluateOptionalText(
+            externalFormReference: try execution.expressions.evaluateOptionalText(
                 definition.externalFormReference,
                 "the form reference",
                 in: active,

@@ -17,7 +17,8 @@ final class InstanceContext {
     func element(_ index: Int) -> Element { process.model.elements[index] }
 }
 
-/// The steps of instances that one command takes, within its transaction.
+/// The core of the engine for one command: its step queue, its events and the instances that it has read. What a step
+/// does is up to the parts (see `EnginePart`).
 package final class Execution {
     let transaction: Transaction
     let state: any GroupState
@@ -29,25 +30,16 @@ package final class Execution {
     private var contentBytes = 0
     /// Steps of instances taken, and steps of the expressions in them.
     private var stepCount = 0
-    var expressionSteps = 0
-    /// The expression of an element that was evaluated last, and what was amiss in it; nil if it was plain text.
-    var lastEvaluation: (source: String, warnings: [String])?
-    /// Variables that were written in the step at hand, by instance, and conditions that hold when the wait begins.
-    var variableChanges: [Key: [VariableChange]] = [:]
-    var conditionsToAsk: [Key] = []
-    var recentFits: [TypeFit] = []
-    /// The result of the inner instance that is completing: the conditions of its loop see it before it is stored.
-    var pendingResult: LoopInstanceRecord?
-    /// What other groups are told behind all that the steps of this command tell them, however those end.
-    var closingTransfers: [(target: GroupID, content: Transfer)] = []
-    /// The elements whose called instances the caller may end. Nil unless a restricted caller steers an instance.
-    var checkedForCalls: Set<Key>?
+    private(set) var expressionSteps = 0
+    var memory = PartMemory()
+    /// Transfers that follow all others of this command, however its steps end.
+    private var closingTransfers: [(target: GroupID, content: Transfer)] = []
     private var haveIncidentsChanged = false
     let slotCache: SlotCache
     let changeCache: ChangeCache
     let messageCursors: MessageCursors
     private let definitions: DefinitionCache
-    private var instances: [Key: InstanceContext] = [:]
+    private var contexts: [Key: InstanceContext] = [:]
     private var steps: [Step] = []
     private var nextStep = 0
     /// Steps of suspended instances, in their order.
@@ -146,20 +138,20 @@ package final class Execution {
     private func run() throws {
         try workOff()
         if !held.isEmpty { try storeHeld() }
-        if haveIncidentsChanged { try reportIncidents() }
-        for (target, content) in closingTransfers { try tell(target, content) }
+        if haveIncidentsChanged { try remoteStarts.reportIncidents() }
+        for (target, content) in closingTransfers { try transfers.tell(target, content) }
     }
 
     /// Works off the steps. A chain that is too long is stored and goes on in a later batch.
     private func workOff() throws {
-        try askConditions()
+        try conditions.askConditions()
         while nextStep < steps.count {
             if hasDoneEnough { return try storeRest() }
             let step = steps[nextStep]
             nextStep += 1
             stepCount += 1
             try perform(step)
-            try askConditions()
+            try conditions.askConditions()
         }
     }
 
@@ -179,7 +171,13 @@ package final class Execution {
     /// Notes that a step did as much as several.
     func count(furtherSteps count: Int) { stepCount += count }
 
-    /// Whether others come first now.
+    /// Counts the work of an expression, or work that costs as much.
+    func charge(expressionSteps count: Int) { expressionSteps += count }
+
+    /// Sends a transfer after all others of this command.
+    func tellLast(_ target: GroupID, _ content: Transfer) { closingTransfers.append((target, content)) }
+
+    /// Whether this command has used its share, so that other commands run first.
     private var hasDoneEnough: Bool {
         let limits = environment.limits
         guard stepCount > 0 else { return false }
@@ -262,7 +260,7 @@ package final class Execution {
         switch step {
         case .enter(_, _, let key), .activate(let key), .complete(let key), .terminate(let key),
             .terminateChildren(let key), .terminateFurther(let key, _), .childEnded(let key):
-            instance = instances[key] == nil ? try state.elementInstance(key)?.processInstanceKey : key
+            instance = contexts[key] == nil ? try state.elementInstance(key)?.processInstanceKey : key
         case .resume(let event, let key):
             instance = try EventBehaviors.resumable[event]?.instance(ofResumed: key, in: self)
         case .calledInstanceEnded(let key): instance = key
@@ -271,21 +269,21 @@ package final class Execution {
     }
 
     private func record(ofInstance key: Key) throws -> ProcessInstanceRecord? {
-        try instances[key]?.record ?? state.processInstance(key)
+        try contexts[key]?.record ?? state.processInstance(key)
     }
 
     private func perform(_ step: Step) throws {
         switch step {
         case .enter(let element, let flow, let scope):
-            try enter(element: Int(element), flow: flow, scope: scope)
-        case .activate(let key): try resumeActivation(key)
-        case .complete(let key): try complete(key)
-        case .terminate(let key): try terminate(key)
-        case .terminateChildren(let scope): try terminateChildren(of: scope)
-        case .terminateFurther(let scope, let last): try terminateChildren(of: scope, after: last)
-        case .childEnded(let scope): try childEnded(scope)
+            try lifecycle.enter(element: Int(element), flow: flow, scope: scope)
+        case .activate(let key): try lifecycle.resumeActivation(key)
+        case .complete(let key): try lifecycle.complete(key)
+        case .terminate(let key): try lifecycle.terminate(key)
+        case .terminateChildren(let scope): try lifecycle.terminateChildren(of: scope)
+        case .terminateFurther(let scope, let last): try lifecycle.terminateChildren(of: scope, after: last)
+        case .childEnded(let scope): try lifecycle.childEnded(scope)
         case .resume(let event, let key): try resume(event, key)
-        case .calledInstanceEnded(let instance): try calledInstanceEnded(instance)
+        case .calledInstanceEnded(let instance): try instances.calledInstanceEnded(instance)
         }
     }
 
@@ -301,7 +299,7 @@ package final class Execution {
 
     /// - Throws: a rejection while the instance is quarantined.
     func instance(_ key: Key) throws -> InstanceContext {
-        if let known = instances[key] { return known }
+        if let known = contexts[key] { return known }
         guard let record = try state.processInstance(key) else {
             throw ExecutionFault("Expected process instance \(key) in the state, but it is not there")
         }
@@ -319,7 +317,7 @@ package final class Execution {
         }
         let process = try process(record.definitionKey)
         let context = InstanceContext(record: record, process: process)
-        instances[record.key] = context
+        contexts[record.key] = context
         return context
     }
 
@@ -391,6 +389,19 @@ package final class Execution {
         let instance = try instance(record.processInstanceKey)
         let index = try instance.process.place(of: record.elementID)
         return ActiveElement(record: record, index: index, instance: instance, isNew: false)
+    }
+
+    /// The scopes an element instance sees, innermost first.
+    func scopeChain(_ record: ElementInstanceRecord) throws -> [Key] {
+        guard let outer = record.scopeKey else { return [record.key] }
+        var chain = [record.key, outer]
+        var next = outer == record.processInstanceKey ? nil : try state.elementInstance(outer)?.scopeKey
+        while let scope = next {
+            chain.append(scope)
+            if scope == record.processInstanceKey { break }
+            next = try state.elementInstance(scope)?.scopeKey
+        }
+        return chain
     }
 }
 

@@ -131,18 +131,22 @@ extension Receipt {
     }
 }
 
+/// Answers a repeated request from its receipt.
+///
 /// Results for retried requests.
-extension Execution {
+struct Receipts: EnginePart, UsesDeployments, UsesJobs, UsesTransfers, UsesUserTasks, UsesVariables {
+    let core: Core<Self>
+
     /// The result of a retried request that its receipt fully determines.
     func repetition(_ receipt: Receipt, tenantID: String) throws -> Repetition {
         if let (key, definitions, transfer) = receipt.deployment {
             return try deployment(key, definitions, transfer, tenantID: tenantID)
         }
         if let transfer = receipt.transfer {
-            return try isOnItsWay(transfer) ? .pending(awaitedInstance: nil) : .answered(.done)
+            return try transfers.isOnItsWay(transfer) ? .pending(awaitedInstance: nil) : .answered(.done)
         }
         if let target = receipt.redirection { return .redirected(to: target) }
-        if let task = receipt.changedTaskKey { return try repetition(ofChange: task) }
+        if let task = receipt.changedTaskKey { return try userTasks.repetition(ofChange: task) }
         if let (message, instance) = receipt.correlation {
             if instance == Receipt.nobody { return .none }
             if instance == Receipt.undecided {
@@ -168,10 +172,10 @@ extension Execution {
         _ transfer: Int64?,
         tenantID: String
     ) throws -> Repetition {
-        if let transfer, try isOnItsWay(transfer) { return .pending(awaitedInstance: nil) }
+        if let transfer, try transfers.isOnItsWay(transfer) { return .pending(awaitedInstance: nil) }
         // Their keys come after those of the processes.
         let files = try definitions.compactMap { try state.fileVersion($0) }
-        let processes = try definitions.dropLast(files.count).map { deployed(try process($0).definition) }
+        let processes = try definitions.dropLast(files.count).map { deployments.deployed(try process($0).definition) }
         return .answered(.deployed(.init(key: key, tenantID: tenantID, processes: processes, files: files)))
     }
 
@@ -187,7 +191,12 @@ extension Execution {
             switch record?.state {
             case .active: return .pending(awaitedInstance: key)
             case .terminated: throw Rejection.terminated(key)
-            case .completed: variables = try visibleVariables(chain: [key], instance: key, only: awaited.fetchVariables)
+            case .completed:
+                variables = try self.variables.visibleVariables(
+                    chain: [key],
+                    instance: key,
+                    only: awaited.fetchVariables
+                )
             // It has moved to the history.
             case nil: return .answered(.resultLost(key))
             }
@@ -215,13 +224,13 @@ extension Execution {
         -> Answer.ActivatedJob?
     {
         guard let job = try state.job(activation.job), job.state == .activated, job.activations == activation.number,
-            let deadline = job.deadline, deadline > now, try isGranted(job, command),
+            let deadline = job.deadline, deadline > now, try jobs.isGranted(job, command),
             let element = try state.elementInstance(job.elementInstanceKey),
             let record = try state.processInstance(job.processInstanceKey)
         else { return nil }
-        let policy = try self.policy(of: job, in: record)
-        let variables = try self.variables(at: element, under: policy, only: command.fetchVariables)
-        return try handed(job, record: record, variables: variables, deadline: deadline, command: command)
+        let policy = try self.jobs.policy(of: job, in: record)
+        let variables = try jobs.jobVariables(at: element, under: policy, only: command.fetchVariables)
+        return try jobs.handed(job, record: record, variables: variables, deadline: deadline, command: command)
     }
 }
 

@@ -9,11 +9,11 @@ struct CompensationEvent: ResumableEvent {
 
     func throwEvent(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         var active = active
-        try execution.enterActivated(&active)
+        try execution.lifecycle.enterActivated(&active)
         execution.enqueue(.resume(event: Self.number, active.key))
     }
 
-    static func resume(_ key: Key, in execution: Execution) throws { try execution.compensateNext(key) }
+    static func resume(_ key: Key, in execution: Execution) throws { try execution.compensations.compensateNext(key) }
 
     static func instance(ofResumed key: Key, in execution: Execution) throws -> Key? {
         try execution.state.elementInstance(key)?.processInstanceKey
@@ -34,11 +34,14 @@ struct CancelEvent: EventBehavior {
             throw ExecutionFault("Expected a cancel event on '\(host.element.id)', but there is none")
         }
         guard isCanceled, host.record.state == .activated else { return }
-        try execution.triggerBoundary(event, host: host, variables: VariableDocument())
+        try execution.triggers.triggerBoundary(event, host: host, variables: VariableDocument())
     }
 }
 
-extension Execution {
+/// Remembers completed activities and runs their compensation handlers.
+struct Compensations: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesRegions, UsesRewinds, UsesVariables {
+    let core: Core<Self>
+
     // MARK: Compensable activities
 
     /// Records a completed element instance, if it or one of its children is compensable.
@@ -112,12 +115,16 @@ extension Execution {
 
     /// Starts a completed element's handler, as a child of `thrower`.
     func beginHandler(for next: CompensationRecord, in thrower: ActiveElement) throws {
-        if try isCommittedRegion(next, undoneIn: thrower) { return try compensateCommitted(next, in: thrower) }
+        if try regions.isCommittedRegion(next, undoneIn: thrower) {
+            return try regions.compensateCommitted(next, in: thrower)
+        }
         guard next.hasHandler else { return }
         let place = try thrower.instance.process.place(of: next.elementID)
         let events = thrower.model.elements[place].boundaryEvents
         if let event = events.first(where: { thrower.model.elements[$0].isCompensationEvent }) {
-            try complete(newElement(event, scope: thrower.key, instance: thrower.instance, consumedFlows: 0))
+            try lifecycle.complete(
+                lifecycle.newElement(event, scope: thrower.key, instance: thrower.instance, consumedFlows: 0)
+            )
         } else if let handler = thrower.instance.process.compensationSubProcesses[place] {
             try compensate(next, by: handler, in: thrower)
         }
@@ -127,12 +134,12 @@ extension Execution {
     /// sub-process ended with. The sub-process's children are compensated only if it throws compensation itself.
     private func compensate(_ completed: CompensationRecord, by index: Int, in thrower: ActiveElement) throws {
         let instance = thrower.instance
-        var handler = newElement(index, scope: thrower.key, instance: instance, consumedFlows: 0)
-        try enterActivating(handler)
+        var handler = lifecycle.newElement(index, scope: thrower.key, instance: instance, consumedFlows: 0)
+        try lifecycle.enterActivating(handler)
         handler.isNew = false
         let variables = try state.variables(scope: completed.elementInstanceKey, processInstance: instance.key)
         let document = VariableDocument(variables.map { .init(name: $0.name, value: $0.value) })
-        try createAll(document, scope: handler.key, instance: instance.key)
+        try self.variables.createAll(document, scope: handler.key, instance: instance.key)
         var kept = completed
         kept.key = newKey()
         kept.scopeKey = handler.key
@@ -143,9 +150,9 @@ extension Execution {
                 thrower.model.elements[$0].kind == .startEvent
             })
         else { throw ExecutionFault("Expected a start event in '\(handler.element.id)', but there is none") }
-        var event = newElement(start, scope: handler.key, instance: instance, consumedFlows: 0)
-        try enterActivated(&event)
-        try activate(handler)
+        var event = lifecycle.newElement(start, scope: handler.key, instance: instance, consumedFlows: 0)
+        try lifecycle.enterActivated(&event)
+        try lifecycle.activate(handler)
     }
 
     /// Starts the handler after its compensation boundary event has been left.
@@ -156,10 +163,10 @@ extension Execution {
         // Its listeners may complete after the throw event has been terminated.
         guard
             try state.elementInstance(scope)?.state == .activated || state.region(scope)?.state == .compensating
-                || isRewinding(scope)
+                || rewinds.isRewinding(scope)
         else { return }
         let place = try event.instance.process.place(of: handler)
-        try activate(newElement(place, scope: scope, instance: event.instance, consumedFlows: 0))
+        try lifecycle.activate(lifecycle.newElement(place, scope: scope, instance: event.instance, consumedFlows: 0))
     }
 
     /// The next element to compensate, children before their parent; nil if there is none.
@@ -178,7 +185,7 @@ extension Execution {
         guard var found = first else { return nil }
         let process = thrower.instance.process
         while try !found.hasHandler || process.compensationSubProcesses[process.place(of: found.elementID)] == nil,
-            try !isCommittedRegion(found, undoneIn: thrower),
+            try !regions.isCommittedRegion(found, undoneIn: thrower),
             let inner = try state.firstCompensation(scope: found.elementInstanceKey)
         { found = inner }
         return found

@@ -32,7 +32,7 @@ struct ConditionalEvent: AwaitedEvent, ResumableEvent {
             )
             subscription.describe(definition)
             try execution.emit(ConditionSubscriptionOpened(subscription))
-            if holds { execution.conditionsToAsk.append(key) }
+            if holds { execution.conditions.askAfterStep(key) }
         }
     }
 
@@ -75,19 +75,21 @@ struct ConditionalEvent: AwaitedEvent, ResumableEvent {
         let events = host.model.elements[index].eventBehaviors.compactMap { $0 as? ConditionalEvent }
         do {
             let chain = try execution.scopeChain(host.record)
-            if try execution.isEnding(chain) { return }
+            if try execution.lifecycle.isEnding(chain) { return }
             guard try events.contains(where: { try $0.holds(in: host, chain: chain, execution) }) else { return }
         } catch is StepFailure {
             // An expression that hits a limit does not trigger the event.
             return
         }
         if subscription.isInterrupting { try execution.emit(ConditionSubscriptionClosed(key)) }
-        try execution.trigger(index, host: host, variables: VariableDocument(), part: key)
+        try execution.triggers.trigger(index, host: host, variables: VariableDocument(), part: key)
     }
 
     /// Any value but true counts as false, since variables may still be missing.
     private func holds(in active: ActiveElement, chain: [Key], _ execution: Execution) throws -> Bool {
-        if case .boolean(true) = try execution.evaluate(definition.condition, in: active, chain: chain) { return true }
+        if case .boolean(true) = try execution.expressions.evaluate(definition.condition, in: active, chain: chain) {
+            return true
+        }
         return false
     }
 
@@ -101,10 +103,10 @@ private struct ConditionStart: Hashable {
     var elementID: String
 }
 
-extension Execution {
+extension Conditions {
     /// Starts an instance at each start event of a tenant's processes whose condition holds for these variables.
     func evaluateConditions(_ command: Command.EvaluateConditions) throws -> Answer {
-        try checkNames(command.variables)
+        try self.variables.checkNames(command.variables)
         let key = newKey()
         var created: [Answer.ConditionsEvaluated.Instance] = []
         let variables = try FEELContext(
@@ -122,7 +124,7 @@ extension Execution {
                         + "together, but got more; choose one definition, or send less"
                 )
             }
-            let instance = try createInstance(
+            let instance = try instances.createInstance(
                 of: start.definition,
                 startElementID: start.elementID,
                 variables: command.variables,
@@ -139,7 +141,7 @@ extension Execution {
         for variables: FEELContext
     ) throws -> Bool {
         do {
-            let value = try evaluateStatic(condition, process: process, variables: variables)
+            let value = try expressions.evaluateStatic(condition, process: process, variables: variables)
             guard expressionSteps <= environment.limits.expressionSteps else {
                 throw Rejection(
                     .invalidArgument,

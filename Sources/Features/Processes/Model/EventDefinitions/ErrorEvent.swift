@@ -8,18 +8,18 @@ struct ErrorEvent: EventBehavior {
     func throwEvent(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         var active = active
         let code = try code(thrownAt: active, chain: chain, in: execution)
-        let payload = try execution.visibleLocals(of: active)
-        try execution.enterActivated(&active)
-        let isCaught = try execution.throwError(
+        let payload = try execution.variables.visibleLocals(of: active)
+        try execution.lifecycle.enterActivated(&active)
+        let isCaught = try execution.errors.throwError(
             code: code,
             variables: payload,
             from: active,
             includingOrigin: false
         )
-        if !isCaught, try !execution.failCallingService(of: active, code: code) {
+        if !isCaught, try !execution.serviceNodes.failCallingService(of: active, code: code) {
             let message = ErrorDescription.passedOn(in: payload, code: code)?.objectValue?["message"]?.stringValue ?? ""
             let text = message.isEmpty ? "" : " (\(message.prefix(1_000)))"
-            try execution.raise(
+            try execution.incidents.raise(
                 StepFailure(
                     type: .unhandledError,
                     message: "Expected an event that catches the error with code '\(code)'\(text), but there is none"
@@ -35,9 +35,9 @@ struct ErrorEvent: EventBehavior {
     /// - Returns: whether it is caught now.
     func isCaughtNow(_ active: ActiveElement, in execution: Execution) throws -> Bool {
         do {
-            return try execution.throwError(
+            return try execution.errors.throwError(
                 code: try code(thrownAt: active, chain: try execution.scopeChain(active.record), in: execution),
-                variables: try execution.visibleLocals(of: active),
+                variables: try execution.variables.visibleLocals(of: active),
                 from: active,
                 includingOrigin: false
             )
@@ -47,14 +47,8 @@ struct ErrorEvent: EventBehavior {
     }
 
     private func code(thrownAt active: ActiveElement, chain: [Key], in execution: Execution) throws -> String {
-        try definition.code.map { try execution.evaluateString($0, "the error code", in: active, chain: chain) } ?? ""
-    }
-}
-
-extension Execution {
-    /// The variables directly in an element's scope.
-    func visibleLocals(of active: ActiveElement) throws -> VariableDocument {
-        let variables = try state.variables(scope: active.key, processInstance: active.instance.key)
-        return VariableDocument(variables.map { .init(name: $0.name, value: $0.value) })
+        try definition.code.map {
+            try execution.expressions.evaluateString($0, "the error code", in: active, chain: chain)
+        } ?? ""
     }
 }

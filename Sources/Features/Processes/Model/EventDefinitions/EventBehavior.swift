@@ -83,7 +83,7 @@ extension EventBehavior {
 
     /// By a job worker, if the element has a job.
     func throwEvent(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
-        try execution.throwByJob(active, chain: chain)
+        try execution.triggers.throwByJob(active, chain: chain)
     }
 
     func prepareBeside(
@@ -163,12 +163,12 @@ extension CompiledProcess {
     }
 }
 
-extension Execution {
+extension Triggers {
     /// Evaluates what the given events wait for, as `active` sees it.
     func prepareTriggers(_ events: [Int], for active: ActiveElement, chain: [Key]) throws -> [PreparedTrigger] {
         try events.compactMap { index in
             let element = active.model.elements[index]
-            return try element.eventBehavior?.prepare(element, for: active, chain: chain, in: self)
+            return try element.eventBehavior?.prepare(element, for: active, chain: chain, in: execution)
         }
     }
 
@@ -198,16 +198,16 @@ extension Execution {
             kinds.insert(ObjectIdentifier(MultipleEvent.self))
         }
         for kind in EventBehaviors.waiting where kinds.contains(ObjectIdentifier(kind)) {
-            try kind.close(active.key, isMeant, in: self)
+            try kind.close(active.key, isMeant, in: execution)
         }
     }
 
     /// Activates the event's job if it has one, and otherwise completes the event.
     func throwByJob(_ active: ActiveElement, chain: [Key]) throws {
         if let job = active.element.job {
-            try activateJob(active, definition: job, chain: chain)
+            try jobs.activateJob(active, definition: job, chain: chain)
         } else {
-            try complete(active)
+            try lifecycle.complete(active)
         }
     }
 }

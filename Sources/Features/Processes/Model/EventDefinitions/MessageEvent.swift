@@ -17,14 +17,19 @@ struct MessageEvent: AwaitedEvent, ResumableEvent {
         chain: [Key],
         in execution: Execution
     ) throws -> PreparedTrigger? {
-        let name = try execution.evaluateString(definition.name, "the message name", in: active, chain: chain)
+        let name = try execution.expressions.evaluateString(
+            definition.name,
+            "the message name",
+            in: active,
+            chain: chain
+        )
         guard let keyExpression = definition.correlationKey else {
             throw StepFailure(
                 type: .extractValue,
                 message: "Expected a correlation key at '\(element.id)', but the model has none"
             )
         }
-        let correlationKey = try execution.evaluateCorrelationKey(keyExpression, in: active, chain: chain)
+        let correlationKey = try execution.expressions.evaluateCorrelationKey(keyExpression, in: active, chain: chain)
         return { host in
             let key = execution.newKey()
             try execution.emit(
@@ -48,7 +53,7 @@ struct MessageEvent: AwaitedEvent, ResumableEvent {
 
     /// Checks whether a buffered message matches a new subscription. The key may also be that of a turn in a queue.
     static func resume(_ key: Key, in execution: Execution) throws {
-        if try !execution.takeTurn(key) { try execution.correlateBuffered(key) }
+        if try !execution.messages.takeTurn(key) { try execution.messages.correlateBuffered(key) }
     }
 
     static func instance(ofResumed key: Key, in execution: Execution) throws -> Key? {
@@ -62,7 +67,12 @@ struct MessageEvent: AwaitedEvent, ResumableEvent {
         of process: CompiledProcess,
         in execution: Execution
     ) throws -> PreparedStart? {
-        let name = try execution.evaluateStaticString(definition.name, "a message name", at: element, of: process)
+        let name = try execution.expressions.evaluateStaticString(
+            definition.name,
+            "a message name",
+            at: element,
+            of: process
+        )
         return { definition, known in
             // Two start events may evaluate to the same name, but only one gets the key.
             let former = try known[TextID(name)].flatMap { key in
@@ -100,14 +110,14 @@ extension SubscriptionRecord: EventSubscription {
     var closed: any EventKind { SubscriptionClosed(key) }
 
     func hasEnded(in execution: Execution) throws {
-        guard try execution.hasSlots() else { return }
-        try execution.tellSlot(.waitsNoMore(key, Slot(of: correlationKey, tenantID: tenantID)))
+        guard try execution.slots.hasSlots() else { return }
+        try execution.slots.tellSlot(.waitsNoMore(key, Slot(of: correlationKey, tenantID: tenantID)))
     }
 
     func hasMoved(in execution: Execution) throws {
         // It keeps its key, but may belong to another process now.
         execution.messageCursors[MessageCursors.Address(self)].waiters = [:]
-        try execution.announce(self, isNew: false)
+        try execution.messageDeliveries.announce(self, isNew: false)
     }
 
     mutating func move(to event: Element, of host: ActiveElement) {

@@ -36,7 +36,7 @@ extension Element {
     }
 }
 
-extension Execution {
+extension Triggers {
     /// Notes that one part of a parallel multiple event has happened. If it happens again before the others, it counts
     /// once, with its latest variables.
     ///
@@ -72,22 +72,22 @@ extension Execution {
     /// The first message of a parallel multiple start event has created an instance. It stays at that event until the
     /// other messages have come with the same correlation key.
     func awaitOtherMessages(at start: Int, in root: ActiveElement, after first: MessageRecord) throws {
-        var event = newElement(start, scope: root.key, instance: root.instance, consumedFlows: 0)
+        var event = lifecycle.newElement(start, scope: root.key, instance: root.instance, consumedFlows: 0)
         let element = event.element
         var names = try state.startSubscriptions(definitionKey: root.instance.record.definitionKey)
             .filter { $0.elementID.hasSameBytes(as: element.id) }.map(\.messageName)
         if let place = names.firstIndex(where: { $0.hasSameBytes(as: first.name) }) { names.remove(at: place) }
-        try enterActivated(&event)
+        try lifecycle.enterActivated(&event)
         for name in names {
             let message = MessageDefinition(name: .literal(name), correlationKey: .literal(first.correlationKey))
-            try MessageEvent(definition: message).prepare(element, for: event, chain: [root.key], in: self)?(event)
+            try MessageEvent(definition: message).prepare(element, for: event, chain: [root.key], in: execution)?(event)
         }
         // Event sub-processes wait from now on, and may need these variables.
         if element.outputMappings.isEmpty {
-            let fitting = try holdingMisfits(of: first.variables, at: event, chain: [root.key])
-            try setAllLocal(fitting, scope: root.key, instance: root.key)
+            let fitting = try dataTypes.holdingMisfits(of: first.variables, at: event, chain: [root.key])
+            try variables.setAllLocal(fitting, scope: root.key, instance: root.key)
         } else {
-            try setAllLocal(first.variables, scope: event.key, instance: root.key)
+            try variables.setAllLocal(first.variables, scope: event.key, instance: root.key)
         }
         try trigger(start, host: event, variables: VariableDocument())
     }

@@ -19,7 +19,12 @@ struct SignalEvent: AwaitedEvent, ResumableEvent {
         chain: [Key],
         in execution: Execution
     ) throws -> PreparedTrigger? {
-        let name = try execution.evaluateString(definition.name, "the signal name", in: active, chain: chain)
+        let name = try execution.expressions.evaluateString(
+            definition.name,
+            "the signal name",
+            in: active,
+            chain: chain
+        )
         return { host in
             try execution.emit(
                 SignalSubscriptionOpened(
@@ -41,11 +46,16 @@ struct SignalEvent: AwaitedEvent, ResumableEvent {
 
     /// Sends the element's local variables, and continues without waiting for delivery.
     func throwEvent(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
-        let name = try execution.evaluateString(definition.name, "the signal name", in: active, chain: chain)
+        let name = try execution.expressions.evaluateString(
+            definition.name,
+            "the signal name",
+            in: active,
+            chain: chain
+        )
         let instance = active.instance.record
-        let variables = try execution.visibleLocals(of: active)
-        try execution.complete(active)
-        _ = try execution.broadcastSignal(name, variables, tenantID: instance.tenantID, from: instance.key)
+        let variables = try execution.variables.visibleLocals(of: active)
+        try execution.lifecycle.complete(active)
+        _ = try execution.signals.broadcastSignal(name, variables, tenantID: instance.tenantID, from: instance.key)
     }
 
     func prepareBeside(
@@ -54,10 +64,15 @@ struct SignalEvent: AwaitedEvent, ResumableEvent {
         chain: [Key],
         in execution: Execution
     ) throws -> PreparedThrow? {
-        let name = try execution.evaluateString(definition.name, "the signal name", in: active, chain: chain)
+        let name = try execution.expressions.evaluateString(
+            definition.name,
+            "the signal name",
+            in: active,
+            chain: chain
+        )
         let instance = active.instance.record
         return {
-            _ = try execution.broadcastSignal(name, variables, tenantID: instance.tenantID, from: instance.key)
+            _ = try execution.signals.broadcastSignal(name, variables, tenantID: instance.tenantID, from: instance.key)
         }
     }
 
@@ -66,7 +81,12 @@ struct SignalEvent: AwaitedEvent, ResumableEvent {
         of process: CompiledProcess,
         in execution: Execution
     ) throws -> PreparedStart? {
-        let name = try execution.evaluateStaticString(definition.name, "a signal name", at: element, of: process)
+        let name = try execution.expressions.evaluateStaticString(
+            definition.name,
+            "a signal name",
+            at: element,
+            of: process
+        )
         return { definition, _ in
             try execution.emit(
                 SignalSubscriptionOpened(
@@ -90,7 +110,7 @@ struct SignalEvent: AwaitedEvent, ResumableEvent {
         return [:]
     }
 
-    static func resume(_ key: Key, in execution: Execution) throws { try execution.deliverSignal(key) }
+    static func resume(_ key: Key, in execution: Execution) throws { try execution.signals.deliverSignal(key) }
 
     static func instance(ofResumed key: Key, in execution: Execution) throws -> Key? {
         try execution.state.signal(key)?.instanceKey
@@ -101,7 +121,12 @@ struct SignalEvent: AwaitedEvent, ResumableEvent {
     }
 }
 
-extension Execution {
+/// Broadcasts and delivers signals.
+struct Signals: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesMessages, UsesRemoteStarts, UsesTransfers,
+    UsesTriggers
+{
+    let core: Core<Self>
+
     /// Broadcasts a signal to the current subscriptions, in this command or in later batches.
     ///
     /// - Parameter instance: the thrower; nil for a client.
@@ -137,7 +162,7 @@ extension Execution {
     /// the thrower would catch it if it next waited for the same signal.
     private func passOn(_ signal: SignalRecord, from source: GroupID) throws {
         let others = try group == EngineGroups.instances ? state.instanceGroups() : [EngineGroups.instances]
-        for other in others where other != group && other != source { try tell(other, .signal(signal)) }
+        for other in others where other != group && other != source { try transfers.tell(other, .signal(signal)) }
         try deliver(signal)
     }
 
@@ -177,10 +202,15 @@ extension Execution {
         origin: Key?
     ) throws {
         guard let elementInstance = subscription.elementInstanceKey, let instance = subscription.processInstanceKey
-        else { return try start(subscription, variables: variables, origin: origin) }
-        guard try isRunnable(instance) else { return try keep(variables, for: subscription, of: instance) }
+        else { return try remoteStarts.start(subscription, variables: variables, origin: origin) }
+        guard try messages.isRunnable(instance) else { return try keep(variables, for: subscription, of: instance) }
         if subscription.isInterrupting { try emit(SignalSubscriptionClosed(subscription.key)) }
-        try trigger(subscription.elementID, host: elementInstance, variables: variables, part: subscription.key)
+        try triggers.trigger(
+            subscription.elementID,
+            host: elementInstance,
+            variables: variables,
+            part: subscription.key
+        )
     }
 
     /// Keeps a signal for a suspended instance, if the operator has asked for that.
@@ -206,7 +236,8 @@ extension Execution {
         guard let signal = try state.signal(key) else { return }
         try emit(SignalDelivered(key))
         guard let subscription = try state.signalSubscription(signal.reached),
-            let host = subscription.elementInstanceKey, try !isEnding(try scopeChain(try located(host).record))
+            let host = subscription.elementInstanceKey,
+            try !lifecycle.isEnding(try scopeChain(try located(host).record))
         else { return }
         try allowWork(forInputs: 1, of: try located(host).instance)
         try trigger(subscription, variables: signal.variables, origin: nil)
@@ -217,7 +248,7 @@ extension Execution {
 struct KeptSignal: Resumable {
     static let number: UInt8 = 91
 
-    static func resume(_ key: Key, in execution: Execution) throws { try execution.deliverKeptSignal(key) }
+    static func resume(_ key: Key, in execution: Execution) throws { try execution.signals.deliverKeptSignal(key) }
 
     static func instance(ofResumed key: Key, in execution: Execution) throws -> Key? {
         guard let signal = try execution.state.signal(key) else { return nil }

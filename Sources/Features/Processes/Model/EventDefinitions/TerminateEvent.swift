@@ -8,8 +8,8 @@ struct TerminateEvent: EventBehavior {
         }
         guard scope.letsInsideGoOn else { return }
         // From now on no element is entered, not even by flows that are stored for a later batch.
-        try execution.enterCompleting(try execution.located(scope))
-        try execution.dropFlows(of: scope, instance: active.instance)
+        try execution.lifecycle.enterCompleting(try execution.located(scope))
+        try execution.lifecycle.dropFlows(of: scope, instance: active.instance)
         execution.enqueue(.terminateChildren(scope: scopeKey))
     }
 }

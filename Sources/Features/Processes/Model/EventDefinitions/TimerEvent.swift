@@ -15,7 +15,7 @@ struct TimerEvent: AwaitedEvent, ResumableEvent {
         chain: [Key],
         in execution: Execution
     ) throws -> PreparedTrigger? {
-        let value = try execution.evaluate(definition.expression, in: active, chain: chain)
+        let value = try execution.expressions.evaluate(definition.expression, in: active, chain: chain)
         let schedule = try schedule(value, at: element, in: execution)
         return { host in
             try execution.emit(
@@ -41,7 +41,7 @@ struct TimerEvent: AwaitedEvent, ResumableEvent {
         of process: CompiledProcess,
         in execution: Execution
     ) throws -> PreparedStart? {
-        let value = try execution.evaluateStatic(definition.expression, process: process)
+        let value = try execution.expressions.evaluateStatic(definition.expression, process: process)
         let schedule = try schedule(value, at: element, in: execution)
         return { definition, _ in
             try execution.emit(
@@ -71,7 +71,9 @@ struct TimerEvent: AwaitedEvent, ResumableEvent {
     static func resume(_ key: Key, in execution: Execution) throws {
         guard let timer = try execution.state.timer(key), let hostKey = timer.elementInstanceKey else { return }
         let host = try execution.located(hostKey)
-        if try !execution.isEnding(try execution.scopeChain(host.record)) { try execution.fire(timer, at: host) }
+        if try !execution.lifecycle.isEnding(try execution.scopeChain(host.record)) {
+            try execution.timers.fire(timer, at: host)
+        }
     }
 
     static func instance(ofResumed key: Key, in execution: Execution) throws -> Key? {
@@ -87,7 +89,7 @@ struct TimerEvent: AwaitedEvent, ResumableEvent {
                 rules: execution.environment.timeZoneRules
             )
         } catch let fault as TimerSchedule.Fault {
-            let message = "Timer of '\(element.id)': \(fault.message)\(execution.lastOrigin)"
+            let message = "Timer of '\(element.id)': \(fault.message)\(execution.expressions.lastOrigin)"
             throw StepFailure(type: .extractValue, message: message)
         }
     }

@@ -1,8 +1,12 @@
 import Identifiers
 import Records
 
+/// Changes the number of groups.
+///
 /// Brings a group that is added to a running cluster up to date (`docs/internals/placement.md`).
-extension Execution {
+struct AddedGroups: EnginePart, EmitsEvents, UsesSharedSettings, UsesSlots, UsesTransfers {
+    let core: Core<Self>
+
     /// The definitions for a new group are queued by one command, whose events must fit into one entry.
     private static var definitionLimit: Int { 10_000 }
 
@@ -27,10 +31,10 @@ extension Execution {
             // The first group forwards signals, so it has to know of the new ones.
             try checkInformed([EngineGroups.instances] + known.prefix(counts.visible).dropFirst(before.visible))
         }
-        try changeSlots(by: LayoutChanged(layout))
+        try slots.changeSlots(by: LayoutChanged(layout))
         if counts.total > before.total { try queueDefinitions(for: GroupID(UInt32(counts.total))) }
         guard counts.total > before.total || counts.serving > before.serving else { return }
-        try tellAllGroups { .groups(counts, follows: $0) }
+        try transfers.tellAllGroups { .groups(counts, follows: $0) }
     }
 
     /// Deployments that a client is still waiting for do not count, since they have not been acknowledged.
@@ -51,7 +55,7 @@ extension Execution {
         let files = try byDeployment(FileVersionRecord.self, \.deploymentKey).map { Transfer.files($0, resources: []) }
         let definitions = try byDeployment(DefinitionRecord.self, \.deploymentKey)
             .map { Transfer.definitions($0, resources: []) }
-        let settings = try allSettings().map { Transfer.setting(SettingChanged($0)) }
+        let settings = try sharedSettings.allSettings().map { Transfer.setting(SettingChanged($0)) }
         for (place, content) in (settings + files + definitions).enumerated() {
             try emit(TransferQueued(OutboxRecord(targetGroup: target, sequence: Int64(place + 1), content: content)))
         }
@@ -73,29 +77,6 @@ extension Execution {
             deployments.append(rows)
         }
         return deployments
-    }
-
-    /// Sends something from the cluster's group to all groups of instances, under one sequence.
-    ///
-    /// - Parameters:
-    ///   - request: gets its response when all of them have it.
-    ///   - content: receives the last sequence that was sent to the group.
-    /// - Returns: the sequence.
-    @discardableResult
-    func tellAllGroups(awaitedBy request: RequestID? = nil, _ content: (Int64) -> Transfer) throws -> Int64 {
-        let sequence = try state.lastSequence(sentTo: EngineGroups.instances) + 1
-        for target in try state.instanceGroups() {
-            let content = content(try state.lastSequence(sentTo: target))
-            let record = OutboxRecord(
-                targetGroup: target,
-                sequence: sequence,
-                content: content,
-                awaitingRequest: request
-            )
-            try emit(TransferQueued(record))
-        }
-        release(.outgoing)
-        return sequence
     }
 
     /// Redirects an activation whose idempotency key this group has handed over. Receipts were checked before, and

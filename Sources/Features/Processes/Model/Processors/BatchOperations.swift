@@ -1,9 +1,15 @@
 import Identifiers
 import Records
 
+/// Runs batch operations, item by item and across groups.
+///
 /// Operations on many instances (camunda8.md, section 2.17). Each item is a separate command, so other work can run in
 /// between, and a failure does not affect the rest.
-extension Execution {
+struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentResolution, UsesInstanceAuthorization,
+    UsesInstances, UsesJobs, UsesMigrations, UsesModifications, UsesRuleMigrations, UsesSuspensions, UsesTransfers
+{
+    let core: Core<Self>
+
     func createBatchOperation(_ command: Command.CreateBatchOperation) throws -> Answer {
         switch command.kind {
         case .migrate:
@@ -30,7 +36,7 @@ extension Execution {
             keptUntil: now + environment.limits.batchItemsDelay
         )
         try addBatchOperation(operation, command)
-        try noteAuthor(ofBatch: key, command.kind)
+        try authorization.noteAuthor(ofBatch: key, command.kind)
         return .made(key: key, tenantID: defaultTenantID)
     }
 
@@ -140,7 +146,7 @@ extension Execution {
 
     func setBatchOperation(_ key: Key, to next: BatchOperationState) throws {
         try emit(BatchOperationChanged(key: key, state: next, time: now))
-        if next == .active, !isPart(key) { try continueRuleMigration(key) }
+        if next == .active, !isPart(key) { try ruleMigrations.continueRuleMigration(key) }
         // Other groups may have done the rest meanwhile. A cancelled operation ends in a separate step.
         if next != .canceling { try endBatchOperationIfDone(key) }
     }
@@ -176,8 +182,10 @@ extension Execution {
             let operation = try state.batchOperation(row.operationKey), operation.state == .active
         else { return }
         transaction.payer = .batch(operation.key)
-        transaction.access = try author(ofBatch: operation.key)?.access
-        if let migration = try state.ruleMigration(operation.key) { return try act(on: row, by: migration) }
+        transaction.access = try authorization.author(ofBatch: operation.key)?.access
+        if let migration = try state.ruleMigration(operation.key) {
+            return try ruleMigrations.act(on: row, by: migration)
+        }
         try change(row.item.key, by: change(of: operation))
         try end(row, errorMessage: nil)
     }
@@ -195,29 +203,33 @@ extension Execution {
 
     /// Applies an operation to one of its items.
     func change(_ item: Key, by operation: Command.CreateBatchOperation) throws {
-        try authorize(operation, item: item)
+        try authorization.authorize(operation, item: item)
         switch operation.kind {
-        case .cancel: _ = try cancelInstance(item)
+        case .cancel: _ = try instances.cancelInstance(item)
         case .resolveIncident: try resolveIncidentWithRetry(item)
         case .migrate:
-            _ = try migrate(
+            _ = try migrations.migrate(
                 Command.MigrateInstance(
                     key: item,
                     definitionKey: operation.definitionKey ?? Key(0),
                     mappings: operation.mappings
                 )
             )
-        case .modify: _ = try modify(modification(of: item, by: operation.mappings))
-        case .delete: _ = try deleteInstance(item)
+        case .modify: _ = try modifications.modify(modification(of: item, by: operation.mappings))
+        case .delete: _ = try instances.deleteInstance(item)
         case .suspend:
             let options = operation.suspension
             // Its caller may have been an earlier item.
             if options.includesCalled, try state.processInstance(item)?.suspendedAt != nil { return }
-            _ = try suspend(item, includesCalled: options.includesCalled, keepsSignals: options.keepsSignals)
+            _ = try suspensions.suspend(
+                item,
+                includesCalled: options.includesCalled,
+                keepsSignals: options.keepsSignals
+            )
         case .resume:
             // It may have been resumed with its caller.
             let record = try state.processInstance(item)
-            if record?.state != .active || record?.suspendedAt != nil { _ = try resume(item) }
+            if record?.state != .active || record?.suspendedAt != nil { _ = try suspensions.resume(item) }
         }
     }
 
@@ -233,16 +245,16 @@ extension Execution {
     /// Adds a retry first, since operators cannot do that by hand for many jobs.
     private func resolveIncidentWithRetry(_ key: Key) throws {
         if let jobKey = try state.incident(key)?.jobKey, let job = try state.job(jobKey), job.retries <= 0 {
-            _ = try updateJob(jobKey, Command.JobChange(retries: 1), lease: nil)
+            _ = try jobs.updateJob(jobKey, Command.JobChange(retries: 1), lease: nil)
         }
-        _ = try resolveIncident(key)
+        _ = try incidentResolution.resolveIncident(key)
     }
 
     func failBatchItem(_ key: Key, reason: String) throws {
         guard let row = try state.batchItem(key), row.state == .active else { return }
         if let migration = try state.ruleMigration(row.operationKey) {
             let verdict = MigrationVerdict(key: row.item.key, outcome: .inconsistent, message: reason)
-            return try end(row, as: verdict, of: migration)
+            return try ruleMigrations.end(row, as: verdict, of: migration)
         }
         try end(row, errorMessage: String(reason.prefix(environment.limits.batchErrorLength)))
     }
@@ -285,7 +297,7 @@ extension Execution {
         if count > 0 { try emit(BatchItemsDropped(operationKey: key, count: Int32(count), removesRows: true)) }
         guard count < limit else { return }
         if try state.batchPlan(key) != nil { try emit(BatchPlanRemoved(key)) }
-        if try author(ofBatch: key) != nil { try emit(BatchAuthorRemoved(key)) }
+        if try authorization.author(ofBatch: key) != nil { try emit(BatchAuthorRemoved(key)) }
         if try state.ruleMigration(key) != nil { try emit(RuleMigrationRemoved(key)) }
         try emit(BatchOperationRemoved(key))
         if !isPart(key) { try tellParts(.removal(key)) }

@@ -22,7 +22,7 @@ package enum BatchTransfer: Hashable, Sendable {
     case counts(Key, MigrationCounts)
 }
 
-extension Execution {
+extension BatchOperations {
     /// A running part reports after this many items.
     private static var itemsPerReport: Int32 { 100 }
 
@@ -36,22 +36,24 @@ extension Execution {
     /// - Returns: the remaining items.
     func handOutBatchItems(_ items: [BatchItem], of operation: BatchOperationRecord) throws -> [BatchItem] {
         let others = try otherGroups()
-        let (author, migration) = (try author(ofBatch: operation.key), try state.ruleMigration(operation.key))
+        let (author, migration) = (
+            try authorization.author(ofBatch: operation.key), try state.ruleMigration(operation.key)
+        )
         for target in others {
             let theirs = items.filter { $0.key.group == target }
             guard !theirs.isEmpty else { continue }
             try emit(BatchCountsChanged(key: operation.key, items: Int32(theirs.count)))
             if author != nil || migration != nil {
-                try tell(target, .batch(.details(operation.key, author, migration)))
+                try transfers.tell(target, .batch(.details(operation.key, author, migration)))
             }
-            try tell(target, .batch(.items(theirs, of: operation.key, try change(of: operation))))
+            try transfers.tell(target, .batch(.items(theirs, of: operation.key, try change(of: operation))))
         }
         return items.filter { item in !others.contains { $0 == item.key.group } }
     }
 
     /// Sends to all groups, since there is no record of which have a part.
     func tellParts(_ content: BatchTransfer) throws {
-        for target in try otherGroups() { try tell(target, .batch(content)) }
+        for target in try otherGroups() { try transfers.tell(target, .batch(content)) }
     }
 
     private func otherGroups() throws -> [GroupID] { try state.instanceGroups().filter { $0 != group } }
@@ -65,9 +67,9 @@ extension Execution {
         guard count > 0, isUrgent || count >= min(Self.itemsPerReport, part.itemCount) || part.state != .active else {
             return
         }
-        try reportCounts(of: part.key)
+        try ruleMigrations.reportCounts(of: part.key)
         try emit(BatchCountsChanged(key: part.key, items: -count, completed: -completed, failed: -failed))
-        try tell(EngineGroups.instances, .batch(.progress(part.key, completed: completed, failed: failed)))
+        try transfers.tell(EngineGroups.instances, .batch(.progress(part.key, completed: completed, failed: failed)))
     }
 
     // MARK: Receiving
@@ -95,9 +97,9 @@ extension Execution {
             guard try state.batchOperation(key) == nil else { return }
             if let author { try emit(BatchAuthorNoted(author)) }
             if let migration { try emit(RuleMigrationAdded(migration)) }
-        case .turn(let key, let turn): try take(turn, of: key)
-        case .turnEnded(let key, let isDone): try turnEnded(of: key, isDone: isDone)
-        case .counts(let key, let counts): try add(counts, to: key)
+        case .turn(let key, let turn): try ruleMigrations.take(turn, of: key)
+        case .turnEnded(let key, let isDone): try ruleMigrations.turnEnded(of: key, isDone: isDone)
+        case .counts(let key, let counts): try ruleMigrations.add(counts, to: key)
         }
     }
 }

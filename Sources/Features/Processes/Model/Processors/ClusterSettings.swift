@@ -1,13 +1,17 @@
 import Identifiers
 import Records
 
+/// Changes settings that all groups share.
+///
 /// Cluster variables, global task listeners and the engine's options (`docs/internals/engine.md`).
-extension Execution {
+struct SharedSettings: EnginePart, EmitsEvents, UsesTransaction, UsesTransfers {
+    let core: Core<Self>
+
     /// - Returns: nil, because the answer comes when all groups of instances have the change.
     func changeSetting(_ command: Command.ChangeSetting, request: RequestID) throws -> Answer? {
         let event = SettingChanged(try checked(command), isRemoved: command.action == .delete)
         try emit(event)
-        transaction.receipt = .transfer(try tellAllGroups(awaitedBy: request) { _ in .setting(event) })
+        transaction.receipt = .transfer(try transfers.tellAllGroups(awaitedBy: request) { _ in .setting(event) })
         return nil
     }
 

@@ -1,7 +1,7 @@
 import Identifiers
 import Records
 
-extension Execution {
+extension Deployments {
     /// Deletes a definition or other resource; version numbers are not reused. A single group of instances decides this
     /// itself, since it sees all running instances. With several, group 0 decides, and an instance that started at the
     /// last moment runs to completion. The response waits for all groups, so that no later creation finds the
@@ -23,7 +23,7 @@ extension Execution {
         try withdraw(key, at: now)
         let deletion = Transfer.deletion(key, at: now)
         guard group != EngineGroups.cluster else {
-            transaction.receipt = .transfer(try tellAllGroups(awaitedBy: request) { _ in deletion })
+            transaction.receipt = .transfer(try transfers.tellAllGroups(awaitedBy: request) { _ in deletion })
             return nil
         }
         transaction.receipt = .done
@@ -53,9 +53,9 @@ extension Execution {
         try emit(DefinitionDeleted(key: key, time: time))
         guard wasLatest else { return }
         if let earlier = try latest() {
-            try openStartTriggers(of: earlier, replacing: definition)
+            try startTriggers.openStartTriggers(of: earlier, replacing: definition)
         } else {
-            try closeStartTriggers(of: key)
+            try startTriggers.closeStartTriggers(of: key)
         }
     }
 }

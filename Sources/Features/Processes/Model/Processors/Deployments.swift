@@ -2,7 +2,10 @@ import BPMNModel
 import Identifiers
 import Records
 
-extension Execution {
+/// Deploys and deletes definitions and other resources.
+struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, UsesStartTriggers, UsesTransfers {
+    let core: Core<Self>
+
     /// Deploys resources in the cluster group and sends the definitions to the groups of instances. The answer comes
     /// when they have them.
     func deploy(_ resources: [DeploymentResource], tenantID: String, request: RequestID) throws -> Answer? {
@@ -47,10 +50,10 @@ extension Execution {
                 resourceKey: resourceKey,
                 deployedAt: now
             )
-            definition.hasStartForm = try hasStartForm(entry.model, tenantID: tenantID)
-            try checkTypes(of: entry.model, tenantID: tenantID)
+            definition.hasStartForm = try dataTypes.hasStartForm(entry.model, tenantID: tenantID)
+            try dataTypes.checkTypes(of: entry.model, tenantID: tenantID)
             trapIfWanted("deploy:", definition)
-            try checkStartEvents(CompiledProcess(definition: definition, model: entry.model))
+            try startTriggers.checkStartEvents(CompiledProcess(definition: definition, model: entry.model))
             try emit(DefinitionAdded(definition))
             definitions.append(definition)
             deployed.append(self.deployed(definition))
@@ -84,7 +87,7 @@ extension Execution {
                     isUnchanged = try state.resource(latest.resourceKey)?.content == resource.content
                 }
                 // The forms of a definition from an early release stay ignored, so it takes a new version to use them.
-                let hasSameForms = try hasStartForm(model, tenantID: tenantID) == latest?.hasStartForm
+                let hasSameForms = try dataTypes.hasStartForm(model, tenantID: tenantID) == latest?.hasStartForm
                 models.append(
                     DeployedModel(
                         resource: index,
@@ -146,7 +149,7 @@ extension Execution {
                     tenantID: definition.tenantID
                 )
                 try liftQuarantines(endingWith: QuarantineText.newVersion(definition.processID))
-                try openStartTriggers(of: definition, replacing: earlier)
+                try startTriggers.openStartTriggers(of: definition, replacing: earlier)
             }
             return .deployed(deployment)
         }
@@ -182,77 +185,21 @@ extension Execution {
         )
     }
 
-    /// Applies a transfer from another group. A duplicate is only acknowledged.
-    func receive(_ transfer: Transfer, sourceGroup: GroupID, sequence: Int64) throws {
-        let last = try state.lastSequence(receivedFrom: sourceGroup)
-        if sequence > last {
-            // An earlier transfer is missing. Both will be resent, in order.
-            guard transfer.comes(after: last, as: sequence) else { return }
-            // This group reaches a feature level a little after the sender. The transfer is sent again.
-            guard transfer.neededLevel <= transaction.featureLevel else { return }
-            switch transfer {
-            case .definitions(let definitions, let resources):
-                // A new version of a file that is here already brings no second copy.
-                for resource in resources where try state.resource(resource.key) == nil {
-                    try emit(ResourceAdded(resource))
-                }
-                try takeOver(definitions, isCareful: try quarantinedTransfer(sequence, from: sourceGroup, definitions))
-            case .files(let files, let resources):
-                for resource in resources { try emit(ResourceAdded(resource)) }
-                for file in files { try add(file) }
-            case .deletion(let key, let time):
-                try withdraw(key, at: time)
-                // A group may have been added while this was in transit.
-                if group == EngineGroups.cluster, try state.instanceGroups().count > 1 {
-                    try tellAllGroups { _ in transfer }
-                }
-            case .groups(let counts, _): try takeOver(counts)
-            case .setting(let change): try emit(change)
-            case .slots(let content):
-                let mayAct = !isPutAside(sequence, from: sourceGroup)
-                guard try takeOver(content, from: sourceGroup, mayAct: mayAct) else { return }
-            case .message(let message):
-                try takeMessage(message, from: sourceGroup, mayTake: !isPutAside(sequence, from: sourceGroup))
-            case .messageTaken(let delivery, let taker, let ended):
-                try messageTaken(delivery, by: taker, ended: ended, mayOffer: !isPutAside(sequence, from: sourceGroup))
-            case .batch(let content): try takeOver(content)
-            case .signal(let signal):
-                if !isPutAside(sequence, from: sourceGroup) { try takeOver(signal, from: sourceGroup) }
-            case .report(let report):
-                if !isPutAside(sequence, from: sourceGroup) {
-                    try environment.observer?.received(report, in: transaction)
-                }
-            case .cancellation(let instance):
-                if !isPutAside(sequence, from: sourceGroup) { try terminate(instance) }
-            case .quarantinedStart(let definition, let eventID):
-                try quarantineStart(at: eventID, of: definition, startedIn: sourceGroup)
-            }
-            try emit(TransferReceived(sourceGroup: sourceGroup, sequence: sequence))
-        }
-        release(.forward(.acknowledge(targetGroup: group, sequence: sequence), to: sourceGroup))
-    }
-
-    /// Whether a transfer crashed the server when it was applied.
-    private func isPutAside(_ sequence: Int64, from group: GroupID) -> Bool {
-        quarantine(under: QuarantineSubject.text(ofTransfer: sequence, from: group)) != nil
-    }
-
     /// Adds definitions that come from another group.
-    ///
-    /// - Parameter isCareful: whether nothing of them may be evaluated.
-    private func takeOver(_ definitions: [DefinitionRecord], isCareful: Bool) throws {
+    func takeOver(_ definitions: [DefinitionRecord], from source: GroupID, sequence: Int64) throws {
+        let isQuarantined = try quarantinedTransfer(sequence, from: source, definitions)
         for definition in definitions {
             let earlier = try state.latestDefinition(processID: definition.processID, tenantID: definition.tenantID)
             try emit(DefinitionAdded(definition))
             // A group that is added gets the deleted ones, too.
             if definition.deletedAt != nil { continue }
-            if isCareful {
-                if let earlier { try closeStartTriggers(of: earlier.key) }
+            if isQuarantined {
+                if let earlier { try startTriggers.closeStartTriggers(of: earlier.key) }
                 continue
             }
             trapIfWanted("receive:", definition)
             try liftQuarantines(endingWith: QuarantineText.newVersion(definition.processID))
-            try openStartTriggers(of: definition, replacing: earlier)
+            try startTriggers.openStartTriggers(of: definition, replacing: earlier)
         }
     }
 
@@ -278,48 +225,6 @@ extension Execution {
             })
         else { return }
         fatalError("process '\(definition.processID)' is set to trap the server")
-    }
-
-    /// The target has acknowledged a transfer. The request that caused it gets its response once all targets have.
-    func acknowledged(targetGroup: GroupID, sequence: Int64) throws {
-        guard let record = try state.outboxRecord(targetGroup: targetGroup, sequence: sequence) else { return }
-        try emit(TransferAcknowledged(targetGroup: targetGroup, sequence: sequence))
-        let retransmission = try transaction.runtime(Engine.self).retransmission
-        for command in try retransmission.resume(after: sequence, to: targetGroup, from: group, in: state) {
-            release(.forward(command, to: targetGroup))
-        }
-        for (command, target) in try retransmission.continueWave(after: targetGroup, from: group, in: state) {
-            release(.forward(command, to: target))
-        }
-        if try state.isAwaited(record) { try answerUnlessOnItsWay(record) }
-    }
-
-    /// Stops waiting for a group that has no leader. Its transfers stay in the outbox (`docs/internals/groups.md`).
-    func passOver(_ target: GroupID, through sequence: Int64) throws {
-        guard group == EngineGroups.cluster else { return }
-        let awaited = try state.outbox(targetGroup: target, limit: .max)
-            .filter { try $0.sequence <= sequence && state.isAwaited($0) }
-        guard let last = awaited.last else { return }
-        try emit(GroupPassedOver(targetGroup: target, sequence: last.sequence))
-        for record in awaited { try answerUnlessOnItsWay(record) }
-    }
-
-    private func answerUnlessOnItsWay(_ record: OutboxRecord) throws {
-        guard let request = record.awaitingRequest, try !isOnItsWay(record.sequence) else { return }
-        release(.answer(request, record.deployment.map { .deployed($0) } ?? .done))
-    }
-
-    /// Whether some group of instances has neither acknowledged this transfer nor been skipped.
-    func isOnItsWay(_ sequence: Int64) throws -> Bool {
-        guard group == EngineGroups.cluster else { return false }
-        // The last group is reached last, so most acknowledgements need not scan all groups.
-        let newest = try state.rows(OutboxRecord.self).scan(isReversed: true, limit: 4)
-        if try newest.contains(where: { try $0.sequence == sequence && state.isAwaited($0) }) { return true }
-        return try state.instanceGroups().contains { target in
-            // A new group's transfer with the same sequence is unrelated, and no request waits for it.
-            guard let record = try state.outboxRecord(targetGroup: target, sequence: sequence) else { return false }
-            return try state.isAwaited(record)
-        }
     }
 }
 

@@ -1,18 +1,23 @@
 import BPMNModel
 
-extension Execution {
+/// Resolves an incident and repeats what failed.
+struct IncidentResolution: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesQuarantines, UsesServiceNodes,
+    UsesSuspensions, UsesUserTasks
+{
+    let core: Core<Self>
+
     /// Resolves an incident and reruns the step that failed.
     func resolveIncident(_ key: Key) throws -> Answer {
         guard let incident = try state.incident(key), !incident.isResolved else {
             throw Rejection(.notFound, "No active incident with key \(key) exists. It may have been resolved")
         }
-        if let subject = try quarantine(of: incident) {
+        if let subject = try quarantines.quarantine(of: incident) {
             try emit(QuarantineLifted(subject: subject))
             try emit(IncidentResolved(key: key, elementInstance: incident.elementInstanceKey))
             return .done
         }
         let active = try located(incident.elementInstanceKey)
-        try checkIsRunning(active.instance)
+        try suspensions.checkIsRunning(active.instance)
         if let jobKey = incident.jobKey, var job = try state.job(jobKey) {
             guard job.retries > 0 else {
                 throw Rejection(
@@ -28,7 +33,7 @@ extension Execution {
             return .done
         }
         try emit(IncidentResolved(key: key, elementInstance: active.key))
-        if try asksTaskListenersAgain(active) || retryService(at: active) { return .done }
+        if try userTasks.asksTaskListenersAgain(active) || serviceNodes.retryService(at: active) { return .done }
         switch active.record.state {
         case .activating: enqueue(.activate(active.key))
         case .completing: enqueue(.complete(active.key))
@@ -47,7 +52,7 @@ extension Execution {
     private func rethrow(_ incident: IncidentRecord, at active: ActiveElement) throws {
         guard incident.type == .unhandledError else { return }
         if case .error(let definition)? = active.element.event,
-            try ErrorEvent(definition: definition).isCaughtNow(active, in: self)
+            try ErrorEvent(definition: definition).isCaughtNow(active, in: execution)
         {
             return
         }

@@ -1,7 +1,7 @@
 import Identifiers
 import Records
 
-extension Execution {
+extension Instances {
     /// Makes members delete an ended instance from history (camunda8.md, section 2.17). It may have left the state
     /// already; the caller has found it in history.
     func deleteInstance(_ key: Key) throws -> Answer {

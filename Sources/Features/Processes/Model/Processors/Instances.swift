@@ -1,18 +1,26 @@
 import BPMNModel
 import Records
 
-extension Execution {
+/// Creates, cancels and deletes process instances, and sets their variables for clients.
+struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDataTypes, UsesInstanceAuthorization,
+    UsesLifecycle, UsesMappings, UsesModifications, UsesPlacements, UsesRegions, UsesRuntimeInstructions,
+    UsesServiceNodes, UsesSlots, UsesSuspensions, UsesTriggers, UsesUserTasks, UsesVariables
+{
+    let core: Core<Self>
+
     /// Creates an instance as a client asked.
     func process(_ command: Command.CreateInstance, request: RequestID) throws -> Answer? {
         let definition = try wantedDefinition(command.definition, tenantID: command.tenantID)
         let process = try process(definition.key)
-        let placements = try command.startElementIDs.map { Placement(element: try placeable($0, of: process)) }
+        let placements = try command.startElementIDs.map {
+            Placement(element: try self.placements.placeable($0, of: process))
+        }
         let starts = placements.isEmpty ? [try startEvent(of: process)] : []
-        try checkNames(command.variables)
+        try self.variables.checkNames(command.variables)
         if let businessID = command.businessID { try checkIsFree(businessID, for: definition) }
         let variables: VariableDocument
         do {
-            variables = try withInputs(command.variables, of: process)
+            variables = try mappings.withInputs(command.variables, of: process)
         } catch let failure as StepFailure {
             throw Rejection(.invalidArgument, failure.message)
         }
@@ -36,18 +44,22 @@ extension Execution {
             starts: starts
         )
         // A schedule may start its run within the command of anybody. Whoever saves or runs it is checked before.
-        if transaction.access != nil, transaction.request == request { try authorize(command, of: try instance(key)) }
-        if !command.lastElementIDs.isEmpty { try terminate(try instance(key), after: command.lastElementIDs) }
+        if transaction.access != nil, transaction.request == request {
+            try authorization.authorize(command, of: try instance(key))
+        }
+        if !command.lastElementIDs.isEmpty {
+            try runtimeInstructions.terminate(try instance(key), after: command.lastElementIDs)
+        }
         if !placements.isEmpty {
-            var elements = try activeElements(of: key)
-            for placement in placements { try place(placement, in: try instance(key), &elements) }
+            var elements = try self.placements.activeElements(of: key)
+            for placement in placements { try self.placements.place(placement, in: try instance(key), &elements) }
         }
         guard command.awaitedResult == nil else {
             transaction.receipt = .instance(key, definition: definition.key)
             transaction.awaitedInstance = key
             return nil
         }
-        return .instanceCreated(created(try instance(key), variables: nil))
+        return .instanceCreated(lifecycle.created(try instance(key), variables: nil))
     }
 
     /// Where business ids are unique, no root instance of any version of the process may be running with this one.
@@ -60,32 +72,14 @@ extension Execution {
             guard other.tenantID == tenantID else { return false }
             return try state.definition(other.definitionKey)?.processID.hasSameBytes(as: processID) ?? false
         }
-        let holder = try here?.key ?? remoteHolder(.businessID, businessID, processID: processID, tenantID: tenantID)
+        let holder =
+            try here?.key ?? slots.remoteHolder(.businessID, businessID, processID: processID, tenantID: tenantID)
         guard let holder else { return }
         throw Rejection(
             .alreadyExists,
             "The business id '\(businessID)' is in use by the running instance \(holder) of process "
                 + "'\(processID)'"
         )
-    }
-
-    func checkNames(_ document: VariableDocument) throws {
-        let limit = environment.limits.variableNameBytes
-        var names = Set<[UInt8]>(minimumCapacity: document.entries.count)
-        for entry in document.entries {
-            guard !entry.name.isEmpty, entry.name.utf8.count <= limit else {
-                throw Rejection(
-                    .invalidArgument,
-                    "Expected variable names of 1 to \(limit) bytes, but got one of \(entry.name.utf8.count) bytes"
-                )
-            }
-            guard names.insert(Array(entry.name.utf8)).inserted else {
-                throw Rejection(
-                    .invalidArgument,
-                    "Expected each variable once, but got '\(entry.name.prefix(100))' more than once"
-                )
-            }
-        }
     }
 
     func wantedDefinition(_ reference: DefinitionReference, tenantID: String) throws -> DefinitionRecord {
@@ -137,8 +131,8 @@ extension Execution {
         starts: [Int]
     ) throws {
         let root = try beginInstance(record, process: process, flows: starts.count)
-        try createAll(variables, scope: record.key, instance: record.key)
-        if root.record.state == .activating { try activate(root) }
+        try self.variables.createAll(variables, scope: record.key, instance: record.key)
+        if root.record.state == .activating { try lifecycle.activate(root) }
         for start in starts { enqueue(.enter(element: Int32(start), flow: nil, scope: record.key)) }
     }
 
@@ -151,7 +145,7 @@ extension Execution {
     ) throws -> ActiveElement {
         try layOut(process)
         try emit(InstanceCreated(record))
-        try takeLocks(of: record)
+        try slots.takeLocks(of: record)
         let isListenedTo = process.model.elements[0].listeners.contains { $0.event == .start }
         let root = ElementInstanceRecord(
             key: record.key,
@@ -198,11 +192,13 @@ extension Execution {
         let element = process.model.elements[start]
         if let message, element.waitsForAll {
             let root = try beginInstance(record, process: process, flows: 0)
-            try awaitOtherMessages(at: start, in: root, after: message)
-            if root.record.state == .activating { try activate(root) }
+            try triggers.awaitOtherMessages(at: start, in: root, after: message)
+            if root.record.state == .activating { try lifecycle.activate(root) }
             return key
         }
-        guard try element.kind != .startEvent || !element.outputMappings.isEmpty || !fits(first: variables, in: process)
+        guard
+            try element.kind != .startEvent || !element.outputMappings.isEmpty
+                || !dataTypes.fits(first: variables, in: process)
         else {
             try createInstance(record, process: process, variables: variables, starts: [start])
             return key
@@ -210,16 +206,21 @@ extension Execution {
         let root = try beginInstance(record, process: process, flows: 0)
         let gateway = process.model.instantiatingGateway(before: start)
         if let gateway { try pass(gateway, to: start, in: root) }
-        let event = newElement(start, scope: key, instance: root.instance, consumedFlows: gateway == nil ? 0 : 1)
-        try complete(event, result: variables)
-        if root.record.state == .activating { try activate(root) }
+        let event = lifecycle.newElement(
+            start,
+            scope: key,
+            instance: root.instance,
+            consumedFlows: gateway == nil ? 0 : 1
+        )
+        try lifecycle.complete(event, result: variables)
+        if root.record.state == .activating { try lifecycle.activate(root) }
         return key
     }
 
     /// Leaves an event-based gateway that has begun an instance: by the flow to what has happened, and to all others if
     /// they are waited for as well.
     private func pass(_ gateway: Int, to event: Int, in root: ActiveElement) throws {
-        var active = newElement(gateway, scope: root.key, instance: root.instance, consumedFlows: 0)
+        var active = lifecycle.newElement(gateway, scope: root.key, instance: root.instance, consumedFlows: 0)
         let flows = active.element.outgoing.filter {
             active.element.instantiation == .allEvents || active.model.flows[$0].target == event
         }
@@ -243,13 +244,13 @@ extension Execution {
                     + "cancel instance \(record.rootInstanceKey) instead"
             )
         }
-        try terminate(key)
+        try lifecycle.terminate(key)
         return .done
     }
 
     /// Gives a running root instance its business id, once.
     func assignBusinessID(_ businessID: String, to key: Key) throws -> Answer {
-        let record = try changeable(key).record
+        let record = try modifications.changeable(key).record
         if let parent = record.parentInstanceKey {
             throw Rejection(
                 .invalidState,
@@ -268,7 +269,7 @@ extension Execution {
             try emit(BusinessIDAssigned(key: key, businessID: businessID))
             var named = record
             named.businessID = businessID
-            try takeLocks(of: named)
+            try slots.takeLocks(of: named)
             return .done
         }
         if known.hasSameBytes(as: businessID) { return .done }
@@ -286,24 +287,30 @@ extension Execution {
                 "No active element instance with key \(command.scope) exists. It may have ended"
             )
         }
-        try checkNames(command.variables)
+        try variables.checkNames(command.variables)
         // The data of a suspended instance may be repaired, but its user tasks rest.
         let instance = try instance(record.processInstanceKey)
         let restsWithInstance = record.kind == .userTask
-        if restsWithInstance { try checkIsRunning(instance) }
-        try checkTypes(of: command.variables, at: record, isLocal: command.isLocal)
-        if let task = try taskListenedTo(at: record) { return try setVariables(command, of: task, as: request) }
+        if restsWithInstance { try suspensions.checkIsRunning(instance) }
+        try dataTypes.checkTypes(of: command.variables, at: record, isLocal: command.isLocal)
+        if let task = try userTasks.taskListenedTo(at: record) {
+            return try userTasks.setVariables(command, of: task, as: request)
+        }
         try set(command.variables, at: record, isLocal: command.isLocal)
         return .done
     }
 
     /// Sets variables exactly at an element instance, or where they are seen from it.
     func set(_ variables: VariableDocument, at record: ElementInstanceRecord, isLocal: Bool) throws {
-        try checkUnlocked(variables.entries.map(\.name), at: record, isLocal: isLocal)
+        try regions.checkUnlocked(variables.entries.map(\.name), at: record, isLocal: isLocal)
         if isLocal {
-            try setAllLocal(variables, scope: record.key, instance: record.processInstanceKey)
+            try self.variables.setAllLocal(variables, scope: record.key, instance: record.processInstanceKey)
         } else {
-            try propagateAll(variables, chain: try scopeChain(record)[...], instance: record.processInstanceKey)
+            try self.variables.propagateAll(
+                variables,
+                chain: try scopeChain(record)[...],
+                instance: record.processInstanceKey
+            )
         }
     }
 }

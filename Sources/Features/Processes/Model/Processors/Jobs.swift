@@ -2,17 +2,23 @@ import BPMNModel
 import Identifiers
 import Records
 
-extension Execution {
+/// Creates jobs, hands them to workers and takes their outcomes.
+struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, UsesDataTypes, UsesErrors,
+    UsesExecutionListeners, UsesExpressions, UsesIncidents, UsesLifecycle, UsesLinkedResources, UsesServiceData,
+    UsesServiceNodes, UsesSuspensions, UsesTriggers, UsesUserTasks, UsesVariables
+{
+    let core: Core<Self>
+
     /// Hands out jobs, those of the highest priority first, and of these the oldest. What the answer, or the events of
     /// it, have no room for stays activatable.
     func activateJobs(_ command: Command.ActivateJobs) throws -> Answer {
         let limits = environment.limits
         // Each activation is an event with the worker's name and a place in the receipt.
-        let eventBytes = Execution.activationEventBytes + command.worker.utf8.count
+        let eventBytes = Self.activationEventBytes + command.worker.utf8.count
         let most = min(Int(command.limit), limits.jobsPerActivation, max(1, limits.activationEventBytes / eventBytes))
         var jobs: [Answer.ActivatedJob] = []
         var bytesLeft = limits.activationBytes
-        var (seen, page, hasRoom) = (0, Execution.firstJobs, true)
+        var (seen, page, hasRoom) = (0, Self.firstJobs, true)
         while seen < most, hasRoom {
             // Those before are no longer activatable. Of many with long variables only few are looked at.
             let wanted = min(page, most - seen)
@@ -34,7 +40,7 @@ extension Execution {
         let first = try state.activatableJobs(
             type: command.type,
             tenantIDs: command.tenantIDs,
-            limit: Execution.siftedJobs
+            limit: Self.siftedJobs
         )
         var granted: [JobRecord] = []
         for job in first where granted.count < limit {
@@ -67,7 +73,7 @@ extension Execution {
             let record = try state.processInstance(job.processInstanceKey)
         else { throw ExecutionFault("Expected the element instance of job \(job.key), but it is not there") }
         let policy = try self.policy(of: job, in: record)
-        let variables = try self.variables(at: element, under: policy, only: command.fetchVariables)
+        let variables = try jobVariables(at: element, under: policy, only: command.fetchVariables)
         let size = variables.entries.reduce(job.headers.count) { $0 + $1.name.utf8.count + $1.value.count + 8 }
         if size > environment.limits.activationBytes {
             try parkOversized(job, element: element, size: size)
@@ -153,7 +159,7 @@ extension Execution {
         changed.mark = .failed
         changed.updatedAt = now
         try emit(JobChanged(changed))
-        try raise(
+        try incidents.raise(
             StepFailure(
                 type: .messageSizeExceeded,
                 message:
@@ -174,41 +180,41 @@ extension Execution {
                     "Expected no variables from a task listener, but job \(key) got some; correct the task instead"
                 )
             }
-            return try completeTaskListener(.init(key: key, lease: lease))
+            return try userTasks.completeTaskListener(.init(key: key, lease: lease))
         }
-        try checkNames(variables)
+        try self.variables.checkNames(variables)
         let active = try located(job.elementInstanceKey)
-        try checkIsRunning(active.instance)
-        if let answer = try completeService(job, at: active, with: variables) { return answer }
+        try suspensions.checkIsRunning(active.instance)
+        if let answer = try serviceNodes.completeService(job, at: active, with: variables) { return answer }
         try emit(JobEnded(key: key, state: .completed, time: now))
         if job.role.isListener {
-            try listenerAnswered(job.role, at: active, variables: variables)
+            try executionListeners.listenerAnswered(job.role, at: active, variables: variables)
         } else if active.record.kind == .adHocSubProcess {
-            try go(on: active, with: Command.CompleteAdHocJob(key: key, variables: variables))
+            try adHocSubProcesses.go(on: active, with: Command.CompleteAdHocJob(key: key, variables: variables))
         } else {
-            try checkTypes(ofResult: variables, at: active)
-            try complete(active, result: variables)
+            try dataTypes.checkTypes(ofResult: variables, at: active)
+            try lifecycle.complete(active, result: variables)
         }
         return .done
     }
 
     func failJob(_ key: Key, _ failure: Command.FailJob, lease: String?) throws -> Answer {
         var job = try openJob(key, lease: lease)
-        try checkNames(failure.variables)
+        try variables.checkNames(failure.variables)
         let active = try located(job.elementInstanceKey)
-        try checkIsRunning(active.instance)
+        try suspensions.checkIsRunning(active.instance)
         var failure = failure
         if let policy = try policy(of: job, in: active.instance.record) {
             failure = judged(failure, of: job, at: active, by: policy)
             if policy.isOfService {
                 // They would become local variables, which a service may read and write.
                 failure.variables = VariableDocument()
-                if failure.retries <= 0, try failService(job, message: failure.errorMessage, at: active) {
+                if failure.retries <= 0, try serviceNodes.failService(job, message: failure.errorMessage, at: active) {
                     return .done
                 }
             }
             let coded = CodedFailure(failure.errorMessage)
-            if failure.retries <= 0, try isCaught(coded.code, from: active) {
+            if failure.retries <= 0, try errors.isCaught(coded.code, from: active) {
                 let error = Command.ThrowJobError(
                     errorCode: coded.code,
                     errorMessage: coded.text,
@@ -233,12 +239,12 @@ extension Execution {
             job.deadline = nil
         }
         try emit(JobChanged(job))
-        try setAllLocal(failure.variables, scope: active.key, instance: active.instance.key)
+        try variables.setAllLocal(failure.variables, scope: active.key, instance: active.instance.key)
         switch job.state {
         case .failed:
             let message = failure.errorMessage.isEmpty ? "No more retries left." : failure.errorMessage
             let failure = StepFailure(type: job.role.incidentWithoutRetries, message: message)
-            try raise(failure, at: active.record, job: job)
+            try incidents.raise(failure, at: active.record, job: job)
         case .activatable: release(.jobsAvailable(type: job.type, tenantID: job.tenantID))
         case .backingOff, .activated, .errorThrown, .completed, .canceled, .held: break
         }
@@ -254,9 +260,9 @@ extension Execution {
                     + "'\(job.elementID)'; fail it instead"
             )
         }
-        try checkNames(error.variables)
+        try variables.checkNames(error.variables)
         let active = try located(job.elementInstanceKey)
-        try checkIsRunning(active.instance)
+        try suspensions.checkIsRunning(active.instance)
         job.mark = .errorThrown
         job.state = .canceled
         job.errorCode = error.errorCode
@@ -266,9 +272,9 @@ extension Execution {
         job.updatedAt = now
         job.endedAt = now
         // Whether it is caught is known before anything is written: the job's row says which.
-        if try isCaught(error.errorCode, from: active) {
+        if try errors.isCaught(error.errorCode, from: active) {
             try emit(JobChanged(job))
-            _ = try throwError(
+            _ = try errors.throwError(
                 code: error.errorCode,
                 message: job.errorMessage ?? "",
                 variables: error.variables,
@@ -281,7 +287,7 @@ extension Execution {
         job.endedAt = nil
         try emit(JobChanged(job))
         let text = error.errorMessage.isEmpty ? "" : " (\(error.errorMessage.prefix(1_000)))"
-        try raise(
+        try incidents.raise(
             StepFailure(
                 type: .unhandledError,
                 message: "Expected an event that catches the error with code '\(error.errorCode)'\(text), "
@@ -297,7 +303,7 @@ extension Execution {
         guard var job = try state.job(key), job.state != .completed, job.state != .canceled else {
             throw Rejection(.notFound, "No job with key \(key) exists. Its instance may have ended")
         }
-        try checkIsRunning(job.processInstanceKey)
+        try suspensions.checkIsRunning(job.processInstanceKey)
         try checkLease(lease, of: job)
         if let retries = change.retries {
             guard retries >= 1 else {

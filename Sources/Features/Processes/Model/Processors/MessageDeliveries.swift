@@ -1,17 +1,14 @@
 import Identifiers
 import Records
 
+/// Correlates messages with subscriptions in other groups.
+///
 /// Messages for instances in other groups (`docs/internals/groups.md`). A slot's group buffers its messages and tracks
 /// its subscriptions. Other groups announce their subscriptions to it, and it sends them matching messages.
-extension Execution {
-    /// Sends a transfer to another group, which receives it once and in order.
-    func tell(_ target: GroupID, _ content: Transfer) throws {
-        let sequence = try state.lastSequence(sentTo: target) + 1
-        try emit(TransferQueued(OutboxRecord(targetGroup: target, sequence: sequence, content: content)))
-        // A lost transfer is resent from the outbox.
-        let sent = try content.withVariables(from: state)
-        release(.forward(.receive(sent, sourceGroup: group, sequence: sequence), to: target))
-    }
+struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesMessageCursors, UsesMessages,
+    UsesSlots, UsesTransfers
+{
+    let core: Core<Self>
 
     // MARK: In the instance's group
 
@@ -21,10 +18,10 @@ extension Execution {
     /// - Returns: whether another group serves the slot.
     @discardableResult
     func announce(_ subscription: SubscriptionRecord, isNew: Bool) throws -> Bool {
-        guard try hasSlots() else { return false }
+        guard try slots.hasSlots() else { return false }
         let change = SlotChange.waits(RemoteSubscriptionRecord(subscription), isNew: isNew)
-        if try sendToSlot(change) { return true }
-        try mirror(change, row: (subscription.key, .copyingSubscriptions))
+        if try slots.sendToSlot(change) { return true }
+        try slots.mirror(change, row: (subscription.key, .copyingSubscriptions))
         return false
     }
 
@@ -33,10 +30,10 @@ extension Execution {
     /// - Parameter mayTake: false for one that crashed the server when it was taken.
     func takeMessage(_ sent: MessageTransfer, from keeper: GroupID, mayTake: Bool) throws {
         let known = try state.subscription(sent.subscriptionKey)
-        guard mayTake, let subscription = known, try isRunnable(subscription.processInstanceKey) else {
+        guard mayTake, let subscription = known, try messages.isRunnable(subscription.processInstanceKey) else {
             // It subscribes again when it is resumed, and must not be sent a newer message before that.
-            if let known, try isSuspended(known) { try known.hasEnded(in: self) }
-            return try tell(keeper, .messageTaken(sent.deliveryKey, by: nil, ended: nil))
+            if let known, try isSuspended(known) { try known.hasEnded(in: execution) }
+            return try transfers.tell(keeper, .messageTaken(sent.deliveryKey, by: nil, ended: nil))
         }
         let message = MessageRecord(
             key: sent.messageKey,
@@ -46,12 +43,12 @@ extension Execution {
             tenantID: subscription.tenantID
         )
         // One transfer reports both, unless the subscription's other changes go to a different group.
-        let endsByAnswer = try subscription.isInterrupting && elsewhere(message.slot)?.group == keeper
-        try trigger(subscription, with: message, tellsSlot: !endsByAnswer)
+        let endsByAnswer = try subscription.isInterrupting && slots.elsewhere(message.slot)?.group == keeper
+        try messages.trigger(subscription, with: message, tellsSlot: !endsByAnswer)
         let ended: Key? = endsByAnswer ? subscription.key : nil
         let answer = Transfer.messageTaken(sent.deliveryKey, by: subscription.processInstanceKey, ended: ended)
         // The reply releases the next message, so the slot must know by then whether the instance has subscribed again.
-        closingTransfers.append((target: keeper, content: answer))
+        tellLast(keeper, answer)
     }
 
     func isSuspended(_ subscription: SubscriptionRecord) throws -> Bool {
@@ -68,7 +65,7 @@ extension Execution {
         var record = waiter
         record.key = newKey()
         try emit(RemoteSubscriptionOpened(record))
-        try mirror(.waits(record, isNew: false), row: (record.key, .copyingRemoteSubscriptions))
+        try slots.mirror(.waits(record, isNew: false), row: (record.key, .copyingRemoteSubscriptions))
         if isNew { try sendKept(to: record) }
     }
 
@@ -81,8 +78,9 @@ extension Execution {
             isInterrupting: true,
             tenantID: record.tenantID
         )
-        guard try !waitsForQueue(wanted), let message = try keptMessages(for: wanted).messages.first else { return }
-        try markTaken(message, by: record.processID)
+        guard try !messages.waitsForQueue(wanted), let message = try messages.keptMessages(for: wanted).messages.first
+        else { return }
+        try messages.markTaken(message, by: record.processID)
         var delivery = MessageDeliveryRecord(message, processID: record.processID)
         delivery.keptAfter = message.key
         try send(delivery, to: record)
@@ -100,12 +98,12 @@ extension Execution {
         var delivery = row
         delivery.remoteSubscriptionKey = subscription.key
         let transfer = MessageTransfer(
-            deliveryKey: try addToQueue(delivery),
+            deliveryKey: try messages.addToQueue(delivery),
             subscriptionKey: subscription.subscriptionKey,
             messageKey: delivery.messageKey,
             variables: VariableDocument()
         )
-        try tell(target, .message(transfer))
+        try transfers.tell(target, .message(transfer))
     }
 
     /// Sends a message to subscriptions in other groups, for each process that has not had it.
@@ -129,9 +127,9 @@ extension Execution {
         for processID in queued {
             guard var row = delivery(to: processID) else { continue }
             row.isHeld = true
-            try addToQueue(row)
+            try messages.addToQueue(row)
         }
-        for subscription in try oldestWaiters(RemoteSubscriptionRecord.self, for: message) {
+        for subscription in try messages.oldestWaiters(RemoteSubscriptionRecord.self, for: message) {
             if let row = delivery(to: subscription.processID) { try send(row, to: subscription) }
         }
         return sent
@@ -144,8 +142,8 @@ extension Execution {
     func messageTaken(_ key: Key, by taker: Key?, ended: Key?, mayOffer: Bool) throws {
         guard let delivery = try state.rows(MessageDeliveryRecord.self).get(key), !delivery.isHeld, delivery.hasMessage
         else { return }
-        try removeFromQueue(delivery)
-        if let ended { try tellSlot(.waitsNoMore(ended, delivery.slot)) }
+        try messages.removeFromQueue(delivery)
+        if let ended { try slots.tellSlot(.waitsNoMore(ended, delivery.slot)) }
         var rest = delivery
         if let taker {
             try answerCorrelation(delivery, with: taker)
@@ -155,21 +153,22 @@ extension Execution {
             try giveUpCorrelation(delivery, answering: .rejected(.nobodyWaits(for: delivery.message)))
             rest = delivery.turn
         }
-        guard try elsewhere(delivery.slot) == nil else { return try returnToSlot(rest) }
-        try takeBack(rest, mayAct: mayOffer)
+        guard try slots.elsewhere(delivery.slot) == nil else { return try returnToSlot(rest) }
+        try messages.takeBack(rest, mayAct: mayOffer)
     }
 
     /// Forwards a row that has left its queue after the slot has left this group.
     func returnToSlot(_ delivery: MessageDeliveryRecord) throws {
         var returned = delivery.fromBeginning
         returned.awaitingRequest = nil
-        if let request = delivery.awaitingRequest, try isAwaited(request), let run = try elsewhere(delivery.slot) {
+        if let request = delivery.awaitingRequest, try isAwaited(request), let run = try slots.elsewhere(delivery.slot)
+        {
             // No instance has received it, so the whole request can be retried in the slot's group.
             try giveUpCorrelation(delivery, answering: .content(Answer.Redirection(to: run.group)))
             if delivery.isHeld { return }
             returned = returned.turn
         }
-        try tellSlot(.returned(returned))
+        try slots.tellSlot(.returned(returned))
     }
 
     /// The outcome of offering a message to the subscriptions of one process.
@@ -182,11 +181,11 @@ extension Execution {
     /// Correlates a message to a local subscription, or else sends it to the next remote one.
     func offerToWaiting(_ delivery: MessageDeliveryRecord) throws -> Offer {
         let message = delivery.message
-        if let instance = try correlateHere(message, to: delivery.processID) {
+        if let instance = try messages.correlateHere(message, to: delivery.processID) {
             try answerCorrelation(delivery, with: instance)
             return .taken
         }
-        let waiting = try oldestWaiters(
+        let waiting = try messages.oldestWaiters(
             RemoteSubscriptionRecord.self,
             for: message,
             ofProcesses: { $0.hasSameBytes(as: delivery.processID) },
@@ -208,14 +207,14 @@ extension Execution {
         case .declined: break
         }
         let message = delivery.message
-        if let instance = try startInstance(of: delivery.processID, with: message) {
+        if let instance = try messages.startInstance(of: delivery.processID, with: message) {
             try answerCorrelation(delivery, with: instance)
             return turn
         }
         if let kept = try state.message(publishedAs: message.key) {
             try emit(MessageReturned(key: kept.key, processID: delivery.processID))
             messageCursors.rewind(to: kept)
-            try mirrorMessage(kept)
+            try slots.mirrorMessage(kept)
             let before = kept.key.predecessor
             turn.keptAfter = min(turn.keptAfter ?? before, before)
         }
@@ -253,7 +252,7 @@ extension Execution {
         let slot = known.receipt.slot
         known.receipt = slot.map { receipt.following($0) } ?? receipt
         try emit(RequestAnswered(known))
-        if let slot { try tellSlot(.receipt(RequestAnswered(known), slot)) }
+        if let slot { try slots.tellSlot(.receipt(RequestAnswered(known), slot)) }
     }
 
     /// Whether a correlation has no result yet. A single server keeps no receipts, because its requests are not retried

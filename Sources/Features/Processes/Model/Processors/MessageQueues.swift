@@ -3,14 +3,14 @@ import Records
 
 /// Only one message per name and correlation key is in transit to a process at a time, so that a returned one is not
 /// overtaken. The order is: the head of the queue, buffered messages, held ones.
-extension Execution {
+extension Messages {
     // MARK: Joining a queue
 
     /// The processes for which a new message has to be held; one may be named twice.
     ///
     /// - Throws: a rejection, for all processes, if the queue of one is full.
     func queuedProcesses(for message: MessageRecord) throws -> [String] {
-        guard try hasSlots() else { return [] }
+        guard try slots.hasSlots() else { return [] }
         let heads = try state.queueHeads(for: message)
         let limit = environment.limits.heldMessages
         for head in heads where try state.heldCount(behind: head) >= limit {
@@ -26,7 +26,7 @@ extension Execution {
 
     /// Whether a subscription must not take a buffered message now. It gets one in its turn.
     func waitsForQueue(_ subscription: SubscriptionRecord) throws -> Bool {
-        guard try hasSlots() else { return false }
+        guard try slots.hasSlots() else { return false }
         let heads = try state.queueHeads(of: MessageDeliveryRecord(turnOf: subscription))
         for head in heads where head.keptAfter != Key(0) { try emit(KeptMessagesWanted(key: head.key)) }
         return !heads.isEmpty
@@ -35,7 +35,7 @@ extension Execution {
     /// A local subscription may have requested buffered messages from the slot's former group, and the request may not
     /// have bounced back yet. A queue is then started, so that those messages precede the one just published.
     func queueBehindKept(_ message: MessageRecord) throws {
-        guard let run = try slotTable()?.run(of: message.slot), run.epoch > 0 else { return }
+        guard let run = try slots.slotTable()?.run(of: message.slot), run.epoch > 0 else { return }
         let waiting = try oldestWaiters(SubscriptionRecord.self, for: message)
         guard !waiting.isEmpty else { return }
         let values: [IndexValue] = [.text(message.name), .text(message.correlationKey), .text(message.tenantID)]
@@ -86,7 +86,7 @@ extension Execution {
         }
         guard mayAct else { return try continueQueue(with: row.turn, isPutOff: true) }
         guard row.hasMessage else { return try continueQueue(with: row) }
-        if let turn = try offerAgain(row) { try continueQueue(with: turn) }
+        if let turn = try messageDeliveries.offerAgain(row) { try continueQueue(with: turn) }
     }
 
     /// Queues a step that delivers the next message, if there may be one. Steps keep an entry small however long the
@@ -115,10 +115,10 @@ extension Execution {
     ///
     /// - Returns: false if the key is not that of a turn.
     func takeTurn(_ key: Key) throws -> Bool {
-        guard try hasSlots(), var turn = try state.rows(MessageDeliveryRecord.self).get(key) else { return false }
+        guard try slots.hasSlots(), var turn = try state.rows(MessageDeliveryRecord.self).get(key) else { return false }
         try removeFromQueue(turn)
-        if try elsewhere(turn.slot) != nil {
-            try returnToSlot(turn)
+        if try slots.elsewhere(turn.slot) != nil {
+            try messageDeliveries.returnToSlot(turn)
         } else if try state.queueHeads(of: turn).contains(where: \.isCopy) {
             try takeBack(turn, mayAct: true)
         } else if try !waitsForQueue(turn.waiter), try !giveOutKept(&turn) {
@@ -137,7 +137,7 @@ extension Execution {
         var delivery = MessageDeliveryRecord(kept, processID: turn.processID)
         delivery.remoteSubscriptionKey = turn.remoteSubscriptionKey
         delivery.keptAfter = kept.key
-        let offer = try offerToWaiting(delivery)
+        let offer = try messageDeliveries.offerToWaiting(delivery)
         guard offer != .declined else {
             turn.keptAfter = kept.key.predecessor
             // A lock may have been released meanwhile.
@@ -160,14 +160,14 @@ extension Execution {
         held.isHeld = false
         held.remoteSubscriptionKey = turn.remoteSubscriptionKey
         held.keptAfter = turn.keptAfter
-        if let next = try offerAgain(held) { try continueQueue(with: next) }
+        if let next = try messageDeliveries.offerAgain(held) { try continueQueue(with: next) }
     }
 
     // MARK: While the slot moves
 
     private func mirrorDelivery(_ row: MessageDeliveryRecord, isThere: Bool) throws {
-        guard try copyingMove(of: row.slot) != nil, let change = row.change(isThere: isThere) else { return }
-        if row.isHeld { try mirror(change, row: (row.key, .copyingDeliveries)) } else { try mirror(change) }
+        guard try slots.copyingMove(of: row.slot) != nil, let change = row.change(isThere: isThere) else { return }
+        if row.isHeld { try slots.mirror(change, row: (row.key, .copyingDeliveries)) } else { try slots.mirror(change) }
     }
 
     /// Adds or removes the copy of a row. Held ones arrive oldest first.

@@ -12,7 +12,7 @@ extension RemoteSubscriptionRecord: MessageWaiter {}
 
 /// Finds the subscriptions for a message and the messages for a subscription, at a cost that does not grow with the
 /// number of either.
-extension Execution {
+extension Messages {
     /// The oldest eligible subscription of each wanted process, oldest first.
     func oldestWaiters<Row: MessageWaiter>(
         _ type: Row.Type,

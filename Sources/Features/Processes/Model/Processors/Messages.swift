@@ -2,11 +2,16 @@ import BPMNModel
 import Identifiers
 import Records
 
-extension Execution {
+/// Publishes, buffers and correlates messages in this group.
+struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBehaviors, UsesInstances,
+    UsesMessageCursors, UsesMessageDeliveries, UsesSlots, UsesTransfers, UsesTriggers, UsesVariables
+{
+    let core: Core<Self>
+
     /// Publishes a message: correlates it once per process to open subscriptions, starts instances, and buffers it for
     /// its time to live (camunda8.md, section 2.6).
     func publish(_ command: Command.PublishMessage) throws -> Answer {
-        try checkNames(command.variables)
+        try variables.checkNames(command.variables)
         if let id = command.messageID, !id.isEmpty {
             let known = try state.bufferedMessage(
                 name: command.name,
@@ -43,7 +48,7 @@ extension Execution {
             try emit(MessageRemoved(message.key))
         } else {
             for processID in reached { try emit(MessageCorrelated(key: message.key, processID: processID)) }
-            try mirrorMessage(message)
+            try slots.mirrorMessage(message)
         }
         return .made(key: message.key, tenantID: message.tenantID)
     }
@@ -52,7 +57,7 @@ extension Execution {
     ///
     /// - Returns: nil if it was sent to another group, which will report the instance.
     func correlate(_ command: Command.CorrelateMessage, for request: RequestID) throws -> Answer? {
-        try checkNames(command.variables)
+        try variables.checkNames(command.variables)
         let message = MessageRecord(
             key: newKey(),
             name: command.name,
@@ -68,7 +73,12 @@ extension Execution {
         let queued = try queuedProcesses(for: message)
         try correlateToWaiting(message, besides: queued, &reached)
         let awaiting: RequestID? = reached.isEmpty ? request : nil
-        let sent = try correlateToOthers(message, besides: reached.map(\.processID), queued: queued, for: awaiting)
+        let sent = try messageDeliveries.correlateToOthers(
+            message,
+            besides: reached.map(\.processID),
+            queued: queued,
+            for: awaiting
+        )
         guard let first = reached.first else {
             if sent.isEmpty { throw Rejection.nobodyWaits(for: message) }
             transaction.receipt = .correlation(message: message.key, processInstance: Receipt.undecided)
@@ -86,7 +96,12 @@ extension Execution {
         try queueBehindKept(message)
         let queued = try queuedProcesses(for: message)
         try correlateToWaiting(message, besides: queued, &reached)
-        let sent = try correlateToOthers(message, besides: reached.map(\.processID), queued: queued, for: nil)
+        let sent = try messageDeliveries.correlateToOthers(
+            message,
+            besides: reached.map(\.processID),
+            queued: queued,
+            for: nil
+        )
         try correlateToStarts(message, besides: sent, &reached)
         return reached.map(\.processID) + sent
     }
@@ -167,11 +182,11 @@ extension Execution {
         let (processID, tenantID) = (subscription.processID, subscription.tenantID)
         if let correlationKey,
             try state.hasActiveInstance(processID: processID, tenantID: tenantID, startCorrelationKey: correlationKey)
-                || remoteHolder(.start, correlationKey, processID: processID, tenantID: tenantID) != nil
+                || slots.remoteHolder(.start, correlationKey, processID: processID, tenantID: tenantID) != nil
         {
             return nil
         }
-        let instance = try createInstance(
+        let instance = try instances.createInstance(
             of: subscription.definitionKey,
             startElementID: subscription.elementID,
             variables: message.variables,
@@ -231,7 +246,7 @@ extension Execution {
     /// Records that a process has consumed a buffered message.
     func markTaken(_ message: MessageRecord, by processID: String) throws {
         try emit(MessageCorrelated(key: message.key, processID: processID))
-        try mirrorMessage(message)
+        try slots.mirrorMessage(message)
         waiveCharge()
     }
 
@@ -246,9 +261,9 @@ extension Execution {
         )
         if subscription.isInterrupting {
             try emit(SubscriptionClosed(subscription.key))
-            if tellsSlot { try subscription.hasEnded(in: self) }
+            if tellsSlot { try subscription.hasEnded(in: execution) }
         }
-        try trigger(
+        try triggers.trigger(
             subscription.elementID,
             host: subscription.elementInstanceKey,
             variables: message.variables,
@@ -261,7 +276,7 @@ extension Execution {
         guard let subscription = try state.subscription(key),
             try !instance(subscription.processInstanceKey).isSuspended
         else { return }
-        if try announce(subscription, isNew: true) || waitsForQueue(subscription) { return }
+        if try messageDeliveries.announce(subscription, isNew: true) || waitsForQueue(subscription) { return }
         let (messages, hasMore) = try keptMessages(for: subscription)
         for message in messages {
             try markTaken(message, by: subscription.processID)

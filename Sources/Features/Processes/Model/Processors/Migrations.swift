@@ -1,11 +1,16 @@
 import BPMNModel
 import Records
 
-extension Execution {
+/// Moves an instance to another definition.
+struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCompensations, UsesModifications,
+    UsesPlacements, UsesRegions, UsesRuntimeInstructions, UsesSlots, UsesTriggers
+{
+    let core: Core<Self>
+
     /// Migrates an instance to another definition. Active elements keep their variables, jobs and incidents, and only
     /// new events are evaluated (camunda8.md, section 2.17).
     func migrate(_ command: Command.MigrateInstance) throws -> Answer {
-        let instance = try changeable(command.key)
+        let instance = try modifications.changeable(command.key)
         let tenantID = instance.record.tenantID
         guard let definition = try state.definition(command.definitionKey), definition.tenantID == tenantID,
             definition.deletedAt == nil
@@ -18,7 +23,7 @@ extension Execution {
         }
         let target = try process(definition.key)
         let plan = try MigrationPlan(command.mappings, from: instance.process, to: target)
-        let elements = try activeElements(of: instance.key)
+        let elements = try placements.activeElements(of: instance.key)
         var faults = MigrationFaults()
         for record in elements.records { try check(record, in: instance, by: plan, &faults) }
         try checkRests(elements, in: instance, &faults)
@@ -40,14 +45,14 @@ extension Execution {
         for record in records {
             try migrateFlows(of: record, from: instance, by: plan)
             try migrate(record, from: instance, by: plan)
-            try migrateCompensations(in: record.key, by: compensations)
+            try self.compensations.migrateCompensations(in: record.key, by: compensations)
         }
-        try migrateInstructions(of: instance, by: plan)
+        try runtimeInstructions.migrateInstructions(of: instance, by: plan)
         let former = instance.process.definition
         if !former.processID.hasSameBytes(as: definition.processID) {
             // It no longer holds the locks of the old process.
-            try takeLocks(of: record)
-            try releaseLocks(of: instance.record)
+            try slots.takeLocks(of: record)
+            try slots.releaseLocks(of: instance.record)
         }
     }
 
@@ -166,7 +171,7 @@ extension Execution {
         guard let place = plan.counterpart(ofElement: index) else { return }
         let element = plan.target.model.elements[place]
         try emit(ElementMigrated(key: record.key, elementID: element.id, name: element.name))
-        try migrateLocks(of: record.key, from: instance.process)
+        try regions.migrateLocks(of: record.key, from: instance.process)
         if var job = try openListener(of: record), !UserTaskChangeRecord.isGlobal(place: job.listener) {
             let place = plan.target[place, as: record.kind]
                 .place(ofListener: Int(job.listener), of: plan.source[index, as: record.kind])
@@ -180,7 +185,7 @@ extension Execution {
         let active = try located(record.key)
         let known = plan.source.awaitedEvents(of: index, as: record.kind)
         for kind in EventBehaviors.waiting where !known.isEmpty {
-            try kind.migrate(active, in: self) { plan.counterpart(of: $0) }
+            try kind.migrate(active, in: execution) { plan.counterpart(of: $0) }
         }
         let kept = Set(known.compactMap { plan.counterpart(ofElement: $0) })
         let added = plan.target.awaitedEvents(of: place, as: record.kind).filter { event in
@@ -194,8 +199,8 @@ extension Execution {
         guard !added.isEmpty else { return }
         let problem: String
         do {
-            let triggers = try prepareTriggers(added, for: active, chain: try scopeChain(active.record))
-            try openTriggers(triggers, for: active)
+            let triggers = try self.triggers.prepareTriggers(added, for: active, chain: try scopeChain(active.record))
+            try self.triggers.openTriggers(triggers, for: active)
             guard expressionSteps > environment.limits.expressionSteps else { return }
             problem = "the expressions of new events take too long"
         } catch let failure as StepFailure {

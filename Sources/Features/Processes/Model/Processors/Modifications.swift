@@ -1,14 +1,17 @@
 import BPMNModel
 import Records
 
-extension Execution {
+/// Activates and terminates elements of a running instance for an operator.
+struct Modifications: EnginePart, UsesLifecycle, UsesPlacements, UsesSuspensions, UsesVariables {
+    let core: Core<Self>
+
     /// Modifies an instance: activations first, then terminations (camunda8.md, section 2.17).
     func modify(_ command: Command.ModifyInstance) throws -> Answer {
         guard !command.activations.isEmpty || !command.moves.isEmpty || !command.terminations.isEmpty else {
             throw Rejection(.invalidArgument, "Expected at least one instruction to modify a process instance by")
         }
         let instance = try changeable(command.key)
-        var elements = try activeElements(of: instance.key)
+        var elements = try self.placements.activeElements(of: instance.key)
         var ended: [ElementInstanceRecord] = []
         var placements: [Placement] = []
         for termination in command.terminations {
@@ -18,14 +21,14 @@ extension Execution {
         for activation in command.activations {
             placements.append(
                 Placement(
-                    element: try placeable(activation.elementID, of: instance.process),
+                    element: try self.placements.placeable(activation.elementID, of: instance.process),
                     variables: activation.variables,
                     ancestor: try activation.ancestorKey.map { try ancestor($0, elements, in: instance) }
                 )
             )
         }
         for move in command.moves {
-            let element = try placeable(move.targetID, of: instance.process)
+            let element = try self.placements.placeable(move.targetID, of: instance.process)
             for source in try selected(move.source, elements, in: instance) {
                 guard source.scopeKey != nil else {
                     throw Rejection(
@@ -48,10 +51,10 @@ extension Execution {
                     + "\(bytes); change fewer element instances at once"
             )
         }
-        for document in placements.flatMap(\.variables) { try checkNames(document.variables) }
+        for document in placements.flatMap(\.variables) { try variables.checkNames(document.variables) }
         let endedKeys = Set(ended.map(\.key))
-        for placement in placements { try place(placement, in: instance, &elements, ended: endedKeys) }
-        for key in try uppermost(ended, elements, in: instance) { try terminate(key) }
+        for placement in placements { try self.placements.place(placement, in: instance, &elements, ended: endedKeys) }
+        for key in try uppermost(ended, elements, in: instance) { try lifecycle.terminate(key) }
         return .done
     }
 
@@ -71,7 +74,7 @@ extension Execution {
             throw Rejection(.notFound, "No active process instance with key \(key) exists. It may have ended")
         }
         let instance = try instance(key)
-        try checkIsRunning(instance)
+        try suspensions.checkIsRunning(instance)
         return instance
     }
 

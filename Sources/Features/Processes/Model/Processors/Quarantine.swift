@@ -1,4 +1,7 @@
-extension Execution {
+/// Quarantines what crashed a node or ran without end, and lifts quarantines.
+struct Quarantines: EnginePart, EmitsEvents, UsesIncidentResolution, UsesIncidents {
+    let core: Core<Self>
+
     /// Keeps a subject from being executed again.
     func quarantine(_ subject: QuarantineSubject, reason: String, mark: ExecutionMark) throws {
         guard try state.quarantine(subject: subject.text) == nil else { return }
@@ -22,10 +25,18 @@ extension Execution {
             try emit(TimerRemoved(key: key, isTriggered: false))
         case .instance(let instance, let elementInstance):
             guard let element = try quarantineElement(elementInstance, instance: instance) else { return }
-            record.incidentKey = try raise(StepFailure(type: .unknown, message: reason), at: element, job: nil)
+            record.incidentKey = try incidents.raise(
+                StepFailure(type: .unknown, message: reason),
+                at: element,
+                job: nil
+            )
         case .tree(let root):
             guard let element = try quarantineElement(root, instance: root) else { return }
-            record.incidentKey = try raise(StepFailure(type: .unknown, message: reason), at: element, job: nil)
+            record.incidentKey = try incidents.raise(
+                StepFailure(type: .unknown, message: reason),
+                at: element,
+                job: nil
+            )
         }
         try emit(Quarantined(record))
     }
@@ -94,7 +105,7 @@ extension Execution {
                     + "'thalweg quarantine list' shows what is quarantined"
             )
         }
-        if let incident = record.incidentKey { return try resolveIncident(incident) }
+        if let incident = record.incidentKey { return try incidentResolution.resolveIncident(incident) }
         if let occasion = record.liftedBy, !Quarantine.isCommand(subject) {
             // The timer is gone, and skipped work is not made up for automatically.
             throw Rejection(

@@ -15,11 +15,11 @@ extension Engine {
         in transaction: Transaction
     ) throws -> Bool {
         let execution = try Execution(transaction)
-        guard try execution.spreadsStarts else { return false }
+        guard try execution.remoteStarts.spreadsStarts else { return false }
         var start = RemoteStart(key: run, creation: creation)
-        let definition = try execution.wantedDefinition(creation.definition, tenantID: creation.tenantID)
+        let definition = try execution.instances.wantedDefinition(creation.definition, tenantID: creation.tenantID)
         start.creation.definition = .key(definition.key)
-        return try execution.send(start)
+        return try execution.remoteStarts.send(start)
     }
 
     /// Checks the model's rules for a caller who has runs started, now or later.
@@ -29,12 +29,12 @@ extension Engine {
         cancels: Bool,
         in transaction: Transaction
     ) throws {
-        try Execution(transaction).authorize(planned: creation, unknown: unknown, cancels: cancels)
+        try Execution(transaction).authorization.authorize(planned: creation, unknown: unknown, cancels: cancels)
     }
 
     /// Has another group cancel one of its instances, unless that has ended by then.
     package static func cancel(_ instance: Key, inGroup group: GroupID, from transaction: Transaction) throws {
-        try Execution(transaction).tell(group, .cancellation(instance))
+        try Execution(transaction).transfers.tell(group, .cancellation(instance))
     }
 
     /// When the newest open incident was raised in a root instance or in one that it has called.
@@ -48,17 +48,21 @@ extension Engine {
     }
 }
 
-extension Execution {
+/// Starts instances in other groups, and reports their end.
+struct RemoteStarts: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, UsesQuarantines, UsesSlots, UsesTransfers
+{
+    let core: Core<Self>
+
     /// Nobody waits for an answer.
     private static let nobody = RequestID.gateway(GatewayID(.local, incarnation: 0), sequence: 0)
 
     // MARK: In the first group
 
-    fileprivate var spreadsStarts: Bool { get throws { try transaction.featureLevel >= 2 && hasSlots() } }
+    fileprivate var spreadsStarts: Bool { get throws { try transaction.featureLevel >= 2 && slots.hasSlots() } }
 
     fileprivate func send(_ start: RemoteStart) throws -> Bool {
         // Other groups have only the definitions that come from group 0.
-        try start.definitionKey.group == EngineGroups.cluster && sendToSlot(.start(start))
+        try start.definitionKey.group == EngineGroups.cluster && slots.sendToSlot(.start(start))
     }
 
     /// Creates an instance at a start event that has fired, here or in another group.
@@ -89,7 +93,7 @@ extension Execution {
     }
 
     private func startHere(_ definition: Key, at eventID: String, variables: VariableDocument, origin: Key?) throws {
-        _ = try createInstance(
+        _ = try instances.createInstance(
             of: definition,
             startElementID: eventID,
             variables: variables,
@@ -101,7 +105,7 @@ extension Execution {
     /// Stops the timer of a start event whose instance has crashed the server in another group.
     func quarantineStart(at eventID: String, of definition: Key, startedIn source: GroupID) throws {
         for timer in try state.startTimers(definitionKey: definition) where timer.elementID.hasSameBytes(as: eventID) {
-            try quarantine(.startTimer(timer.key), reason: Self.crashReason(in: source), mark: .none)
+            try quarantines.quarantine(.startTimer(timer.key), reason: Self.crashReason(in: source), mark: .none)
         }
     }
 
@@ -127,12 +131,15 @@ extension Execution {
             if group == EngineGroups.instances {
                 return try quarantineStart(at: eventID, of: definition, startedIn: group)
             }
-            return try tell(EngineGroups.instances, .quarantinedStart(definition: definition, eventID: eventID))
+            return try transfers.tell(
+                EngineGroups.instances,
+                .quarantinedStart(definition: definition, eventID: eventID)
+            )
         }
         if let reason = mayAct ? start.refusal : Self.crashReason(in: group) {
             return try report(.refused(run: start.key, reason: reason, isQuarantined: !mayAct))
         }
-        guard let created = try process(start.creation, request: Self.nobody)?.createdInstance else {
+        guard let created = try instances.process(start.creation, request: Self.nobody)?.createdInstance else {
             throw ExecutionFault("Expected an instance for run \(start.key), but got another answer")
         }
         // Its steps are still to come, so this precedes the reports on its incidents and its end.
@@ -170,7 +177,9 @@ extension Execution {
 
     /// A start may have come back to the first group with its slot.
     private func report(_ report: RunReport) throws {
-        guard group == EngineGroups.instances else { return try tell(EngineGroups.instances, .report(report)) }
+        guard group == EngineGroups.instances else {
+            return try transfers.tell(EngineGroups.instances, .report(report))
+        }
         try environment.observer?.received(report, in: transaction)
     }
 }

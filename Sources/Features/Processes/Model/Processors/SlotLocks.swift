@@ -3,7 +3,7 @@ import Records
 
 /// Names that only one running instance of a process may have: the correlation key that started it, and a unique
 /// business id. The group of the name's slot knows its own instances, and has a row for each of the others.
-extension Execution {
+extension Slots {
     /// The locks that an instance holds while it runs as an instance of this process.
     private func locks(of instance: ProcessInstanceRecord, as processID: String) -> [SlotLockRecord] {
         func lock(_ kind: SlotLockRecord.Kind, _ name: String) -> SlotLockRecord {

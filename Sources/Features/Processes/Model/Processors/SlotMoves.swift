@@ -4,7 +4,7 @@ import Records
 /// Moves slots to another group (`docs/internals/groups.md`). The source keeps serving them while it copies their rows,
 /// and forwards every change to rows that it has copied. So nothing is left when the copying ends, and the handover is
 /// one small transfer.
-extension Execution {
+extension Slots {
     private static var pageSize: Int { 32 }
 
     /// The limits on the work of one step.
@@ -56,16 +56,16 @@ extension Execution {
             guard let next = SlotMoveRecord.Phase(rawValue: record.phase.rawValue + 1) else {
                 try changeSlots(by: SlotMoveEnded(record.id))
                 // Only now may the slots come back: no old row of theirs is left.
-                return try tell(EngineGroups.cluster, .slots(.moved(move.result)))
+                return try transfers.tell(EngineGroups.cluster, .slots(.moved(move.result)))
             }
             record.phase = next
             record.cursor = Key(0)
         }
         // Even without rows: its acknowledgement sets the pace.
-        try tell(move.target, .slots(.copy(changes)))
+        try transfers.tell(move.target, .slots(.copy(changes)))
         if record.isCopying != present.isCopying {
             try changeSlots(by: SlotsAssigned(move.result))
-            try tell(move.target, .slots(.handOver(move.result)))
+            try transfers.tell(move.target, .slots(.handOver(move.result)))
         }
         record.sequence = try state.lastSequence(sentTo: move.target)
         try changeSlots(by: SlotMoveAdvanced(record))
@@ -136,7 +136,7 @@ extension Execution {
             return try visit(MessageDeliveryRecord.self, &record.cursor, &budget) { row in
                 // A queue head that this group sent stays until its delivery ends.
                 guard row.isHeld || row.isCopy, try clear(row.slot, by: MessageArrived(row.key)) else { return false }
-                if row.awaitingRequest != nil { try returnToSlot(row) }
+                if row.awaitingRequest != nil { try messageDeliveries.returnToSlot(row) }
                 return true
             }
         }
@@ -187,7 +187,7 @@ extension Execution {
     func mirror(_ change: SlotChange, row: (key: Key, phase: SlotMoveRecord.Phase)? = nil) throws {
         guard let record = try copyingMove(of: change.slot) else { return }
         if let row, !record.hasPassed(row.key, in: row.phase) { return }
-        try tell(record.move.target, .slots(.copy([change])))
+        try transfers.tell(record.move.target, .slots(.copy([change])))
     }
 
     /// The same for a buffered message. Removals are not forwarded, because the copy expires too.
@@ -203,11 +203,11 @@ extension Execution {
         switch change {
         case .message(let message): try keep(message)
         case .waits(let waiter, _):
-            if waiter.subscriptionKey.group != group { try openRemote(waiter, isNew: false) }
-        case .waitsNoMore(let key, _): try closeRemote(key)
+            if waiter.subscriptionKey.group != group { try messageDeliveries.openRemote(waiter, isNew: false) }
+        case .waitsNoMore(let key, _): try messageDeliveries.closeRemote(key)
         case .lock(let lock, let isHeld): try keep(lock, isHeld: isHeld)
         case .receipt(let event, _): try keep(event.request)
-        case .queued(let row, let isThere): try keep(row, isThere: isThere)
+        case .queued(let row, let isThere): try messages.keep(row, isThere: isThere)
         // These have no rows.
         case .returned, .start: break
         }

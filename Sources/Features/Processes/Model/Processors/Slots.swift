@@ -1,8 +1,14 @@
 import Identifiers
 import Records
 
+/// Routes correlation keys and business ids to the group that owns their slot, and moves slots.
+///
 /// Which slots a group serves, and how it reaches the others (`docs/internals/groups.md`).
-extension Execution {
+struct Slots: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, UsesMessageCursors, UsesMessageDeliveries,
+    UsesMessages, UsesRemoteStarts, UsesSlotCache, UsesTransfers
+{
+    let core: Core<Self>
+
     /// Nil where there is one group of instances, which serves everything.
     func slotTable() throws -> SlotTable? { try slotCache.contents(of: state).table?.slots }
 
@@ -49,14 +55,16 @@ extension Execution {
         let isSpread = try hasSlots()
         // Schedules have chosen the group already. Their lane is also that of all clients of a single server.
         guard transaction.request == request, isSpread || request.lane == .client else {
-            return try process(command, request: request)
+            return try instances.process(command, request: request)
         }
         let slot = command.slot ?? (isSpread ? request.slot : nil)
-        if let slot { return try execute(command, as: request, in: slot) { try process(command, request: request) } }
+        if let slot {
+            return try execute(command, as: request, in: slot) { try instances.process(command, request: request) }
+        }
         if try slotCache.contents(of: state).table?.isRetired ?? false {
             return redirect(request, to: EngineGroups.instances)
         }
-        return try process(command, request: request)
+        return try instances.process(command, request: request)
     }
 
     /// The gateway gives a redirected request a new number, so the old one gets a receipt: a duplicate that is still in
@@ -71,7 +79,7 @@ extension Execution {
     /// - Returns: false if the slot is served here, so that nothing was sent.
     func sendToSlot(_ change: SlotChange) throws -> Bool {
         guard let run = try elsewhere(change.slot) else { return false }
-        try tell(run.group, .slots(.change(change, epoch: run.epoch)))
+        try transfers.tell(run.group, .slots(.change(change, epoch: run.epoch)))
         return true
     }
 
@@ -93,10 +101,10 @@ extension Execution {
             let run = try known(change)
             guard epoch <= run.epoch else { return false }
             if epoch == run.epoch, run.group == group {
-                guard try hasDefinition(for: change) else { return false }
+                guard try remoteStarts.hasDefinition(for: change) else { return false }
                 try take(change, mayAct: mayAct)
             } else {
-                try tell(source, .slots(.bounce(change, run)))
+                try transfers.tell(source, .slots(.bounce(change, run)))
             }
         case .bounce(let change, let run):
             if try run.epoch > known(change).epoch {
@@ -107,7 +115,7 @@ extension Execution {
             try tellAgain(change, mayAct: mayAct)
         case .copy(let changes): for change in changes { try keep(change) }
         case .handOver(let run), .moved(let run): try changeSlots(by: SlotsAssigned(run))
-        case .watch(let hashes): for hash in hashes { try watch(hash) }
+        case .watch(let hashes): for hash in hashes { try messages.watch(hash) }
         case .published(let message):
             if mayAct { try environment.observer?.messagePublished(message, in: transaction) }
         }
@@ -120,16 +128,18 @@ extension Execution {
         case .waits(let waiter, let isNew):
             // Its end is sent as a separate change.
             guard let subscription = try state.subscription(waiter.subscriptionKey),
-                try !announce(subscription, isNew: isNew), isNew, mayAct,
-                try isRunnable(subscription.processInstanceKey)
+                try !messageDeliveries.announce(subscription, isNew: isNew), isNew, mayAct,
+                try messages.isRunnable(subscription.processInstanceKey)
             else { return }
-            try correlateBuffered(subscription.key)
+            try messages.correlateBuffered(subscription.key)
         case .lock(let lock, _):
             let held = try state.processInstance(lock.holder).map { try heldLocks(of: $0) } ?? []
             try tellSlot(.lock(lock, isHeld: held.contains { $0.isSameLock(as: lock) }), mayAct: mayAct)
         case .waitsNoMore(let key, _):
             // The change was sent for a suspended instance, which has since been resumed.
-            if let subscription = try state.subscription(key), try !isSuspended(subscription) { return }
+            if let subscription = try state.subscription(key), try !messageDeliveries.isSuspended(subscription) {
+                return
+            }
             try tellSlot(change, mayAct: mayAct)
         case .message, .receipt, .returned, .queued, .start: try tellSlot(change, mayAct: mayAct)
         }
@@ -138,23 +148,27 @@ extension Execution {
     /// Makes a change in a slot that is served here.
     private func take(_ change: SlotChange, mayAct: Bool) throws {
         switch change {
-        case .waits(let waiter, let isNew): try openRemote(waiter, isNew: isNew && mayAct)
+        case .waits(let waiter, let isNew): try messageDeliveries.openRemote(waiter, isNew: isNew && mayAct)
         case .waitsNoMore(let key, _):
-            if key.group != group { try closeRemote(key) }
+            if key.group != group { try messageDeliveries.closeRemote(key) }
             try mirror(change)
         case .lock(let lock, let isHeld):
             try keep(lock, isHeld: isHeld)
             try mirror(change)
             guard lock.kind == .start, !isHeld, mayAct else { return }
-            try startNextBuffered(processID: lock.processID, tenantID: lock.tenantID, correlationKey: lock.name)
+            try messages.startNextBuffered(
+                processID: lock.processID,
+                tenantID: lock.tenantID,
+                correlationKey: lock.name
+            )
         case .receipt(let event, let slot):
             // It settles a correlation, unless the request has been executed anew since.
             let known = try state.answeredRequest(event.request.id)?.receipt.correlation?.message
             guard known == event.request.receipt.correlation?.message else { return }
             try keep(event.request)
             try mirror(.receipt(event, slot))
-        case .returned(let delivery): try takeBack(delivery, mayAct: mayAct)
-        case .start(let start): try take(start, mayAct: mayAct)
+        case .returned(let delivery): try messages.takeBack(delivery, mayAct: mayAct)
+        case .start(let start): try remoteStarts.take(start, mayAct: mayAct)
         // These arrive only as copies.
         case .message, .queued: break
         }

@@ -1,8 +1,12 @@
 import BPMNModel
 import Records
 
+/// Opens and closes the start events of a definition.
+///
 /// The start subscriptions of a definition.
-extension Execution {
+struct StartTriggers: EnginePart, CallsBehaviors {
+    let core: Core<Self>
+
     /// The expressions of start events must be evaluable without any variables.
     func checkStartEvents(_ process: CompiledProcess) throws {
         do {
@@ -28,7 +32,7 @@ extension Execution {
         for kind in EventBehaviors.waiting.map({ ObjectIdentifier($0) }) {
             for element in elements.map({ process.model.elements[$0] }) {
                 for event in element.eventBehaviors where ObjectIdentifier(type(of: event)) == kind {
-                    guard let open = try event.prepareStart(element, of: process, in: self) else { continue }
+                    guard let open = try event.prepareStart(element, of: process, in: execution) else { continue }
                     triggers.append(StartTrigger(kind: kind, open: open))
                 }
             }
@@ -61,7 +65,7 @@ extension Execution {
     func closeStartTriggers(of definitionKey: Key) throws -> [ObjectIdentifier: [TextID: Key]] {
         var known: [ObjectIdentifier: [TextID: Key]] = [:]
         for kind in EventBehaviors.waiting {
-            known[ObjectIdentifier(kind)] = try kind.closeStarts(of: definitionKey, in: self)
+            known[ObjectIdentifier(kind)] = try kind.closeStarts(of: definitionKey, in: execution)
         }
         return known
     }

@@ -5,13 +5,18 @@ extension InstanceContext {
     var isSuspended: Bool { record.suspendedAt != nil }
 }
 
-extension Execution {
+/// Suspends and resumes instances.
+struct Suspensions: EnginePart, EmitsEvents, QueuesSteps, UsesConditions, UsesMessages, UsesModifications,
+    UsesPlacements
+{
+    let core: Core<Self>
+
     /// Suspends an instance: nothing is activated, workers get no jobs, and its input is held (camunda8.md, section
     /// 2.17). Called instances continue and signals are missed, unless the options say otherwise.
     ///
     /// - Throws: also for a terminating instance, because the cancellation of its caller would wait for ever.
     func suspend(_ key: Key, includesCalled: Bool = false, keepsSignals: Bool = false) throws -> Answer {
-        let instance = try changeable(key)
+        let instance = try modifications.changeable(key)
         if try state.elementInstance(key)?.state == .terminating {
             throw Rejection(
                 .invalidState,
@@ -22,7 +27,7 @@ extension Execution {
         var open = [instance]
         var count = 0
         while let next = open.popLast() {
-            let elements = try activeElements(of: next.key).records
+            let elements = try placements.activeElements(of: next.key).records
             count += elements.count
             guard count <= limits.elementsPerChange else {
                 throw Rejection(
@@ -103,19 +108,20 @@ extension Execution {
             }
         }
         for step in takeHeld(of: instance.key) { arrivals.append((latest, step)) }
-        for element in try activeElements(of: instance.key).records where !beforeEnd || element.state == .terminating {
+        for element in try placements.activeElements(of: instance.key).records
+        where !beforeEnd || element.state == .terminating {
             if let job = try state.awaitedJob(of: element), job.state == .held {
                 try emit(JobReleased(key: job.key))
                 release(.jobsAvailable(type: job.type, tenantID: job.tenantID))
             }
             // Messages that came meanwhile are buffered.
             for subscription in try state.subscriptions(elementInstance: element.key) {
-                let oldest = try keptMessages(for: subscription).messages.first?.key ?? latest
+                let oldest = try messages.keptMessages(for: subscription).messages.first?.key ?? latest
                 arrivals.append((oldest, .resume(event: MessageEvent.number, subscription.key)))
             }
         }
         for arrival in arrivals.sorted(by: { $0.key < $1.key }) { enqueue(arrival.step) }
-        try askHeldConditions(of: instance.key)
+        try conditions.askHeldConditions(of: instance.key)
     }
 
     /// Holds a due timer until the instance is resumed.
@@ -127,11 +133,11 @@ extension Execution {
     /// - Throws: a rejection for a suspended instance: it takes no commands.
     func checkIsRunning(_ instance: Key) throws {
         guard try state.processInstance(instance)?.suspendedAt != nil else { return }
-        throw Execution.suspended(instance)
+        throw Self.suspended(instance)
     }
 
     func checkIsRunning(_ instance: InstanceContext) throws {
-        if instance.isSuspended { throw Execution.suspended(instance.key) }
+        if instance.isSuspended { throw Self.suspended(instance.key) }
     }
 
     private static func suspended(_ instance: Key) -> Rejection {

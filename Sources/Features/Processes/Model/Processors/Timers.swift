@@ -1,7 +1,10 @@
 import BPMNModel
 import Identifiers
 
-extension Execution {
+/// Fires timers and continues stored steps.
+struct Timers: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesRemoteStarts, UsesSuspensions, UsesTriggers {
+    let core: Core<Self>
+
     /// Triggers a due timer.
     func triggerTimer(_ key: Key) throws {
         guard let timer = try state.timer(key), timer.dueAt <= now else { return }
@@ -18,7 +21,7 @@ extension Execution {
             try putOff(timer, until: now + environment.limits.quarantineDelay)
             return
         }
-        guard !host.instance.isSuspended else { return try hold(timer, of: host.instance) }
+        guard !host.instance.isSuspended else { return try suspensions.hold(timer, of: host.instance) }
         try fire(timer, at: host)
     }
 
@@ -28,7 +31,7 @@ extension Execution {
         let repeats = index != host.index && !host.model.elements[index].isInterrupting
         if repeats { try scheduleNext(timer) }
         // A cycle has a new key each time.
-        try trigger(index, host: host, variables: VariableDocument(), part: repeats ? Key(0) : timer.key)
+        try triggers.trigger(index, host: host, variables: VariableDocument(), part: repeats ? Key(0) : timer.key)
     }
 
     /// The payer for the work that a timer causes.
@@ -38,7 +41,7 @@ extension Execution {
     }
 
     private func notePayer(of timer: TimerRecord) throws {
-        transaction.payer = try Execution.payer(of: timer, state: state)
+        transaction.payer = try Self.payer(of: timer, state: state)
     }
 
     /// Postpones a timer whose budget is used up.
@@ -71,7 +74,7 @@ extension Execution {
 
     private func triggerStart(_ timer: TimerRecord) throws {
         try scheduleNext(timer)
-        try startAnywhere(timer.definitionKey, at: timer.elementID, variables: VariableDocument())
+        try remoteStarts.startAnywhere(timer.definitionKey, at: timer.elementID, variables: VariableDocument())
     }
 
     /// Continues a chain of steps that was too long for one command.

@@ -2,7 +2,12 @@ import BPMNModel
 import FEEL
 import Identifiers
 
-extension Execution {
+/// Assigns, updates and completes user tasks, and asks their listeners.
+struct UserTasks: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, UsesIncidents, UsesInstances, UsesJobs,
+    UsesLifecycle, UsesSuspensions, UsesTriggers, UsesVariables
+{
+    let core: Core<Self>
+
     /// The size limit for an action's name, which is passed to listeners.
     private static var actionBytes: Int { 1_000 }
 
@@ -25,7 +30,7 @@ extension Execution {
                     + "\(task.state)"
             )
         }
-        try checkIsRunning(task.processInstanceKey)
+        try suspensions.checkIsRunning(task.processInstanceKey)
         return task
     }
 
@@ -43,10 +48,10 @@ extension Execution {
         or fallback: String,
         as request: RequestID
     ) throws -> Answer? {
-        if let action, action.utf8.count > Execution.actionBytes {
+        if let action, action.utf8.count > Self.actionBytes {
             throw Rejection(
                 .invalidArgument,
-                "Expected an action of at most \(Execution.actionBytes) bytes, but got \(action.utf8.count)"
+                "Expected an action of at most \(Self.actionBytes) bytes, but got \(action.utf8.count)"
             )
         }
         var change = UserTaskChangeRecord(elementInstanceKey: task.elementInstanceKey, role: role)
@@ -184,8 +189,8 @@ extension Execution {
 
     func completeUserTask(_ command: Command.CompleteUserTask, as request: RequestID) throws -> Answer? {
         let task = try openTask(command.key)
-        try checkNames(command.variables)
-        try checkTypes(ofResult: command.variables, at: try located(task.elementInstanceKey))
+        try variables.checkNames(command.variables)
+        try dataTypes.checkTypes(ofResult: command.variables, at: try located(task.elementInstanceKey))
         return try self.request(
             .completingListener,
             of: task,

@@ -8,14 +8,14 @@ extension Engine {
     package static func watchMessages(named name: String, tenantID: String, in transaction: Transaction) throws {
         let execution = try Execution(transaction)
         let hash = Slot(of: name, tenantID: tenantID)
-        guard try execution.watch(hash) else { return }
+        guard try execution.messages.watch(hash) else { return }
         for other in try transaction.state.instanceGroups() where other != transaction.group {
-            try execution.tell(other, .slots(.watch([hash])))
+            try execution.transfers.tell(other, .slots(.watch([hash])))
         }
     }
 }
 
-extension Execution {
+extension Messages {
     /// - Returns: whether that is new.
     @discardableResult
     func watch(_ hash: Slot) throws -> Bool {
@@ -32,17 +32,19 @@ extension Execution {
         if group == EngineGroups.instances {
             try environment.observer?.messagePublished(message, in: transaction)
         } else if try isWatched(Slot(of: message.name, tenantID: message.tenantID)) {
-            try tell(EngineGroups.instances, .slots(.published(message)))
+            try transfers.tell(EngineGroups.instances, .slots(.published(message)))
         }
     }
 
     /// Group 0 reports how many groups there are now. New ones learn from the first which names are watched.
     func takeOver(_ counts: GroupCounts) throws {
         let known = try group == EngineGroups.instances ? state.instanceGroups().count : counts.total
-        try changeSlots(by: LayoutChanged(ClusterLayoutRecord(version: 0, counts: counts)))
+        try slots.changeSlots(by: LayoutChanged(ClusterLayoutRecord(version: 0, counts: counts)))
         guard known < counts.total else { return }
         let hashes = try state.rows(WatchedNameRecord.self).scan(limit: Slot.count).compactMap(\.slot)
         guard !hashes.isEmpty else { return }
-        for added in GroupCounts.groups(counts.total).dropFirst(known) { try tell(added, .slots(.watch(hashes))) }
+        for added in GroupCounts.groups(counts.total).dropFirst(known) {
+            try transfers.tell(added, .slots(.watch(hashes)))
+        }
     }
 }

@@ -35,17 +35,19 @@ extension Command.AbortRegion: EngineCommand, FieldCoded {
         guard let known = try execution.state.region(key), known.isActive else {
             throw Rejection(.notFound, "No active region with key \(key) exists. It may have ended")
         }
-        let instance = try execution.changeable(known.processInstanceKey)
-        try execution.authorize(.modify, on: instance)
-        try execution.recordChange(
+        let instance = try execution.modifications.changeable(known.processInstanceKey)
+        try execution.authorization.authorize(.modify, on: instance)
+        try execution.modelChanges.recordChange(
             of: instance,
             kind: "ABORT",
             summary: "Aborted '\(known.elementID)'" + (compensates ? "" : " without compensation"),
             reason: reason,
             author: execution.transaction.subject
         )
-        if !compensates { try execution.skipCompensation(ofRegion: key) }
-        if let region = try execution.state.region(key), !region.isEnding { try execution.abort(region, for: .request) }
+        if !compensates { try execution.regions.skipCompensation(ofRegion: key) }
+        if let region = try execution.state.region(key), !region.isEnding {
+            try execution.regions.abort(region, for: .request)
+        }
         return .done
     }
 }

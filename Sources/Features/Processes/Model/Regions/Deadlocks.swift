@@ -1,6 +1,6 @@
 import Records
 
-extension Execution {
+extension VariableLocks {
     /// Aborts the youngest region on each cycle that the wait of an element instance has closed.
     ///
     /// A waiter waits for its blockers to end, and a blocker for every waiter inside of it. A cycle that a grant closes
@@ -9,7 +9,7 @@ extension Execution {
         while let cycle = try cycle(through: waiter, in: instance) {
             let regions = try cycle.compactMap { try state.region($0) }.filter { $0.state == .open }
             guard let victim = regions.max(by: { $0.key < $1.key }) else { return }
-            try abort(victim, for: .deadlock)
+            try self.regions.abort(victim, for: .deadlock)
         }
     }
 

@@ -39,7 +39,10 @@ struct LockRequest {
     var isExempt: Bool { regions.contains(where: \.isEnding) }
 }
 
-extension Execution {
+/// Grants and releases locks on variables, and resolves deadlocks.
+struct VariableLocks: EnginePart, EmitsEvents, QueuesSteps, UsesRegions {
+    let core: Core<Self>
+
     /// A request without claims.
     func lockRequest(by key: Key, _ elementID: String, in scopes: [Key], of instance: InstanceContext) throws
         -> LockRequest

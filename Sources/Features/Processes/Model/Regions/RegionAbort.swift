@@ -3,7 +3,7 @@ import Records
 
 /// Aborting a region is terminating it. Once all inside has ended, the region stays TERMINATING while its compensation
 /// handlers run inside of it, under its locks and with its variables.
-extension Execution {
+extension Regions {
     /// Aborts a region that nothing interrupts. It then restarts, or is left by its cancel event.
     func abort(_ region: RegionRecord, for reason: AbortReason) throws {
         try beginAbort(of: region, for: reason)
@@ -16,7 +16,7 @@ extension Execution {
         region.compensates = region.compensates && region.state == .open
         (region.state, region.abortReason) = (.aborting, reason)
         try emit(RegionChanged(region))
-        try leaveQueue(region.key)
+        try variableLocks.leaveQueue(region.key)
         return region
     }
 
@@ -41,7 +41,7 @@ extension Execution {
         guard let plan = active.instance.process.regions, plan.region(around: active.index) != nil,
             plan.definitions[active.index] == nil, active.record.state != .terminating
         else { return }
-        try showDeferredResults(of: active)
+        try regionVariables.showDeferredResults(of: active)
         guard active.element.boundaryEvents.contains(where: { active.model.elements[$0].isCompensationEvent })
         else { return }
         var isDone = active.record.state == .completing
@@ -50,7 +50,7 @@ extension Execution {
                 try (state.loop(active.key)?.completed ?? 0) > 0
                 || state.activeChildren(scope: active.key, after: nil, limit: .max).contains { $0.state == .completing }
         }
-        if isDone { try keepForCompensation(active) }
+        if isDone { try compensations.keepForCompensation(active) }
     }
 
     /// Whether a scope belongs to a compensation handler that runs although its called instance is being ended.
@@ -91,7 +91,7 @@ extension Execution {
                     elementID: active.element.id,
                     hasHandler: true
                 )
-                try beginHandler(for: own, in: active)
+                try compensations.beginHandler(for: own, in: active)
                 return false
             }
         }
@@ -99,7 +99,7 @@ extension Execution {
         if !isHazard || !region.compensates {
             for left in try state.compensations(scope: active.key) { try emit(CompensationBegan(left.key)) }
         }
-        guard try restoreVariables(of: region, active, isAbandoned: isAbandoned) else { return false }
+        guard try regionVariables.restoreVariables(of: region, active, isAbandoned: isAbandoned) else { return false }
         return try ends(region, active, retries: definition.retries, isAbandoned: isAbandoned)
     }
 
@@ -131,7 +131,7 @@ extension Execution {
             try emit(CompensationBegan(next.key))
             guard try next.hasHandler || isUndoneAsWhole(next, in: active) else { continue }
             count(furtherSteps: 1)
-            try beginHandler(for: next, in: active)
+            try compensations.beginHandler(for: next, in: active)
             hasBegun = true
         }
         return hasBegun
@@ -161,14 +161,14 @@ extension Execution {
         let isRepeatable = region.abortReason == .deadlock || region.abortReason == .conflict
         let goesOn =
             try (isRepeatable || region.abortReason == .request) && !isAbandoned && active.record.interruptedBy == nil
-            && !isEnding(Array(scopeChain(active.record).prefix(2)))
+            && !lifecycle.isEnding(Array(scopeChain(active.record).prefix(2)))
         let isRepeated = isRepeatable && Int(region.attempt) <= retries
         let host = try holderOfEvents(of: active)
         if !goesOn || !isRepeated && host.regionCancelEvent != nil {
             region.state = .aborted
             try emit(RegionChanged(region))
             guard goesOn, let event = host.regionCancelEvent else { return true }
-            try triggerBoundary(event, host: host, variables: VariableDocument())
+            try triggers.triggerBoundary(event, host: host, variables: VariableDocument())
             enqueue(.childEnded(scope: active.key))
             return false
         }
@@ -183,7 +183,7 @@ extension Execution {
         let message =
             "Region '\(active.element.id)' was aborted (\(region.abortReason?.rawValue ?? "")) in attempt "
             + "\(region.attempt - 1) and has no cancel boundary event. Resolve the incident to run it again"
-        try raise(StepFailure(type: .unhandledError, message: message), at: active.record, job: nil)
+        try incidents.raise(StepFailure(type: .unhandledError, message: message), at: active.record, job: nil)
         return false
     }
 
@@ -200,10 +200,10 @@ extension Execution {
     /// Undoes a committed region in a new activation that begins with its abort, and so has its order and its locks.
     func compensateCommitted(_ completed: CompensationRecord, in thrower: ActiveElement) throws {
         let place = try thrower.instance.process.place(of: completed.elementID)
-        var active = newElement(place, scope: thrower.key, instance: thrower.instance, consumedFlows: 0)
+        var active = lifecycle.newElement(place, scope: thrower.key, instance: thrower.instance, consumedFlows: 0)
         active.record.kind = .subProcess
         guard var region = try activation(of: active) else { return }
-        try enterActivating(active)
+        try lifecycle.enterActivating(active)
         try emit(ElementChanged(key: active.key, state: .terminating))
         (region.state, region.abortReason) = (.aborting, .compensation)
         try emit(RegionChanged(region))
@@ -215,10 +215,10 @@ extension Execution {
 
     private func locksAgain(_ active: ActiveElement) throws -> Bool {
         guard let plan = active.instance.process.regions else { return true }
-        var request = try lockRequest(by: active)
+        var request = try variableLocks.lockRequest(by: active)
         try claim(plan.wholeUse(of: active.index), forRegion: active, in: &request)
-        if try acquire(request) { return true }
-        try resolveDeadlocks(of: active.key, in: active.instance)
+        if try variableLocks.acquire(request) { return true }
+        try variableLocks.resolveDeadlocks(of: active.key, in: active.instance)
         return false
     }
 }

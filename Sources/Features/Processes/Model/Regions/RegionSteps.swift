@@ -1,8 +1,14 @@
 import BPMNModel
 import Records
 
+/// Opens, commits and aborts transactional regions.
+///
 /// The hooks for regions and locks in an element's life cycle. Each returns immediately in a process without regions.
-extension Execution {
+struct Regions: EnginePart, EmitsEvents, QueuesSteps, UsesCompensations, UsesDataTypes, UsesIncidents, UsesLifecycle,
+    UsesRegionVariables, UsesTriggers, UsesVariableLocks, UsesVariables
+{
+    let core: Core<Self>
+
     /// Whether an element may be activated. If not, it waits in ACTIVATING for its locks.
     func locksEntry(of active: ActiveElement) throws -> Bool {
         guard let plan = active.instance.process.regions, active.record.scopeKey != nil,
@@ -11,21 +17,25 @@ extension Execution {
         let use = plan.use(of: active.index)
         let region = try activation(of: active)
         guard plan.hasStrictRegions || region != nil else { return true }
-        var request = try lockRequest(by: active)
+        var request = try variableLocks.lockRequest(by: active)
         if let region, let definition = active.regionDefinition {
             // After a deadlock it takes its locks together, so that it cannot get into another one.
             let isWhole = definition.locksUpFront && region.isolation.isStrict || region.abortReason == .deadlock
             try claim(isWhole ? plan.wholeUse(of: active.index) : use.entry, forRegion: active, in: &request)
         } else if active.record.kind == .multiInstanceBody {
-            try claim(use.loopEntry, writing: .stepWrite, in: &request)
+            try variableLocks.claim(use.loopEntry, writing: .stepWrite, in: &request)
         } else {
             request.isHeld = use.isTask
-            try claim(use.isTask ? use.entry + use.work + use.exit : use.entry, writing: .stepWrite, in: &request)
+            try variableLocks.claim(
+                use.isTask ? use.entry + use.work + use.exit : use.entry,
+                writing: .stepWrite,
+                in: &request
+            )
         }
-        if try acquire(request) { return true }
-        try enterActivating(active)
+        if try variableLocks.acquire(request) { return true }
+        try lifecycle.enterActivating(active)
         if let region, try state.region(region.key) == nil { try emit(RegionChanged(region)) }
-        try resolveDeadlocks(of: active.key, in: active.instance)
+        try variableLocks.resolveDeadlocks(of: active.key, in: active.instance)
         return false
     }
 
@@ -39,7 +49,7 @@ extension Execution {
         } else {
             use.writes = []
         }
-        try claim(use, writing: .write, in: &request)
+        try variableLocks.claim(use, writing: .write, in: &request)
     }
 
     /// The row of an element instance that is a region, which may not be stored yet.
@@ -83,24 +93,24 @@ extension Execution {
             try state.variable($0, scope: active.key, processInstance: active.instance.key) == nil
         }
         use.writes.formUnion(variables.filter { $0.role == .written || $0.role == .deferred }.map(\.name))
-        use.writes.formUnion(try heldResultNames(of: active))
+        use.writes.formUnion(try dataTypes.heldResultNames(of: active))
         if !use.isEmpty {
-            var request = try lockRequest(by: active)
-            try claim(use, writing: .write, in: &request)
-            guard try acquire(request) else {
-                try enterCompleting(active)
-                try resolveDeadlocks(of: active.key, in: active.instance)
+            var request = try variableLocks.lockRequest(by: active)
+            try variableLocks.claim(use, writing: .write, in: &request)
+            guard try variableLocks.acquire(request) else {
+                try lifecycle.enterCompleting(active)
+                try variableLocks.resolveDeadlocks(of: active.key, in: active.instance)
                 return false
             }
         }
-        try publish(variables, of: active, committing: region)
+        try regionVariables.publish(variables, of: active, committing: region)
         return true
     }
 
     /// Releases the locks and region variables of an ended element instance.
     func releaseVariables(of active: ActiveElement) throws {
         guard active.instance.process.regions != nil else { return }
-        try unlock(active.key)
+        try variableLocks.unlock(active.key)
         for row in try state.regionVariables(of: active.key) { try emit(RegionVariableDropped(row.key)) }
     }
 
@@ -115,19 +125,19 @@ extension Execution {
         isEarly: Bool = false
     ) throws {
         let instance = active.instance.key
-        let result = try holdingMisfits(of: result, at: active, chain: chain)
+        let result = try dataTypes.holdingMisfits(of: result, at: active, chain: chain)
         guard active.instance.process.regions != nil, !result.isEmpty else {
-            return try propagateAll(result, chain: chain, instance: instance)
+            return try variables.propagateAll(result, chain: chain, instance: instance)
         }
         if !isEarly {
             let leaving = try result.entries.map(\.name).filter {
                 try chain.first != active.key || state.variable($0, scope: active.key, processInstance: instance) == nil
             }
-            var request = try lockRequest(by: active)
-            try claim(VariableUse(writes: Set(leaving)), writing: .write, in: &request)
-            if try blockers(of: request).allSatisfy({ $0 == nil }) {
-                try grant(request)
-                return try propagateAll(result, chain: chain, instance: instance)
+            var request = try variableLocks.lockRequest(by: active)
+            try variableLocks.claim(VariableUse(writes: Set(leaving)), writing: .write, in: &request)
+            if try variableLocks.blockers(of: request).allSatisfy({ $0 == nil }) {
+                try variableLocks.grant(request)
+                return try variables.propagateAll(result, chain: chain, instance: instance)
             }
         }
         for entry in result.entries {
@@ -141,15 +151,18 @@ extension Execution {
     func checkUnlocked(_ names: [String], at record: ElementInstanceRecord, isLocal: Bool) throws {
         let instance = try instance(record.processInstanceKey)
         guard instance.process.regions != nil else { return }
-        var request = try lockRequest(by: Key(0), "", in: try scopeChain(record), of: instance)
-        try claim(VariableUse(writes: Set(names)), writing: .write, in: &request)
+        var request = try variableLocks.lockRequest(by: Key(0), "", in: try scopeChain(record), of: instance)
+        try variableLocks.claim(VariableUse(writes: Set(names)), writing: .write, in: &request)
         if isLocal {
             request.claims = request.claims.map { LockRequest.Claim(scope: record.key, name: $0.name, mode: $0.mode) }
         }
-        for case (let claim, let blocker?) in zip(request.claims, try blockers(of: request)) {
-            throw Rejection(.invalidState, try lockedText(claim, by: blocker) + ". Try again when that has ended")
+        for case (let claim, let blocker?) in zip(request.claims, try variableLocks.blockers(of: request)) {
+            throw Rejection(
+                .invalidState,
+                try variableLocks.lockedText(claim, by: blocker) + ". Try again when that has ended"
+            )
         }
-        try grant(request)
+        try variableLocks.grant(request)
     }
 
     /// An element instance has been migrated: its rows get its new id, or are removed if the new process has no
@@ -157,7 +170,7 @@ extension Execution {
     func migrateLocks(of key: Key, from source: CompiledProcess) throws {
         guard source.regions != nil else { return }
         let active = try located(key)
-        guard active.instance.process.regions != nil else { return try unlock(key) }
+        guard active.instance.process.regions != nil else { return try variableLocks.unlock(key) }
         if var region = try state.region(key), region.elementID != active.element.id {
             region.elementID = active.element.id
             try emit(RegionChanged(region))

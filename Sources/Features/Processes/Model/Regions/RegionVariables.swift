@@ -1,9 +1,13 @@
 import Records
 
+/// Isolates, publishes and restores the variables of regions.
+///
 /// What regions do with variables. An isolated region keeps what it writes as local variables of its own scope, where
 /// everything inside sees them and nothing outside does. A region without isolation writes through, and keeps the
 /// values from before.
-extension Execution {
+struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariables {
+    let core: Core<Self>
+
     /// `propagate` in a process with regions.
     func propagateThroughRegions(_ name: String, _ value: [UInt8], chain: ArraySlice<Key>, instance: Key) throws {
         var passed: [Key] = []
@@ -26,7 +30,7 @@ extension Execution {
             row.value = try state.variable(name, scope: target, processInstance: instance)?.value ?? []
             try emit(RegionVariableNoted(row))
         }
-        try setLocal(name, value, scope: target, instance: instance)
+        try variables.setLocal(name, value, scope: target, instance: instance)
     }
 
     /// A variable that exists without a row is the region's own, such as the target of an input mapping.
@@ -56,14 +60,7 @@ extension Execution {
             var row = try state.regionVariable(name, of: region.key)
             if row == nil, try variable(in: region.key) == nil {
                 let value = try outside[place...].compactMap { try variable(in: $0) }.first?.value ?? Array("null".utf8)
-                let copy = VariableRecord(
-                    key: newKey(),
-                    scopeKey: region.key,
-                    processInstanceKey: instance,
-                    name: name,
-                    value: value
-                )
-                try emit(VariableCreated(copy))
+                try variables.createCopy(name, value, scope: region.key, instance: instance)
                 row = RegionVariableRecord(key: newKey(), elementInstanceKey: region.key, name: name, role: .pinned)
             }
             guard var row, !row.isStale else { continue }
@@ -85,9 +82,14 @@ extension Execution {
         for row in rows {
             let value = try forget(row, in: instance)
             if row.role == .written, let value {
-                try propagate(row.name, value, chain: chain.dropFirst(), instance: instance)
+                try variables.propagate(row.name, value, chain: chain.dropFirst(), instance: instance)
             } else if row.role == .deferred {
-                try propagate(row.name, row.value, chain: chain.drop { $0 != row.scopeKey }, instance: instance)
+                try variables.propagate(
+                    row.name,
+                    row.value,
+                    chain: chain.drop { $0 != row.scopeKey },
+                    instance: instance
+                )
             }
         }
     }
@@ -105,7 +107,7 @@ extension Execution {
                 let copy = RegionVariableRecord(key: newKey(), elementInstanceKey: region, name: row.name)
                 try emit(RegionVariableNoted(copy))
             }
-            try setLocal(row.name, row.value, scope: region, instance: instance)
+            try variables.setLocal(row.name, row.value, scope: region, instance: instance)
         }
     }
 
@@ -119,11 +121,11 @@ extension Execution {
         let isKept = region.abortReason == .compensation
         let changes = isAbandoned ? [] : rows.filter { $0.role == (isKept ? .written : .beforeImage) }
         // Releases its locks first, so that it cannot be part of a deadlock in which it could not be the victim.
-        try unlock(region.key) { $0.state == .held }
-        var request = try lockRequest(by: active)
-        try claim(VariableUse(writes: Set(changes.map(\.name))), writing: .write, in: &request)
-        guard try acquire(request) else {
-            try resolveDeadlocks(of: active.key, in: active.instance)
+        try variableLocks.unlock(region.key) { $0.state == .held }
+        var request = try variableLocks.lockRequest(by: active)
+        try variableLocks.claim(VariableUse(writes: Set(changes.map(\.name))), writing: .write, in: &request)
+        guard try variableLocks.acquire(request) else {
+            try variableLocks.resolveDeadlocks(of: active.key, in: active.instance)
             return false
         }
         if isKept, !isAbandoned {
@@ -134,10 +136,9 @@ extension Execution {
         for row in rows { _ = try forget(row, in: instance) }
         for row in changes {
             if !row.value.isEmpty {
-                try setLocal(row.name, row.value, scope: row.scopeKey, instance: instance)
+                try variables.setLocal(row.name, row.value, scope: row.scopeKey, instance: instance)
             } else if let created = try state.variable(row.name, scope: row.scopeKey, processInstance: instance) {
-                try pinForSnapshots(row.name, scope: row.scopeKey, instance: instance)
-                try emit(VariableRemoved(created.key))
+                try variables.removeVariable(created)
             }
         }
         return true
@@ -151,7 +152,7 @@ extension Execution {
         guard row.role == .written || row.role == .pinned,
             let copy = try state.variable(row.name, scope: row.elementInstanceKey, processInstance: instance)
         else { return nil }
-        try emit(VariableRemoved(copy.key))
+        try variables.removeCopy(copy)
         return copy.value
     }
 }

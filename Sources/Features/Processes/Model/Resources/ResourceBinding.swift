@@ -3,8 +3,12 @@ import Identifiers
 import JSON
 import Records
 
+/// Finds the version of a form or another resource that an element refers to.
+///
 /// Finds the version of a decision, form or file that an element is bound to.
-extension Execution {
+struct LinkedResources: EnginePart, UsesExpressions {
+    let core: Core<Self>
+
     /// - Parameter failure: the type of the incident if there is none.
     func resource(
         _ kind: ResourceKind?,
@@ -14,8 +18,10 @@ extension Execution {
         failure: IncidentType
     ) throws -> FileVersionRecord {
         let definition = active.instance.process.definition
-        let id = try evaluateString(link.id, "the \(kind.noun) id", in: active, chain: chain)
-        let tag = try link.versionTag.map { try evaluateString($0, "the version tag", in: active, chain: chain) }
+        let id = try expressions.evaluateString(link.id, "the \(kind.noun) id", in: active, chain: chain)
+        let tag = try link.versionTag.map {
+            try expressions.evaluateString($0, "the version tag", in: active, chain: chain)
+        }
         let found = try state.newestFile(kind, id, tenantID: definition.tenantID) { file in
             switch link.bindingType {
             case .latest: file.deletedAt == nil

@@ -3,7 +3,7 @@ import JSONSchema
 import Records
 
 /// Gives versions to the resources of a deployment that are not processes.
-extension Execution {
+extension Deployments {
     private static var faultLimit: Int { 20 }
 
     /// Checks the files that are not process models.
@@ -78,7 +78,7 @@ extension Execution {
             if !keys.isEmpty { versions[place][0].imports = keys.joined(separator: " ") }
             let (key, file) = (versions[place][0].key, outline.resource)
             try emit(ResourceAdded(ResourceRecord(key: key, name: file.name, content: file.content)))
-            for version in versions[place] { try add(version) }
+            for version in versions[place] { try dataTypes.add(version) }
         }
         let files = versions.flatMap { $0 }
         let added = files.filter { $0.deploymentKey == deployment }

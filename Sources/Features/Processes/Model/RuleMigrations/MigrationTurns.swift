@@ -5,7 +5,7 @@ import Records
 ///
 /// Without a canary or a failure limit, all groups work at once and share the rate. With one, the group that has the
 /// operation gives one group at a time a turn with what is left of the limits, so that they hold exactly.
-extension Execution {
+extension RuleMigrations {
     // MARK: In the operation's group
 
     /// The operation starts or is resumed. Resuming lifts the limit at which it has paused.
@@ -34,7 +34,7 @@ extension Execution {
         let groups = turn.isExclusive ? [progress.group] : try state.instanceGroups()
         turn.rate = max(1, turn.rate / Int32(groups.count))
         for target in groups {
-            if target == group { try take(turn, of: key) } else { try tell(target, .batch(.turn(key, turn))) }
+            if target == group { try take(turn, of: key) } else { try transfers.tell(target, .batch(.turn(key, turn))) }
         }
     }
 
@@ -56,7 +56,7 @@ extension Execution {
             return try giveTurn(migration)
         }
         try emit(RuleMigrationAdvanced(key: key, progress: migration.progress))
-        if operation.state == .active { _ = try controlBatchOperation(key, .suspend) }
+        if operation.state == .active { _ = try batchOperations.controlBatchOperation(key, .suspend) }
     }
 
     func add(_ counts: MigrationCounts, to key: Key) throws {
@@ -70,7 +70,7 @@ extension Execution {
     func take(_ turn: MigrationTurn, of key: Key) throws {
         guard var progress = try state.ruleMigration(key)?.progress else {
             // This group has none of the instances.
-            if turn.isExclusive { try tell(EngineGroups.instances, .batch(.turnEnded(key, isDone: true))) }
+            if turn.isExclusive { try transfers.tell(EngineGroups.instances, .batch(.turnEnded(key, isDone: true))) }
             return
         }
         (progress.turn, progress.pace) = (turn, now.rawValue * 1_000)
@@ -94,15 +94,15 @@ extension Execution {
         guard isDone || progress.turn.migrationsLeft <= 0 || progress.turn.failuresLeft <= 0 else { return }
         progress.turn = MigrationTurn()
         try emit(RuleMigrationAdvanced(key: key, progress: progress))
-        guard isPart(key) else { return try turnEnded(of: key, isDone: isDone) }
-        if let part = try state.batchOperation(key) { try reportProgress(of: part, isUrgent: true) }
-        try tell(EngineGroups.instances, .batch(.turnEnded(key, isDone: isDone)))
+        guard batchOperations.isPart(key) else { return try turnEnded(of: key, isDone: isDone) }
+        if let part = try state.batchOperation(key) { try batchOperations.reportProgress(of: part, isUrgent: true) }
+        try transfers.tell(EngineGroups.instances, .batch(.turnEnded(key, isDone: isDone)))
     }
 
     /// A part reports its counts just before its progress, so they are complete when the operation ends.
     func reportCounts(of key: Key) throws {
         guard var progress = try state.ruleMigration(key)?.progress else { return }
-        try tell(EngineGroups.instances, .batch(.counts(key, progress.counts)))
+        try transfers.tell(EngineGroups.instances, .batch(.counts(key, progress.counts)))
         progress.counts = MigrationCounts()
         try emit(RuleMigrationAdvanced(key: key, progress: progress))
     }

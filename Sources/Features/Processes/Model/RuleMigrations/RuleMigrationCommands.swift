@@ -35,7 +35,7 @@ package struct CreateRuleMigration: EngineCommand, FieldCoded {
     package func authorize(_ access: Access, in state: any GroupState) throws { try request.authorize(access) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.createRuleMigration(self)
+        try execution.ruleMigrations.createRuleMigration(self)
     }
 }
 
@@ -77,14 +77,14 @@ package struct RehearseRuleMigration: EngineCommand, FieldCoded {
 
     /// - Throws: `Rehearsal`, always, unless the rules are refused.
     package func execute(in execution: Execution, as id: RequestID) throws -> Answer? {
-        let migration = RuleMigrationRecord(request: request, rules: try execution.compile(request))
+        let migration = RuleMigrationRecord(request: request, rules: try execution.ruleMigrations.compile(request))
         var forecast = MigrationForecast(targets: migration.rules.map(\.definitionKey))
         let limits = execution.environment.limits
         for key in instances.prefix(Self.instanceLimit) {
             var verdict = MigrationVerdict(key: key)
             do {
-                verdict = try execution.match(key, by: migration)
-                verdict = try execution.migrate(verdict, by: migration)
+                verdict = try execution.ruleMigrations.match(key, by: migration)
+                verdict = try execution.ruleMigrations.migrate(verdict, by: migration)
             } catch let rejection as Rejection {
                 verdict = verdict.with(.inconsistent, rejection.reason)
             }

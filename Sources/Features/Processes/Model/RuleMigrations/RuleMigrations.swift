@@ -3,9 +3,15 @@ import FEEL
 import JSONSchema
 import Records
 
+/// Migrates many instances by rules.
+///
 /// Migrations by rule. Each instance is matched, checked, authorized and migrated in one transaction, so none is ever
 /// suspended and the condition sees the state that is migrated.
-extension Execution {
+struct RuleMigrations: EnginePart, EmitsEvents, UsesTransaction, CallsBehaviors, UsesBatchOperations, UsesChangeCache,
+    UsesChangeChecks, UsesExpressions, UsesInstanceAuthorization, UsesModelChanges, UsesTransfers
+{
+    let core: Core<Self>
+
     /// - Throws: a rejection for a rule that is malformed, has no target, or cannot be a condition.
     func compile(_ request: MigrationRequest) throws -> [CompiledMigrationRule] {
         let tenantID = request.tenantID
@@ -36,7 +42,7 @@ extension Execution {
     private func checkType(of condition: InstanceCondition, with samples: FEELContext) throws {
         let expression = condition.expression
         guard condition.functions.isEmpty, expression.variableNames.allSatisfy({ samples[$0] != nil }),
-            let result = try? expression.evaluate(samples, environment: expressionEnvironment(false))
+            let result = try? expression.evaluate(samples, environment: expressions.expressionEnvironment(false))
         else { return }
         if case .boolean = result.value { return }
         // A conversion such as `date(day)` can fail just because of the sample.
@@ -68,7 +74,9 @@ extension Execution {
 
     func createRuleMigration(_ command: CreateRuleMigration) throws -> Answer {
         var migration = RuleMigrationRecord(request: command.request, rules: try compile(command.request))
-        let answer = try createBatchOperation(.init(.migrate, definitionKey: migration.rules.first?.definitionKey))
+        let answer = try batchOperations.createBatchOperation(
+            .init(.migrate, definitionKey: migration.rules.first?.definitionKey)
+        )
         guard case .made(let key, _) = answer else { return answer }
         (migration.operationKey, migration.actorID, migration.reason) = (key, transaction.subject, command.reason)
         (migration.canary, migration.maxFailures, migration.rate) = (command.canary, command.maxFailures, command.rate)
@@ -89,7 +97,7 @@ extension Execution {
         guard instance.process.definition.processID.hasSameBytes(as: migration.request.processID) else {
             return verdict
         }
-        let facts = InstanceFacts(of: instance, in: self)
+        let facts = InstanceFacts(of: instance, in: execution)
         for (place, rule) in migration.rules.enumerated() {
             let (value, warning) = try facts.evaluate(rule.condition)
             guard case .boolean(let holds) = value else {
@@ -130,15 +138,15 @@ extension Execution {
             source.has($0.sourceID) && target.model.has($0.targetID)
         }
         options.allowsPast = migration.request.allowsPast
-        let change = try checkChange(of: matched.key, to: target, options: options)
+        let change = try changeChecks.checkChange(of: matched.key, to: target, options: options)
         if let refusal = change.refusal { return matched.with(.inconsistent, refusal.reason) }
         do {
-            try authorize(change, options, isAdHoc: false)
+            try authorization.authorize(change, options, isAdHoc: false)
         } catch let denial as Rejection where denial.code == .forbidden {
             return matched.with(.denied, denial.reason)
         }
         let (reason, author) = (migration.reason, migration.actorID)
-        try apply(change, kind: "MIGRATION", reason: reason, author: author, batch: migration.operationKey)
+        try modelChanges.apply(change, kind: "MIGRATION", reason: reason, author: author, batch: migration.operationKey)
         return matched
     }
 
@@ -153,7 +161,7 @@ extension Execution {
     func end(_ item: BatchItemRecord, as verdict: MigrationVerdict, of migration: RuleMigrationRecord) throws {
         try count(verdict.outcome, in: migration)
         let message = verdict.message.map { String($0.prefix(environment.limits.batchErrorLength)) }
-        try end(item, errorMessage: verdict.outcome.isFailure ? message : nil)
+        try batchOperations.end(item, errorMessage: verdict.outcome.isFailure ? message : nil)
         try endTurnIfOver(migration.operationKey)
     }
 }

@@ -6,7 +6,7 @@ import Records
 import ServiceDescriptions
 
 /// Calls providers and brokers. Everything is evaluated before anything is written, so that a failure calls nothing.
-extension Execution {
+extension ServiceNodes {
     private static let inputBytes = 1 << 20
     private static let brokerPrefix = "thalweg.broker:"
 
@@ -19,16 +19,21 @@ extension Execution {
         search.binding.protocolName = offer.kind.rawValue
         search.binding.target = offer.target
         search.binding.billing = JSONValue.object(offer.billing).serialized()
-        let mapping = try mapping(for: offer, in: search)
+        let mapping = try serviceData.mapping(for: offer, in: search)
         search.binding.mapping = mapping.json.serialized()
         search.binding.outputs = ServicePort.json(of: offer.outputs).serialized()
-        let inputs = try inputs(of: offer, by: mapping, in: search)
+        let inputs = try serviceData.inputs(of: offer, by: mapping, in: search)
         guard inputs.byteCount <= Self.inputBytes else {
             let message = "Expected inputs of at most \(Self.inputBytes) bytes, but got \(inputs.byteCount)"
             throw StepFailure.service("INVALID_INPUT", message + ". Store large data as an object, and pass its name")
         }
         let ruleOutputs = try search.node.ruleOutputs.map { name, source in
-            let result = try evaluate(source, in: active, chain: search.chain, overlay: [TextID("selected"): value])
+            let result = try expressions.evaluate(
+                source,
+                in: active,
+                chain: search.chain,
+                overlay: [TextID("selected"): value]
+            )
             return VariableDocument.Entry(name: name, value: VariableConversion.json(of: result))
         }
         let due = try deadline(in: search)
@@ -47,7 +52,11 @@ extension Execution {
             call = try prepareCall(type: "thalweg:http" + (offer.runner.map { "@" + $0 } ?? ""), binding, in: search)
         }
         do {
-            try propagateAll(VariableDocument(ruleOutputs), chain: search.chain[...], instance: active.instance.key)
+            try variables.propagateAll(
+                VariableDocument(ruleOutputs),
+                chain: search.chain[...],
+                instance: active.instance.key
+            )
         } catch let rejection as Rejection {
             throw StepFailure.service("INVALID_OUTPUT", rejection.reason)
         }
@@ -62,7 +71,7 @@ extension Execution {
             throw StepFailure.service("SERVICE_FAILED", "\(note). \(advice)")
         }
         guard let definition = search.node.element.job else { return }
-        let job = try prepareJob(definition, for: search.active, chain: search.chain)
+        let job = try jobs.prepareJob(definition, for: search.active, chain: search.chain)
         let due = try deadline(in: search)
         var binding = search.binding
         binding.state = .bound
@@ -78,7 +87,7 @@ extension Execution {
         let node = search.node
         let type = Self.brokerPrefix + (node.broker ?? "")
         let definition = JobDefinition(type: .literal(type), retries: .literal("3"), headers: [])
-        let job = try prepareJob(definition, for: search.active, chain: search.chain)
+        let job = try jobs.prepareJob(definition, for: search.active, chain: search.chain)
         func json(_ text: String?) -> [UInt8] { (text.map { JSONValue.string($0) } ?? .null).serialized() }
         var binding = search.binding
         binding.state = .asking
@@ -106,7 +115,7 @@ extension Execution {
         where !definition.headers.contains(where: { $0.key == key }) {
             definition.headers.append(TaskHeader(key: key, value: value))
         }
-        let job = try prepareJob(definition, for: search.active, chain: search.chain)
+        let job = try jobs.prepareJob(definition, for: search.active, chain: search.chain)
         return { try self.waitFor(job) }
     }
 
@@ -114,7 +123,7 @@ extension Execution {
         var job = prepared
         job.key = newKey()
         try emit(ElementWaits(key: job.elementInstanceKey, target: job.key))
-        try create(job)
+        try jobs.create(job)
     }
 
     /// The arguments of the built-in HTTP job.
@@ -152,7 +161,7 @@ extension Execution {
             let message = "Expected at most \(environment.limits.callDepth) calls inside each other"
             throw StepFailure.service("NO_SERVICE", message + ". Check whether the service calls itself")
         }
-        let variables = try withInputs(inputs, of: called)
+        let variables = try mappings.withInputs(inputs, of: called)
         return {
             let child = ProcessInstanceRecord(
                 key: self.newKey(),
@@ -168,7 +177,7 @@ extension Execution {
                 awaitedVariables: []
             )
             try self.emit(ElementWaits(key: active.key, target: child.key))
-            try self.createInstance(child, process: called, variables: variables, starts: [start])
+            try self.instances.createInstance(child, process: called, variables: variables, starts: [start])
         }
     }
 
@@ -177,7 +186,7 @@ extension Execution {
     /// A duration counts for each provider anew. A date that has passed counts only for the first.
     private func deadline(in search: ServiceSearch) throws -> GroupTime? {
         guard let expression = search.node.deadline else { return nil }
-        var value = try evaluate(expression, in: search.active, chain: search.chain)
+        var value = try expressions.evaluate(expression, in: search.active, chain: search.chain)
         var kind = TimerKind.date
         switch value {
         case .string(let text):
@@ -195,7 +204,7 @@ extension Execution {
         do {
             due = try TimerSchedule(kind: kind, value: value, now: now, rules: environment.timeZoneRules).dueAt
         } catch let fault as TimerSchedule.Fault {
-            let message = "Deadline of '\(search.active.record.elementID)': \(fault.message)\(lastOrigin)"
+            let message = "Deadline of '\(search.active.record.elementID)': \(fault.message)\(expressions.lastOrigin)"
             throw StepFailure(type: .extractValue, message: message)
         }
         guard due <= now else { return due }

@@ -41,7 +41,7 @@ package struct ListServices: EngineCommand, FieldCoded {
     }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        let entries = try execution.serviceRepository(of: tenantID).entries.filter { entry in
+        let entries = try execution.serviceSelector.serviceRepository(of: tenantID).entries.filter { entry in
             let id = entry.description.id
             guard id > after ?? "", id.hasPrefix(prefix ?? "") else { return false }
             return service.map { $0 == id || $0 == entry.description.service } ?? true
@@ -122,15 +122,17 @@ package struct SelectService: EngineCommand, FieldCoded {
     }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.checkNames(variables)
+        try execution.variables.checkNames(variables)
         let (query, selection): (ServiceQuery, ServiceSelection)
         do {
             query = try self.query(in: execution)
-            selection = try execution.select(query, at: nil)
+            selection = try execution.serviceSelector.select(query, at: nil)
         } catch let failure as StepFailure {
             throw Rejection(.invalidArgument, failure.message)
         }
-        let (best, known) = (selection.eligible.first, try execution.serviceRepository(of: tenantID).serviceNames)
+        let (best, known) = (
+            selection.eligible.first, try execution.serviceSelector.serviceRepository(of: tenantID).serviceNames
+        )
         let reason =
             best.map { selection.reason(for: $0, before: selection.eligible.dropFirst().first) }
             ?? selection.shortage(of: query.service, known: known)
@@ -149,14 +151,22 @@ package struct SelectService: EngineCommand, FieldCoded {
         query.enough = ServiceSelection.shownLimit
         if let (node, process) = try node(in: execution) {
             if service == nil, let expression = node.service,
-                case .string(let name) = try execution.evaluateStatic(expression, process: process, variables: given)
+                case .string(let name) = try execution.expressions.evaluateStatic(
+                    expression,
+                    process: process,
+                    variables: given
+                )
             {
                 query.service = name
             }
             if rule == nil, decision == nil { (query.rule, query.decision) = (node.rule, node.decision) }
             query.requirements = node.requirements.map(\.name)
             for (name, value) in node.parameters {
-                query.parameters[name] = try execution.evaluateStatic(value, process: process, variables: given)
+                query.parameters[name] = try execution.expressions.evaluateStatic(
+                    value,
+                    process: process,
+                    variables: given
+                )
             }
             if let read = node.element.declaredAccess?.read {
                 let locals = node.element.inputMappings.map { $0.target[0] } + [node.element.loop?.inputElement ?? ""]

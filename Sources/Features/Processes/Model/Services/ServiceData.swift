@@ -5,9 +5,13 @@ import JSON
 import Records
 import ServiceDescriptions
 
+/// Decides what a provider may read and write: access lists and parameter mappings.
+///
 /// What passes between a process and a provider: only what is mapped, has the declared type and is on the node's lists.
 /// The node's own local variables are on both lists.
-extension Execution {
+struct ServiceData: EnginePart, UsesTransaction, UsesServiceNodes, UsesServiceSelector, UsesVariables {
+    let core: Core<Self>
+
     /// - Parameter names: empty for all.
     func readableVariables(
         at record: ElementInstanceRecord,
@@ -21,7 +25,11 @@ extension Execution {
             wanted = names.isEmpty ? readable : names.filter(readable.contains)
             if wanted.isEmpty { return VariableDocument() }
         }
-        return try visibleVariables(chain: try scopeChain(record), instance: record.processInstanceKey, only: wanted)
+        return try variables.visibleVariables(
+            chain: try scopeChain(record),
+            instance: record.processInstanceKey,
+            only: wanted
+        )
     }
 
     private func isLocal(_ name: String, at active: ActiveElement) throws -> Bool {
@@ -57,7 +65,9 @@ extension Execution {
     /// The broker's mapping, else the node's, else the description's, else one of equal names.
     func mapping(for offer: ServiceOffer, in search: ServiceSearch) throws -> ServiceMapping {
         let (active, nodeID) = (search.active, search.active.record.elementID)
-        let described = try serviceRepository(of: search.binding.tenantID).description(offer.description)
+        let described = try serviceSelector.serviceRepository(of: search.binding.tenantID).description(
+            offer.description
+        )
         let stated =
             offer.mapping ?? search.node.mapping(for: offer.description, of: search.binding.service)
             ?? described?.mapping(process: active.instance.process.definition.processID, node: nodeID)
@@ -110,7 +120,7 @@ extension Execution {
             .map { VariableDocument.Entry(name: $0.key, value: VariableConversion.json(of: $0.value)) }
         for pair in mapping.inputs where !entries.contains(where: { $0.name == pair.port }) {
             let instance = search.active.instance.key
-            let found = try visibleVariables(chain: search.chain, instance: instance, only: [pair.variable])
+            let found = try variables.visibleVariables(chain: search.chain, instance: instance, only: [pair.variable])
             if let value = found.entries.first?.value { entries.append(.init(name: pair.port, value: value)) }
         }
         let inputs = VariableDocument(entries)
@@ -202,7 +212,7 @@ extension Execution {
                 if !refused.isEmpty, let binding = try state.serviceBinding(of: active.key) {
                     let note =
                         "ACCESS_VIOLATION: Its error came with \(refused.quotedServiceNames), which were not written"
-                    try change(binding, to: binding.state, note: note)
+                    try serviceNodes.change(binding, to: binding.state, note: note)
                 }
             }
             guard active.instance.key != host.instance.key else { break }

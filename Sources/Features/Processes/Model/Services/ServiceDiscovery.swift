@@ -23,16 +23,23 @@ struct ServiceSearch {
     var isAssigned: Bool { !isBody && node.providerCounts != nil }
 }
 
+/// Finds a provider for a service node, calls it and takes its outcome.
+///
 /// A service node is ACTIVATED from the start, so that its boundary events work while it has no provider. It then waits
 /// for a broker, a provider, or the resolution of an incident.
-extension Execution {
+struct ServiceNodes: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesErrors, UsesExpressions, UsesIncidents,
+    UsesInstances, UsesJobs, UsesLifecycle, UsesLoops, UsesMappings, UsesServiceData, UsesServiceSelector,
+    UsesSuspensions, UsesTriggers, UsesVariables
+{
+    let core: Core<Self>
+
     private static let parameterBytes = 64 << 10
 
     func activateService(_ active: ActiveElement, chain: [Key]) throws {
         var active = active
-        let triggers = try prepareTriggers(active.element.boundaryEvents, for: active, chain: chain)
-        try enterActivated(&active)
-        try openTriggers(triggers, for: active)
+        let triggers = try self.triggers.prepareTriggers(active.element.boundaryEvents, for: active, chain: chain)
+        try lifecycle.enterActivated(&active)
+        try self.triggers.openTriggers(triggers, for: active)
         try seekProvider(at: active.key, after: nil)
     }
 
@@ -54,7 +61,7 @@ extension Execution {
             try search.isBody ? beginMultiservice(search, selection) : bindBest(&search, selection, after: previous)
         } catch let failure as StepFailure {
             try recordUnbound(search.binding, failure)
-            try raise(failure, at: active.record, job: nil)
+            try incidents.raise(failure, at: active.record, job: nil)
         }
     }
 
@@ -76,13 +83,13 @@ extension Execution {
         let (active, chain) = (search.active, search.chain)
         if let service = search.node.service {
             search.binding.service = String(
-                try evaluateString(service, "the service", in: active, chain: chain).prefix(256)
+                try expressions.evaluateString(service, "the service", in: active, chain: chain).prefix(256)
             )
         } else if search.node.pool != nil, let member = Self.member(try loopItem(of: search)) {
             (search.binding.service, search.givenInputs) = (String(member.service.prefix(256)), member.inputs)
         }
         for (name, value) in search.node.parameters {
-            search.parameters[name] = try evaluate(value, in: active, chain: chain)
+            search.parameters[name] = try expressions.evaluate(value, in: active, chain: chain)
         }
         let json = VariableConversion.json(of: .context(search.parameters))
         guard json.count <= Self.parameterBytes else {
@@ -95,7 +102,7 @@ extension Execution {
 
     private func loopItem(of search: ServiceSearch) throws -> FEELValue {
         let name = search.node.element.loop?.inputElement ?? ""
-        return try stored(name, chain: [search.active.key], instance: search.active.instance.key) ?? .null
+        return try variables.stored(name, chain: [search.active.key], instance: search.active.instance.key) ?? .null
     }
 
     /// The providers that qualify now; those of a replacement broker as it answered.
@@ -109,10 +116,10 @@ extension Execution {
             let all = RankedOffers(ranked: offers)
             selection = ServiceSelection(all: all, eligible: all.healthy, chooser: "the broker '\(broker)'")
         } else if search.isAssigned {
-            let all = try serviceRepository(of: search.binding.tenantID).offers(of: service)
+            let all = try serviceSelector.serviceRepository(of: search.binding.tenantID).offers(of: service)
             selection = ServiceSelection(all: all, eligible: [], chooser: "")
         } else {
-            return try select(try query(for: search), at: search.active)
+            return try serviceSelector.select(try query(for: search), at: search.active)
         }
         guard search.isAssigned else { return selection }
         // The rule has run once, for the whole node.
@@ -133,7 +140,7 @@ extension Execution {
         query.enough = search.enough
         guard node.element.declaredAccess != nil, node.rule != nil || node.decision != nil else { return query }
         query.chain = []
-        for entry in try readableVariables(at: active.record, of: node.element, only: []).entries {
+        for entry in try serviceData.readableVariables(at: active.record, of: node.element, only: []).entries {
             query.variables[TextID(entry.name)] = try VariableConversion.value(of: entry.value)
         }
         return query
@@ -179,7 +186,7 @@ extension Execution {
         after previous: ServiceBindingRecord?
     ) throws {
         let (service, count) = (search.binding.service, search.binding.tried.count)
-        let known = try serviceRepository(of: search.binding.tenantID).serviceNames
+        let known = try serviceSelector.serviceRepository(of: search.binding.tenantID).serviceNames
         var failure = StepFailure.service("NO_SERVICE", selection.shortage(of: service, known: known))
         if count > 0, let previous {
             failure = .service(
@@ -195,10 +202,10 @@ extension Execution {
         }
         try recordUnbound(search.binding, failure)
         switch search.node.onEmpty {
-        case .skip where search.isBody: try beginLoop(search.active, through: [])
-        case .skip: try complete(search.active, result: VariableDocument())
+        case .skip where search.isBody: try loops.beginLoop(search.active, through: [])
+        case .skip: try lifecycle.complete(search.active, result: VariableDocument())
         case .error(let code): try throwOrRaise(code, failure, at: search.active)
-        default: try raise(failure, at: search.active.record, job: nil)
+        default: try incidents.raise(failure, at: search.active.record, job: nil)
         }
     }
 
@@ -220,10 +227,16 @@ extension Execution {
     /// An error that nothing catches becomes the incident.
     func throwOrRaise(_ code: String, _ failure: StepFailure, at active: ActiveElement) throws {
         let none = VariableDocument()
-        if try throwError(code: code, message: failure.message, variables: none, from: active, includingOrigin: true) {
+        if try errors.throwError(
+            code: code,
+            message: failure.message,
+            variables: none,
+            from: active,
+            includingOrigin: true
+        ) {
             return
         }
-        try raise(failure, at: active.record, job: nil)
+        try incidents.raise(failure, at: active.record, job: nil)
     }
 
     // MARK: Multiservice and generic nodes
@@ -234,7 +247,7 @@ extension Execution {
         let chosen = selection.eligible.count < least ? [] : Array(selection.eligible.prefix(most))
         search.binding.candidates = selection.candidates(chosen: chosen, tried: []).serialized()
         guard selection.eligible.count >= least else { return try findNone(search, selection, after: nil) }
-        try beginLoop(search.active, through: chosen.map { selection.all.values[$0] })
+        try loops.beginLoop(search.active, through: chosen.map { selection.all.values[$0] })
         search.binding.state = .discovered
         search.binding.reason =
             "\(chosen.count) of the \(selection.eligible.count) providers that qualify, according to "
@@ -259,7 +272,7 @@ extension Execution {
     /// Nothing of a generic node runs unless all of its items are in the pool.
     func checkPool(of active: ActiveElement, has items: [FEELValue]) throws {
         guard let pool = active.serviceNode?.pool, !items.isEmpty else { return }
-        let members = try serviceRepository(of: active.instance.record.tenantID).members(ofPool: pool)
+        let members = try serviceSelector.serviceRepository(of: active.instance.record.tenantID).members(ofPool: pool)
         let known = Set(members)
         for item in items where Self.member(item).map({ known.contains($0.service) }) != true {
             let got = String(decoding: VariableConversion.json(of: item).prefix(200), as: UTF8.self)

@@ -5,7 +5,7 @@ import Records
 import ServiceDescriptions
 
 /// How the wait of a service node ends: with an answer, a failure, a deadline or an operator's choice.
-extension Execution {
+extension ServiceNodes {
     @discardableResult
     func change(
         _ binding: ServiceBindingRecord,
@@ -36,7 +36,7 @@ extension Execution {
     }
 
     private func closeTimer(of active: ActiveElement) throws {
-        try TimerEvent.close(active.key, { $0 == active.record.elementID }, in: self)
+        try TimerEvent.close(active.key, { $0 == active.record.elementID }, in: execution)
     }
 
     /// Notes that a service node was terminated.
@@ -60,7 +60,9 @@ extension Execution {
             } else {
                 let isHTTP = binding.protocolName == ServiceOffer.Kind.http.rawValue
                 let given = isHTTP ? Self.members(of: variables, at: ["result", "body"]) : variables
-                (answer, result) = (nil, try self.result(of: given, by: binding, at: active, isStrict: !isHTTP))
+                (answer, result) = (
+                    nil, try self.serviceData.result(of: given, by: binding, at: active, isStrict: !isHTTP)
+                )
             }
         } catch let failure as StepFailure {
             var refused = job
@@ -69,7 +71,7 @@ extension Execution {
             refused.errorMessage = failure.message
             try emit(JobChanged(refused))
             try change(binding, to: binding.state, note: failure.message)
-            try raise(failure, at: active.record, job: job)
+            try incidents.raise(failure, at: active.record, job: job)
             // Returned rather than thrown, so that the refusal stays in the log.
             return .rejected(Rejection(.invalidArgument, failure.message))
         }
@@ -79,7 +81,7 @@ extension Execution {
             try seekProvider(at: active.key, after: try change(binding, to: .discovered, answer: answer))
         } else {
             try change(binding, to: .completed)
-            try complete(active, result: result)
+            try lifecycle.complete(active, result: result)
         }
         return .done
     }
@@ -91,7 +93,7 @@ extension Execution {
         if let json, json.count <= BrokerAnswer.byteLimit, let value = try? JSONParser.parse(json) {
             do {
                 // Otherwise a worker could start any process, without the permission for it.
-                let known = try serviceRepository(of: binding.tenantID).processIDs
+                let known = try serviceSelector.serviceRepository(of: binding.tenantID).processIDs
                 let offers = try BrokerAnswer.offers(in: value, service: binding.service)
                 guard let foreign = offers.first(where: { $0.kind == .process && !known.contains($0.target) }) else {
                     return String(decoding: json, as: UTF8.self)
@@ -130,20 +132,20 @@ extension Execution {
             try giveUp(binding, as: .failed, note: "Its process instance was terminated", at: active)
             return true
         }
-        let variables = try visibleVariables(chain: [child.key], instance: child.key, only: [])
+        let variables = try self.variables.visibleVariables(chain: [child.key], instance: child.key, only: [])
         // A bundle keeps its results in `outputs`.
         let answer = VariableDocument(Self.members(of: variables, at: ["outputs"]).entries + variables.entries)
         try closeTimer(of: active)
         let result: VariableDocument
         do {
-            result = try self.result(of: answer, by: binding, at: active, isStrict: false)
+            result = try self.serviceData.result(of: answer, by: binding, at: active, isStrict: false)
         } catch let failure as StepFailure {
             try change(binding, to: .failed, note: failure.message)
-            try raise(failure, at: active.record, job: nil)
+            try incidents.raise(failure, at: active.record, job: nil)
             return true
         }
         try change(binding, to: .completed)
-        try complete(active, result: result)
+        try lifecycle.complete(active, result: result)
         return true
     }
 
@@ -167,7 +169,7 @@ extension Execution {
         let text =
             "The broker '\(binding.broker ?? "")' failed: \(note.prefix(1_000)). Repair it, then resolve the incident"
         try end(binding, as: .failed, note: note, at: active)
-        try raise(.service("BROKER_FAILED", text), at: active.record, job: nil)
+        try incidents.raise(.service("BROKER_FAILED", text), at: active.record, job: nil)
         return true
     }
 
@@ -190,7 +192,7 @@ extension Execution {
                 "The broker '\(binding.broker ?? "")' did not answer within \(node.brokerTimeout) ms. Start a worker "
                 + "for the job type 'thalweg.broker:\(binding.broker ?? "")', then resolve the incident"
             try end(binding, as: .expired, note: "BROKER_UNREACHABLE: It did not answer in time", at: active)
-            try raise(.service("BROKER_UNREACHABLE", text), at: active.record, job: nil)
+            try incidents.raise(.service("BROKER_UNREACHABLE", text), at: active.record, job: nil)
             return
         }
         guard node.deadline != nil else { return }
@@ -200,15 +202,15 @@ extension Execution {
         switch node.onExpire {
         case .escalation(let code):
             try change(binding, to: .bound, note: failure.message)
-            if let caught = try catchingEvent(.escalation, code: code, from: active, includingOrigin: true) {
-                try trigger(caught.event, host: caught.host, variables: VariableDocument())
+            if let caught = try errors.catchingEvent(.escalation, code: code, from: active, includingOrigin: true) {
+                try triggers.trigger(caught.event, host: caught.host, variables: VariableDocument())
             }
         case .error(let code):
             try end(binding, as: .expired, note: failure.message, at: active)
             try throwOrRaise(code, advised, at: try located(active.key))
         case .incident:
             try end(binding, as: .expired, note: failure.message, at: active)
-            try raise(advised, at: active.record, job: nil)
+            try incidents.raise(advised, at: active.record, job: nil)
         case .rebind, .skip: try giveUp(binding, as: .expired, note: failure.message, at: active)
         }
     }
@@ -223,7 +225,7 @@ extension Execution {
         at active: ActiveElement
     ) throws -> ServiceBindingRecord {
         try closeTimer(of: active)
-        try dropWork(of: active.record)
+        try lifecycle.dropWork(of: active.record)
         if let child = try runningProvider(of: active) { enqueue(.terminate(child)) }
         return try change(binding, to: state, note: note, successor: successor)
     }
@@ -265,7 +267,7 @@ extension Execution {
             throw Rejection(.notFound, "No active element instance with key \(elementInstance) exists")
         }
         let active = try located(record)
-        try checkIsRunning(active.instance)
+        try suspensions.checkIsRunning(active.instance)
         guard record.state == .activated, var search = try newSearch(at: active), !search.isBody, !search.node.isFixed,
             !search.isAssigned, let binding = try state.serviceBinding(of: record.key), binding.state != .asking
         else {

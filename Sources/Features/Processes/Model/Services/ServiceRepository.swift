@@ -173,7 +173,7 @@ extension ModelReader {
     }
 }
 
-extension Execution {
+extension ServiceSelector {
     func serviceRepository(of tenantID: String) throws -> ServiceRepository {
         try transaction.runtime(Engine.self).services
             .repository(of: tenantID, in: state, reader: environment.modelReader)

@@ -120,7 +120,10 @@ struct ServiceSelection {
     }
 }
 
-extension Execution {
+/// Ranks the providers in the repository for a query.
+struct ServiceSelector: EnginePart, UsesTransaction, UsesDecisions, UsesExpressions {
+    let core: Core<Self>
+
     /// Runs a rule over the repository.
     ///
     /// - Parameter active: nil for a dry run, which records no decision.
@@ -130,7 +133,7 @@ extension Execution {
             let eligible = all.healthy.filter { place in
                 query.requirements.allSatisfy { Self.meets(all.values[place], $0, query.parameters[$0] ?? .null) }
             }
-            expressionSteps += all.healthy.count * query.requirements.count
+            charge(expressionSteps: all.healthy.count * query.requirements.count)
             let chooser = query.requirements.isEmpty ? "the repository" : "the requirements"
             return ServiceSelection(all: all, eligible: eligible, chooser: chooser)
         }
@@ -163,7 +166,7 @@ extension Execution {
         for entry in query.parameters.entries { overlay[TextID(entry.key)] = entry.value }
         overlay[TextID("services")] = part.map { .list(all.healthy[$0].map { all.values[$0] }) } ?? all.list
         let scope = VariableLookup(
-            execution: self,
+            expressions: expressions,
             chain: query.chain,
             instance: active?.instance.key ?? Key(0),
             tenantID: query.tenantID,
@@ -199,7 +202,7 @@ extension Execution {
     ) throws -> (FEELValue, String?) {
         let source = rule.hasPrefix("=") ? String(rule.dropFirst()) : rule
         do {
-            let result = try run(try process?.expression(source) ?? FEELExpression(source), scope)
+            let result = try expressions.run(try process?.expression(source) ?? FEELExpression(source), scope)
             return (result.value, result.warnings.first)
         } catch {
             throw StepFailure.service("BAD_RULE", "The rule cannot be evaluated: \(error). Correct it")
@@ -216,14 +219,14 @@ extension Execution {
         else { throw StepFailure.service("BAD_RULE", "The decision '\(id.prefix(200))' is not deployed. Deploy it") }
         let (output, failure): (FEELValue, String?)
         if let active {
-            let decided = try decide(decision, variables: scope, at: active.record)
+            let decided = try decisions.decide(decision, variables: scope, at: active.record)
             (output, failure) = (decided.output, decided.instances.last?.failure)
         } else {
             let model = try transaction.runtime(Engine.self).decisions
                 .decisions(decision.parentKey ?? decision.key, in: state).model
-            let environment = expressionEnvironment(model.usesRandomness)
+            let environment = expressions.expressionEnvironment(model.usesRandomness)
             let evaluation = model.evaluate(id, variables: scope, environment: environment)
-            expressionSteps += evaluation.steps
+            charge(expressionSteps: evaluation.steps)
             (output, failure) = (evaluation.output, evaluation.failure?.message)
         }
         guard let failure else { return output }

@@ -89,11 +89,11 @@ extension ChangeInstanceState: EngineCommand, FieldCoded {
     }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.changeState(self, as: request)
+        try execution.rewinds.changeState(self, as: request)
     }
 }
 
-extension Execution {
+extension Rewinds {
     fileprivate func changeState(_ command: ChangeInstanceState, as request: RequestID) throws -> Answer {
         guard let record = try state.processInstance(command.key), record.state == .active else {
             throw Rejection(.notFound, "No active process instance with key \(command.key) exists. It may have ended")
@@ -101,7 +101,7 @@ extension Execution {
         // A quarantined instance can be terminated, and a suspended one can also have its variables set.
         let instance = InstanceContext(record: record, process: try process(record.definitionKey))
         // First, so that the history shows the change before what follows from it.
-        let key = try recordChange(
+        let key = try modelChanges.recordChange(
             of: instance,
             kind: command.kind.word,
             summary: command.summary,
@@ -111,28 +111,33 @@ extension Execution {
         )
         switch command.kind {
         case .variables:
-            try authorize(.variables(command.variables.entries.map(\.name)), on: instance)
-            _ = try setVariables(Command.SetVariables(scope: record.key, variables: command.variables), as: request)
+            try authorization.authorize(.variables(command.variables.entries.map(\.name)), on: instance)
+            _ = try instances.setVariables(
+                Command.SetVariables(scope: record.key, variables: command.variables),
+                as: request
+            )
         case .repetition:
-            try authorize(.repeatNode, on: instance)
-            try repeatNode(try RewindPlan(to: command.elementID, in: try changeable(record.key), self))
+            try authorization.authorize(.repeatNode, on: instance)
+            try repeatNode(
+                try RewindPlan(to: command.elementID, in: try modifications.changeable(record.key), execution)
+            )
         case .rewind:
-            try authorize(.rewind, on: instance)
-            let plan = try RewindPlan(to: command.elementID, in: try changeable(record.key), self)
+            try authorization.authorize(.rewind, on: instance)
+            let plan = try RewindPlan(to: command.elementID, in: try modifications.changeable(record.key), execution)
             try rewind(plan, compensates: command.compensates)
         case .rebinding:
-            try authorize(.rebind, on: instance)
-            try rebind(command.elementID, of: try changeable(record.key), to: command.provider)
+            try authorization.authorize(.rebind, on: instance)
+            try rebind(command.elementID, of: try modifications.changeable(record.key), to: command.provider)
         case .termination:
-            try authorize(.terminate, on: instance)
-            _ = try cancelInstance(record.key)
+            try authorization.authorize(.terminate, on: instance)
+            _ = try instances.cancelInstance(record.key)
         }
         return .made(key: key, tenantID: record.tenantID)
     }
 
     /// - Parameter node: the id of a service node, or the key of one of its element instances.
     private func rebind(_ node: String, of instance: InstanceContext, to provider: String?) throws {
-        let found = try activeElements(of: instance.key).records.filter { record in
+        let found = try placements.activeElements(of: instance.key).records.filter { record in
             record.kind != .multiInstanceBody && (record.elementID.hasSameBytes(as: node) || "\(record.key)" == node)
         }
         guard found.count == 1 else {
@@ -145,6 +150,6 @@ extension Execution {
                     : "'\(name)' is active \(found.count) times. Name one element instance by its key: \(keys)"
             )
         }
-        try rebindService(at: found[0].key, to: provider)
+        try serviceNodes.rebindService(at: found[0].key, to: provider)
     }
 }

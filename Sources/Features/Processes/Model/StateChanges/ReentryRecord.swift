@@ -53,7 +53,7 @@ struct ReentryRemoved: RemovesRow {
     init(_ key: Key) { self.key = key }
 }
 
-extension Execution {
+extension Rewinds {
     func note(_ reentry: ReentryRecord) throws {
         changeCache.mayHaveReentries = true
         try emit(ReentryNoted(reentry))

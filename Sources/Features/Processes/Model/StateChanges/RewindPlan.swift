@@ -23,15 +23,15 @@ struct RewindPlan {
     /// - Throws: a rejection, unless the element has run in a scope that is still active.
     init(to elementID: String, in instance: InstanceContext, _ execution: Execution) throws {
         self.instance = instance
-        target = try execution.placeable(elementID, of: instance.process)
+        target = try execution.placements.placeable(elementID, of: instance.process)
         try Self.check(target, in: instance.process.model)
-        elements = try execution.activeElements(of: instance.key)
-        let history = try execution.recentElements(of: instance.key)
+        elements = try execution.placements.activeElements(of: instance.key)
+        let history = try execution.placements.recentElements(of: instance.key)
         let isLoop = instance.element(target).loop != nil
         let last = try history.first { record in
             guard record.elementID.hasSameBytes(as: elementID) else { return false }
             guard !isLoop || record.kind == .multiInstanceBody else { return false }
-            return try execution.reentry(record.key)?.isRepetition != true
+            return try execution.rewinds.reentry(record.key)?.isRepetition != true
         }
         guard let last else {
             throw Rejection(
@@ -89,7 +89,7 @@ struct RewindPlan {
         let kept = waiting.filter { !withdrawn.contains($0) }
         var remaining = Set(kept.map { Int($0.gateway) })
         for record in elements.records where record.scopeKey == scope.key && !undoneKeys.contains(record.key) {
-            guard try execution.reentry(record.key)?.isRepetition != true else { continue }
+            guard try execution.rewinds.reentry(record.key)?.isRepetition != true else { continue }
             remaining.insert(try process.place(of: record.elementID))
         }
         isAhead = withdrawn.isEmpty && undone.allSatisfy(\.state.isFinal) && !remaining.isDisjoint(with: before)

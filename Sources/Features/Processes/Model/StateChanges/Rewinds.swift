@@ -1,15 +1,22 @@
 import BPMNModel
 import Records
 
+/// Rolls an instance back to an earlier element, or repeats one.
+///
 /// Rewinds a running instance. The target is entered at once and stays ACTIVATING, which keeps its scope alive, until
 /// the interrupted work has ended and the compensation handlers have run inside it.
-extension Execution {
+struct Rewinds: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBehaviors, UsesChangeCache,
+    UsesCompensations, UsesInstanceAuthorization, UsesInstances, UsesLifecycle, UsesModelChanges, UsesModifications,
+    UsesPlacements, UsesRegions, UsesServiceNodes
+{
+    let core: Core<Self>
+
     func rewind(_ plan: RewindPlan, compensates: Bool) throws {
         let (instance, scope) = (plan.instance, plan.scope)
         try checkCanRewind(plan)
         let interrupted = plan.interrupted
         let ended = interrupted.filter { $0.scopeKey == scope.key }.map(\.key)
-        let compensations = compensates ? try compensations(of: plan) : []
+        let compensations = compensates ? try openCompensations(of: plan) : []
         let limit = environment.limits.instructionsPerModification
         guard ended.count + compensations.count <= limit else {
             throw Rejection(
@@ -26,8 +33,8 @@ extension Execution {
             try emit(ElementFlowStarted(key: scope.key))
             try emit(FlowArrived(token))
         }
-        let target = newElement(plan.target, scope: scope.key, instance: instance, consumedFlows: 0)
-        try enterActivating(target)
+        let target = lifecycle.newElement(plan.target, scope: scope.key, instance: instance, consumedFlows: 0)
+        try lifecycle.enterActivating(target)
         try note(
             ReentryRecord(
                 elementInstanceKey: target.key,
@@ -37,9 +44,9 @@ extension Execution {
             )
         )
         for record in interrupted where try !compensates && state.region(record.key) != nil {
-            try skipCompensation(ofRegion: record.key)
+            try regions.skipCompensation(ofRegion: record.key)
         }
-        for key in ended { try terminate(key) }
+        for key in ended { try lifecycle.terminate(key) }
         enqueue(.childEnded(scope: target.key))
     }
 
@@ -51,8 +58,8 @@ extension Execution {
             throw Rejection(.invalidArgument, "Only an activity can be repeated, and '\(element.id)' is none")
         }
         guard plan.start.state.isFinal else { return try restart(plan.start, plan) }
-        let copy = newElement(plan.target, scope: plan.scope.key, instance: plan.instance, consumedFlows: 0)
-        try enterActivating(copy)
+        let copy = lifecycle.newElement(plan.target, scope: plan.scope.key, instance: plan.instance, consumedFlows: 0)
+        try lifecycle.enterActivating(copy)
         try note(ReentryRecord(elementInstanceKey: copy.key, scopeKey: plan.scope.key, isRepetition: true))
         enqueue(.activate(copy.key))
     }
@@ -60,10 +67,10 @@ extension Execution {
     /// Unlike a rewind, this leaves alone what the activity's boundary events have started.
     private func restart(_ record: ElementInstanceRecord, _ plan: RewindPlan) throws {
         try checkCanRewind(plan)
-        let copy = newElement(plan.target, scope: plan.scope.key, instance: plan.instance, consumedFlows: 0)
-        try enterActivating(copy)
+        let copy = lifecycle.newElement(plan.target, scope: plan.scope.key, instance: plan.instance, consumedFlows: 0)
+        try lifecycle.enterActivating(copy)
         try note(ReentryRecord(elementInstanceKey: copy.key, scopeKey: plan.scope.key, awaited: [record.key]))
-        try terminate(record.key)
+        try lifecycle.terminate(record.key)
     }
 
     private func checkCanRewind(_ plan: RewindPlan) throws {
@@ -85,7 +92,7 @@ extension Execution {
     }
 
     /// The compensations of all that is undone, in reverse order of completion.
-    private func compensations(of plan: RewindPlan) throws -> [Key] {
+    private func openCompensations(of plan: RewindPlan) throws -> [Key] {
         let undone = Set(plan.undone.map(\.key))
         var open = try state.compensations(scope: plan.scope.key).filter { undone.contains($0.elementInstanceKey) }
         var inRegions: Set<Key> = []
@@ -131,9 +138,9 @@ extension Execution {
             guard let next = try state.rows(CompensationRecord.self).get(key) else { continue }
             try emit(CompensationBegan(key))
             if try isCommittedRegion(next) {
-                try compensateCommitted(next, in: target)
+                try regions.compensateCommitted(next, in: target)
             } else {
-                try beginHandler(for: next, in: target)
+                try compensations.beginHandler(for: next, in: target)
             }
             if try state.elementInstance(record.key)?.activeChildren ?? 0 > 0 { return }
         }

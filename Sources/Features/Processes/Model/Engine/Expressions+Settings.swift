@@ -3,7 +3,7 @@ import FEEL
 import Identifiers
 
 /// Evaluates the settings of user tasks, such as assignees and due dates.
-extension Execution {
+extension Expressions {
     /// A string; nil for null or an empty string.
     func evaluateOptionalText(
         _ expression: ModelExpression?,
@@ -82,7 +82,7 @@ extension Execution {
     ) -> StepFailure {
         StepFailure(
             type: .extractValue,
-            message: "Expected \(what) of '\(active.element.id)' to be \(expected), but got \(origin(of: value))"
+            message: "Expected \(what) of '\(active.element.id)' to be \(expected), but got \(describe(value))"
         )
     }
 }

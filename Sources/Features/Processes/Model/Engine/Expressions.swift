@@ -7,7 +7,7 @@ import Records
 /// Finds variables for an expression: from the innermost scope outwards, read only when asked for. Those of the
 /// cluster come last.
 final class VariableLookup: FEELScope {
-    private let execution: Execution
+    private let expressions: Expressions
     private let chain: [Key]
     private let instance: Key
     private let tenantID: String
@@ -15,8 +15,8 @@ final class VariableLookup: FEELScope {
     private let overlay: [TextID: FEELValue]
     private(set) var failure: (any Error)?
 
-    init(execution: Execution, chain: [Key], instance: Key, tenantID: String, overlay: [TextID: FEELValue]) {
-        self.execution = execution
+    init(expressions: Expressions, chain: [Key], instance: Key, tenantID: String, overlay: [TextID: FEELValue]) {
+        self.expressions = expressions
         self.chain = chain
         self.instance = instance
         self.tenantID = tenantID
@@ -28,8 +28,8 @@ final class VariableLookup: FEELScope {
         guard failure == nil else { return nil }
         do {
             for scope in chain {
-                if let found = try execution.state.variable(name, scope: scope, processInstance: instance),
-                    let value = try execution.currentValue(of: found)
+                if let found = try expressions.state.variable(name, scope: scope, processInstance: instance),
+                    let value = try expressions.outputCollections.currentValue(of: found)
                 {
                     if name == ClusterVariableCache.name, try isInBundle() { break }
                     return try VariableConversion.value(of: value)
@@ -43,28 +43,23 @@ final class VariableLookup: FEELScope {
     }
 
     func clusterVariables() throws -> FEELValue {
-        try execution.transaction.runtime(Engine.self).clusterVariables
-            .value(for: tenantID, in: execution.state, of: execution.group)
+        try expressions.transaction.runtime(Engine.self).clusterVariables
+            .value(for: tenantID, in: expressions.state, of: expressions.group)
     }
 
     private func isInBundle() throws -> Bool {
-        try execution.state.processInstance(instance).map { try execution.process($0.definitionKey).model.isBundle }
+        try expressions.state.processInstance(instance).map { try expressions.process($0.definitionKey).model.isBundle }
             ?? false
     }
 }
 
-extension Execution {
-    /// The scopes an element instance sees, innermost first.
-    func scopeChain(_ record: ElementInstanceRecord) throws -> [Key] {
-        guard let outer = record.scopeKey else { return [record.key] }
-        var chain = [record.key, outer]
-        var next = outer == record.processInstanceKey ? nil : try state.elementInstance(outer)?.scopeKey
-        while let scope = next {
-            chain.append(scope)
-            if scope == record.processInstanceKey { break }
-            next = try state.elementInstance(scope)?.scopeKey
-        }
-        return chain
+/// Evaluates FEEL expressions as an element instance sees them, and counts their cost.
+struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollections, UsesVariables {
+    let core: Core<Self>
+
+    struct Memory {
+        /// The expression that was evaluated last, with its warnings; nil if it was plain text.
+        fileprivate var lastEvaluation: (source: String, warnings: [String])?
     }
 
     /// Evaluates an expression as the element instance sees it.
@@ -78,12 +73,12 @@ extension Execution {
     ) throws -> FEELValue {
         switch expression {
         case .literal(let text):
-            lastEvaluation = nil
+            memory.expressions.lastEvaluation = nil
             return .string(text)
         case .feel(let source):
             let parsed = try active.instance.process.expression(source)
             let lookup = VariableLookup(
-                execution: self,
+                expressions: self,
                 chain: chain,
                 instance: active.instance.key,
                 tenantID: active.instance.record.tenantID,
@@ -99,17 +94,17 @@ extension Execution {
                 )
             }
             if let failure = lookup.failure { throw failure }
-            lastEvaluation = (source, result.warnings)
+            memory.expressions.lastEvaluation = (source, result.warnings)
             return result.value
         }
     }
 
     /// For the message of a failure: the type of the value that was evaluated last, and how it came about.
-    func origin(of value: FEELValue) -> String { value.typeName + lastOrigin }
+    func describe(_ value: FEELValue) -> String { value.typeName + lastOrigin }
 
     /// Names the expression that was evaluated last and what it lacked, such as a variable; empty for plain text.
     var lastOrigin: String {
-        guard let (source, warnings) = lastEvaluation else { return "" }
+        guard let (source, warnings) = memory.expressions.lastEvaluation else { return "" }
         return " from \(Self.quoted(source))" + (warnings.first.map { ": \($0.prefix(200))" } ?? "")
     }
 
@@ -136,7 +131,7 @@ extension Execution {
         guard command.expression.hasPrefix("=") else {
             return Answer.Evaluation(value: VariableConversion.json(of: .string(command.expression)))
         }
-        try checkNames(command.variables)
+        try variables.checkNames(command.variables)
         var chain: [Key] = []
         var instance = Key(0)
         var tenantID = command.tenantID
@@ -153,7 +148,7 @@ extension Execution {
         }
         let source = String(command.expression.dropFirst())
         let lookup = VariableLookup(
-            execution: self,
+            expressions: self,
             chain: chain,
             instance: instance,
             tenantID: tenantID,
@@ -191,12 +186,12 @@ extension Execution {
         process: CompiledProcess,
         variables: FEELContext = FEELContext()
     ) throws -> FEELValue {
-        lastEvaluation = nil
+        memory.expressions.lastEvaluation = nil
         switch expression {
         case .literal(let text): return .string(text)
         case .feel(let source):
             let lookup = VariableLookup(
-                execution: self,
+                expressions: self,
                 chain: [],
                 instance: Key(0),
                 tenantID: process.definition.tenantID,
@@ -219,10 +214,10 @@ extension Execution {
                 scope,
                 environment: expressionEnvironment(expression.usesRandomness)
             )
-            expressionSteps += result.steps
+            charge(expressionSteps: result.steps)
             return result
         } catch {
-            expressionSteps += environment.limits.expressionSteps
+            charge(expressionSteps: environment.limits.expressionSteps)
             throw error
         }
     }
@@ -250,7 +245,7 @@ extension Execution {
         case let other:
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected \(what) of '\(active.element.id)' to be a STRING, but got \(origin(of: other))"
+                message: "Expected \(what) of '\(active.element.id)' to be a STRING, but got \(describe(other))"
             )
         }
     }
@@ -272,7 +267,7 @@ extension Execution {
         guard let number, let narrow = Int32(exactly: number) else {
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected \(what) of '\(active.element.id)' to be a NUMBER, but got \(origin(of: value))"
+                message: "Expected \(what) of '\(active.element.id)' to be a NUMBER, but got \(describe(value))"
             )
         }
         return narrow
@@ -292,7 +287,7 @@ extension Execution {
             throw StepFailure(
                 type: .extractValue,
                 message: "Expected the correlation key of '\(active.element.id)' to be a STRING or a NUMBER, "
-                    + "but got \(origin(of: other))"
+                    + "but got \(describe(other))"
             )
         }
     }

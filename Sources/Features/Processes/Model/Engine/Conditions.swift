@@ -31,29 +31,43 @@ struct VariableChanges: Resumable {
     /// Each condition handles a suspension itself.
     static let restsWithInstance = false
 
-    static func resume(_ key: Key, in execution: Execution) throws { try execution.askFurtherConditions(key) }
+    static func resume(_ key: Key, in execution: Execution) throws {
+        try execution.conditions.askFurtherConditions(key)
+    }
 
     static func instance(ofResumed key: Key, in execution: Execution) throws -> Key? {
         try execution.state.rows(VariableChangesRecord.self).get(key)?.processInstanceKey
     }
 }
 
-extension Execution {
+/// Evaluates conditional events when the variables that they read change.
+struct Conditions: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressions, UsesInstances, UsesVariables {
+    let core: Core<Self>
+
+    struct Memory {
+        /// The variables that the current step wrote, by instance.
+        fileprivate var variableChanges: [Key: [VariableChange]] = [:]
+        fileprivate var conditionsToAsk: [Key] = []
+    }
+
     /// Notes that a variable was written, if a condition of its instance reads one of this name.
     func note(_ change: ConditionalDefinition.Change, of name: String, scope: Key, instance: Key) throws {
         guard try self.instance(instance).process.conditionReaders[TextID(name)] != nil else { return }
         let change = VariableChange(name: name, scopeKey: scope, isUpdate: change == .update)
-        if !(variableChanges[instance]?.contains(change) ?? false) {
-            variableChanges[instance, default: []].append(change)
+        if !(memory.conditions.variableChanges[instance]?.contains(change) ?? false) {
+            memory.conditions.variableChanges[instance, default: []].append(change)
         }
     }
+
+    /// Notes a condition that already holds when its wait begins.
+    func askAfterStep(_ key: Key) { memory.conditions.conditionsToAsk.append(key) }
 
     /// Queues the conditions that see the last step's changes: each once, from the outermost scope inwards. If there
     /// are too many for one step, the oldest go first.
     func askConditions() throws {
-        guard !variableChanges.isEmpty || !conditionsToAsk.isEmpty else { return }
-        let written = variableChanges.sorted { $0.key < $1.key }
-        variableChanges = [:]
+        guard !memory.conditions.variableChanges.isEmpty || !memory.conditions.conditionsToAsk.isEmpty else { return }
+        let written = memory.conditions.variableChanges.sorted { $0.key < $1.key }
+        memory.conditions.variableChanges = [:]
         var asked: [Key] = []
         var later: [Step] = []
         for (instance, changes) in written {
@@ -68,8 +82,8 @@ extension Execution {
             }
         }
         let known = Set(asked)
-        asked += conditionsToAsk.filter { !known.contains($0) }
-        conditionsToAsk = []
+        asked += memory.conditions.conditionsToAsk.filter { !known.contains($0) }
+        memory.conditions.conditionsToAsk = []
         enqueueNext(asked.map { .resume(event: ConditionalEvent.number, $0) } + later)
     }
 
@@ -78,7 +92,7 @@ extension Execution {
     ///
     /// - Returns: whether one of them has interrupted the activity.
     func isInterruptedByOutputs(_ active: ActiveElement) throws -> Bool {
-        guard !active.isNew, let written = variableChanges[active.instance.key] else { return false }
+        guard !active.isNew, let written = memory.conditions.variableChanges[active.instance.key] else { return false }
         let changes = written.filter { change in
             active.element.outputMappings.contains { $0.target[0].hasSameBytes(as: change.name) }
         }
@@ -90,7 +104,7 @@ extension Execution {
         }
         guard !keys.isEmpty else { return false }
         for key in try outermostFirst(keys, seeing: changes, of: active.instance.key) {
-            try ConditionalEvent.resume(key, in: self)
+            try ConditionalEvent.resume(key, in: execution)
         }
         let after = try state.elementInstance(active.key)?.state
         return after == .terminating || after == .terminated
@@ -177,17 +191,6 @@ extension Execution {
             try emit(ConditionHeld(key: subscription.key, isHeld: false))
             enqueue(.resume(event: ConditionalEvent.number, subscription.key))
         }
-    }
-
-    /// Whether an enclosing scope is ending, so that the element instance will end too.
-    ///
-    /// - Parameter chain: its key and those of the scopes around it, innermost first.
-    func isEnding(_ chain: [Key]) throws -> Bool {
-        let ending = try zip(chain, chain.dropFirst()).first { inner, scope in
-            try !(state.elementInstance(scope)?.letsGoOn(inner) ?? false)
-        }
-        // A region ends only after its compensation handlers.
-        return try ending.map { try state.region($0.1)?.state != .compensating } ?? false
     }
 }
 

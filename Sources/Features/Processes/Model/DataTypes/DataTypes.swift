@@ -3,9 +3,17 @@ import JSON
 import JSONSchema
 import Records
 
+/// Checks values against the types of variables.
+///
 /// Keeps invalid values out of typed variables. A mismatch is a `StepFailure`, which becomes an incident if a step
 /// catches it, and otherwise rejects the client's command.
-extension Execution {
+struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariables {
+    let core: Core<Self>
+
+    struct Memory {
+        fileprivate var recentFits: [TypeFit] = []
+    }
+
     /// A local variable with the names of the results that an element has kept, because they did not fit.
     private static var heldResults: String { "_heldResults" }
 
@@ -61,15 +69,15 @@ extension Execution {
                 throw StepFailure(type: .ioMapping, message: TypeName.absence(of: object.type), isMisfit: true)
             }
             let fit = TypeFit(type: key, isList: object.isList, value: value)
-            if recentFits.contains(fit) { continue }
+            if memory.dataTypes.recentFits.contains(fit) { continue }
             let schema = try transaction.runtime(Engine.self).dataTypes.schema(key, in: state)
             let validation = schema.validate(json: value, asList: object.isList)
-            expressionSteps += validation.steps / 8
+            charge(expressionSteps: validation.steps / 8)
             guard validation.isValid else {
                 let message = schema.refusal(of: "The variable '\(name.prefix(100))'", validation)
                 throw StepFailure(type: .ioMapping, message: message, isMisfit: true)
             }
-            recentFits = recentFits.suffix(15) + [fit]
+            memory.dataTypes.recentFits = memory.dataTypes.recentFits.suffix(15) + [fit]
         }
     }
 
@@ -163,12 +171,17 @@ extension Execution {
                 try checkType(of: entry.name, entry.value, along: chain, instance: instance)
                 fitting.append(entry)
             } catch is StepFailure {
-                try setLocal(entry.name, entry.value, scope: active.key, instance: instance)
+                try variables.setLocal(entry.name, entry.value, scope: active.key, instance: instance)
                 held.append(.string(entry.name))
             }
         }
         guard !held.isEmpty else { return result }
-        try setLocal(Self.heldResults, JSONValue.array(held).serialized(), scope: active.key, instance: instance)
+        try variables.setLocal(
+            Self.heldResults,
+            JSONValue.array(held).serialized(),
+            scope: active.key,
+            instance: instance
+        )
         return VariableDocument(fitting)
     }
 
@@ -187,7 +200,7 @@ extension Execution {
             let chain = try scopeChain(active.record).dropFirst()
             guard let local = try state.variable(name, scope: active.key, processInstance: instance) else { continue }
             do {
-                try propagate(name, local.value, chain: chain, instance: instance)
+                try variables.propagate(name, local.value, chain: chain, instance: instance)
             } catch var failure as StepFailure {
                 failure.message += ". Set the variable in element instance \(active.key), then resolve the incident"
                 throw failure

@@ -3,7 +3,10 @@ import FEEL
 import Identifiers
 import Records
 
-extension Execution {
+/// Evaluates DMN decisions.
+struct Decisions: EnginePart, EmitsEvents, UsesTransaction, UsesExpressions, UsesVariables {
+    let core: Core<Self>
+
     /// Evaluates a decision, and records an instance of each decision that was evaluated for it. If the evaluation
     /// fails, the last instance has the reason.
     ///
@@ -18,9 +21,9 @@ extension Execution {
         let evaluation = compiled.model.evaluate(
             decision.resourceID,
             variables: variables,
-            environment: expressionEnvironment(compiled.model.usesRandomness)
+            environment: expressions.expressionEnvironment(compiled.model.usesRandomness)
         )
-        expressionSteps += evaluation.steps
+        charge(expressionSteps: evaluation.steps)
         if let failure = variables.failure { throw failure }
         var failure = evaluation.failure?.message
         let size = VariableConversion.json(of: evaluation.output).count
@@ -81,11 +84,11 @@ extension Execution {
 
     /// Evaluates what a client asks for.
     func evaluate(_ command: Command.EvaluateDecision) throws -> Answer.DecisionResult {
-        try checkNames(command.variables)
+        try self.variables.checkNames(command.variables)
         let decision = try decision(of: command)
         let values = try command.variables.entries.map { (TextID($0.name), try VariableConversion.value(of: $0.value)) }
         let variables = VariableLookup(
-            execution: self,
+            expressions: expressions,
             chain: [],
             instance: Key(0),
             tenantID: decision.tenantID,
