@@ -258,7 +258,7 @@ let targets: [Target] = [
     .tests(
         "Cluster/StateStoreTests",
         uses: [
-            "Alarms", "BPMNModel", "ClusterState", "Comparison", "Connectors", "Identifiers", "Identity",
+            "Alarms", "BPMNModel", "ClusterState", "Comparison", "Connectors", "Identifiers", "Identity", "Inbox",
             "InstalledFeatures", "JSON", "Node", "Objects", "PlainState", "Plugins", "ProcessEngine", "Randomness",
             "Records", "Runners", "Schedules", "SimulatedDisk", "SQLite", "StateMachine", "StateStore", "Subscriptions",
             "TestCatalogue", "Tiers",
@@ -415,7 +415,15 @@ let targets: [Target] = [
         named: "Alarms",
         uses: ["EventStream", "Identifiers", "JSON", "Records", "StateMachine"]
     ),
-    .library("Features/Authoring", named: "AuthoringFeature", uses: ["CAuthoringConsole", "Console", "FeatureKit"]),
+    .library(
+        "Features/Authoring",
+        named: "AuthoringFeature",
+        uses: [
+            "Authentication", "BuiltInJobs", "CAuthoringConsole", "Console", "DMN", "FeatureKit", "FEEL", "Forms",
+            "Gateway", "HTTPAPI", "Identifiers", "JobSchema", "JSON", "ProcessEngine", "ProcessesFeature", "TimeZones",
+            nioHTTP1,
+        ]
+    ),
     .clang("Features/Authoring/Console", named: "CAuthoringConsole", exclude: ["assets"]),
     .library(
         "Features/Backup",
@@ -633,12 +641,17 @@ let targets: [Target] = [
         "Features/Inbox",
         named: "InboxFeature",
         uses: [
-            "CInboxConsole", "Console", "FeatureKit", "FEEL", "Forms", "Gateway", "HTTPAPI", "Identifiers", "JSON",
-            "JSONSchema", "Objects", "ObjectsFeature", "ProcessEngine", "ProcessesFeature", "StateMachine", "TimeZones",
-            nioHTTP1,
+            "CInboxConsole", "Console", "FeatureKit", "FEEL", "Forms", "Gateway", "HTTPAPI", "Identifiers", "Identity",
+            "IdentityFeature", "Inbox", "JSON", "JSONSchema", "Objects", "ObjectsFeature", "ProcessEngine",
+            "ProcessesFeature", "StateMachine", "TimeZones", nioHTTP1,
         ]
     ),
     .clang("Features/Inbox/Console", named: "CInboxConsole", exclude: ["assets"]),
+    .library(
+        "Features/Inbox/Model",
+        named: "Inbox",
+        uses: ["Identifiers", "ProcessEngine", "Records", "StateMachine"]
+    ),
     .library(
         "Features/Insight",
         named: "InsightFeature",
@@ -913,7 +926,7 @@ let targets: [Target] = [
         "Features/ProcessEngineTests",
         uses: [
             "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterState", "Connectors",
-            "FEEL", "Identifiers", "Identity", "Objects", "Plugins", "ProcessEngine", "Randomness", "Records",
+            "FEEL", "Identifiers", "Identity", "Inbox", "Objects", "Plugins", "ProcessEngine", "Randomness", "Records",
             "Runners", "Schedules", "SQLite", "StateMachine", "StateStore", "Subscriptions", "TestCatalogue", "Tiers",
         ],
         exclude: ["Golden", "Models"]
@@ -998,8 +1011,8 @@ let targets: [Target] = [
     .library(
         "TestKits/TestCatalogue",
         uses: [
-            "Alarms", "Changes", "ClusterState", "Connectors", "Identifiers", "Identity", "Objects", "Plugins",
-            "ProcessEngine", "Runners", "Schedules", "SQLite", "StateMachine", "StateStore", "Subscriptions",
+            "Alarms", "Changes", "ClusterState", "Connectors", "Identifiers", "Identity", "Inbox", "Objects",
+            "Plugins", "ProcessEngine", "Runners", "Schedules", "SQLite", "StateMachine", "StateStore", "Subscriptions",
         ]
     ),
     .library("TestKits/Tiers"),

@@ -21,7 +21,7 @@ package struct ProcessesFeature: Feature {
             UserTaskRoutes.routes, IncidentRoutes.routes, VariableRoutes.routes, MessageRoutes.routes,
             RegionRoutes.routes, StatisticsRoutes.routes,
             SignalRoutes.routes, ConditionRoutes.routes, ExpressionRoutes.routes, BatchRoutes.routes,
-            StateChangeRoutes.routes, MigrationRoutes.routes,
+            StateChangeRoutes.routes + RetryRoutes.routes, MigrationRoutes.routes,
             SettingRoutes.routes, EventRoutes.routes, FormRoutes.routes,
         ].flatMap { $0 }
     }

@@ -4,6 +4,7 @@ import ClusterState
 import Connectors
 package import Identifiers
 import Identity
+import Inbox
 import Objects
 import Plugins
 package import ProcessEngine
@@ -17,7 +18,7 @@ extension Catalogue {
     /// stream is left out, because it would add its notes to every entry.
     package static let installed = Catalogue([
         .processEngine, .changes, .services, .clusterState, .alarms, .identity, .runners, .connectors, .schedules,
-        .subscriptions, .objects, .plugins,
+        .subscriptions, .objects, .inbox, .plugins,
     ])
 
     /// The simulator's modules. Even an empty table changes what is written to disk, and so the course of every seed.

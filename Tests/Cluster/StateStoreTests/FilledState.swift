@@ -10,6 +10,7 @@ import Runners
 import Schedules
 import Subscriptions
 
+@testable import Inbox
 @testable import ProcessEngine
 @testable import StateStore
 
@@ -53,6 +54,7 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(ObjectLockRecord.blank)
     try state.insert(ArrivalRecord.blank)
     try state.insert(ChangeRecord(key: Sample.key(242), processInstanceKey: Sample.key(100)))
+    try state.insert(TaskNoteRecord(id: Sample.key(243), elementInstanceKey: Sample.key(101)))
     try state.insert(SecretRecord.blank)
     try state.insert(EventSubscriptionRecord.blank)
     try state.insert(DeadLetterRecord.blank)

@@ -2,6 +2,7 @@ import Identifiers
 import StateMachine
 
 @testable import Connectors
+@testable import Inbox
 @testable import Plugins
 @testable import ProcessEngine
 @testable import Subscriptions
@@ -10,6 +11,12 @@ extension CodingSamples {
     static let changeEvents: [(name: String, event: any EventKind)] = [
         ("changeRecorded", ChangeRecorded(ChangeRecord(key: key, kind: "MODEL", author: "ada", reason: text))),
         ("elementMoved", ElementMoved(key: key, scope: other)),
+    ]
+
+    static let inboxEvents: [(name: String, event: any EventKind)] = [
+        ("taskNoteAdded", TaskNoteAdded(TaskNoteRecord(id: key, userTaskKey: other, person: text, draft: "{}"))),
+        ("taskNoteChanged", TaskNoteChanged(TaskNoteRecord(id: key, elementInstanceKey: other, delegate: text))),
+        ("taskNoteRemoved", TaskNoteRemoved(key)),
     ]
 
     static let secretEvents: [(name: String, event: any EventKind)] = [

@@ -29,9 +29,21 @@ package enum BundleRoutes {
             "Get the file of a deployed bundle",
             needs: .login,
             answers: [.other("application/yaml")],
-            note: "Needs permission to read its definition",
-            handler: source
-        ),
+            note: "Needs permission to read its definition"
+        ) { call in
+            try Response.bytes(try await source(call), contentType: "application/yaml").answering(call)
+        },
+        Route(
+            .GET,
+            "/thalweg/v1/bundles/{processDefinitionKey}/inputs",
+            "Get the inputs of a deployed bundle, as its file declares them",
+            needs: .login,
+            gives: ["inputs": .variables],
+            note: "Needs permission to read its definition"
+        ) { call in
+            let source = try await source(call)
+            return .json(try await inTurn { CompiledBundle.declaredInputs(in: source) })
+        },
         ValidationRoute.route,
     ]
 
@@ -118,8 +130,7 @@ package enum BundleRoutes {
         return resources
     }
 
-    @Sendable
-    private static func source(_ call: Call) async throws -> Response {
+    private static func source(_ call: Call) async throws -> [UInt8] {
         let key = try call.key("processDefinitionKey")
         let model = try await call.read(ifVisible: .processDefinition, key) {
             try await $0.definitionXML(key, consistency: $1)
@@ -127,6 +138,6 @@ package enum BundleRoutes {
         guard let source = model.flatMap(CompiledBundle.source) else {
             throw Problem.notFound("No bundle with key '\(key)' exists")
         }
-        return try Response.bytes(source, contentType: "application/yaml").answering(call)
+        return source
     }
 }

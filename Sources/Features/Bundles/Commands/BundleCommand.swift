@@ -21,7 +21,10 @@ struct BundleCommand: AsyncParsableCommand {
               thalweg bundle lint nightly.bundle.yaml
               thalweg bundle run nightly.bundle.yaml
             """,
-        subcommands: [BundleLintCommand.self, BundleRunCommand.self, BundleShowCommand.self, BundleSchemaCommand.self]
+        subcommands: [
+            BundleLintCommand.self, BundleRunCommand.self, BundleRetryCommand.self, BundleShowCommand.self,
+            BundleSchemaCommand.self,
+        ]
     )
 
     /// The path of a bundle's file, as an argument.
@@ -46,10 +49,8 @@ struct BundleCommand: AsyncParsableCommand {
         }
     }
 
-    /// The file of a deployed bundle, or its model.
-    static func deployed(_ name: String, _ version: Int? = nil, asModel: Bool = false, in session: Session) async throws
-        -> [UInt8]
-    {
+    /// - Parameter version: nil for the latest.
+    static func definition(of name: String, _ version: Int? = nil, in session: Session) async throws -> JSONValue {
         var search = SearchRequest(collection: "/process-definitions", subject: "processes")
         search.filter["processDefinitionId"] = .string(name)
         search.filter["version"] = version.map { .integer($0) }
@@ -58,7 +59,15 @@ struct BundleCommand: AsyncParsableCommand {
         guard let item = try SearchPage(try await session.connection.send(search.page(limit: 1))).items.first else {
             throw ClientFailure.refused("\(subject) was not found; 'thalweg processes' lists what is deployed")
         }
-        let key = item.text("processDefinitionKey")
+        return item
+    }
+
+    /// The file of a deployed bundle, or its model.
+    static func deployed(_ name: String, _ version: Int? = nil, asModel: Bool = false, in session: Session) async throws
+        -> [UInt8]
+    {
+        let key = try await Self.definition(of: name, version, in: session).text("processDefinitionKey")
+        let subject = "bundle \(name)"
         let request =
             asModel
             ? APIRequest(method: .get, path: "/process-definitions/\(key)/xml", subject: subject)

@@ -1,5 +1,6 @@
 import BPMNModel
 package import BPMNParsing
+package import JSON
 package import JobSchema
 package import PluginManifest
 
@@ -58,6 +59,12 @@ package struct CompiledBundle: Hashable, Sendable {
         }
         guard [".bpmn", ".xml"].contains(where: fileName.lowercased().hasSuffix) else { return [] }
         return (try? BPMNParser.parse(file, resourceName: fileName))?.warnings ?? []
+    }
+
+    /// An object with the `inputs` of a valid file. The model has their checks, but not their descriptions.
+    package static func declaredInputs(in file: [UInt8]) -> JSONValue {
+        let inputs = (try? YAMLReader.read(file))?["inputs"].flatMap { try? YAMLDocument.json($0) }?.objectValue
+        return JSONValue(members: ["inputs": .object(inputs ?? JSONObject())])
     }
 
     /// The file that a model was compiled from; nil if it was drawn.

@@ -1,4 +1,5 @@
 import Authentication
+import Gateway
 import HTTPAPI
 import Identity
 import JSON
@@ -17,11 +18,17 @@ enum SignOnRoutes {
         Route(
             .GET,
             path,
-            "Get whether the console offers single sign-on",
+            "Get whether the console offers single sign-on, and whether the first administrator is missing",
             needs: .open,
-            gives: ["isEnabled": .boolean]
+            gives: ["isEnabled needsAdministrator": .boolean]
         ) { call in
-            Response.json(JSONValue(members: ["isEnabled": .bool(call.gatekeeper?.settings.signOn != nil)]))
+            let isSetUp =
+                call.gatekeeper == nil || call.services[(any IdentityGateway).self]?.lastKnown.isSetUp != false
+            return Response.json(
+                JSONValue(members: [
+                    "isEnabled": .bool(call.gatekeeper?.settings.signOn != nil), "needsAdministrator": .bool(!isSetUp),
+                ])
+            )
         },
         Route(
             .POST,

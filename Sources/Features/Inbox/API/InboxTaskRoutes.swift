@@ -7,12 +7,12 @@ import NIOHTTP1
 import ProcessEngine
 import ProcessesFeature
 
-/// Working on a user task through its form. Lists, claims and delegation use the routes below `/v2`.
+/// Working on a user task through its form. Claims use the routes below `/v2`.
 enum InboxTaskRoutes {
     private static let path = "/thalweg/v1/inbox/tasks/{userTaskKey}"
     /// Of a value in the editor of a task without a form.
     private static let editedBytes = 100_000
-    private static let toComplete = RouteNeed.oneOf(
+    static let toComplete = RouteNeed.oneOf(
         ["COMPLETE", "UPDATE"].flatMap { [Permission.process("\($0)_USER_TASK"), Permission.userTask($0)] }
     )
 

@@ -1,6 +1,6 @@
 import Gateway
 import HTTPAPI
-import ProcessEngine
+package import ProcessEngine
 
 /// Who may see which rows of the engine's views.
 enum ProcessViewRules {
@@ -88,7 +88,7 @@ enum ProcessViewRules {
 
 extension SearchFilter {
     /// Whether the filter refers to rows of another view.
-    fileprivate var asksRelated: Bool {
+    package var asksRelated: Bool {
         switch self {
         case .all(let filters), .any(let filters): filters.contains(where: \.asksRelated)
         case .related: true

@@ -20,7 +20,7 @@ package enum YAMLDocument {
         return try json(root)
     }
 
-    private static func json(_ node: YAMLNode) throws(Fault) -> JSONValue {
+    static func json(_ node: YAMLNode) throws(Fault) -> JSONValue {
         if let value = node.value { return value }
         if let items = node.items { return .array(try items.map(json)) }
         var (object, names) = (JSONObject(), Set<String>())

@@ -108,6 +108,9 @@ extension UsesRewinds { var rewinds: Rewinds { part() } }
 protocol UsesRuleMigrations: PartUser {}
 extension UsesRuleMigrations { var ruleMigrations: RuleMigrations { part() } }
 
+protocol UsesRunRetries: PartUser {}
+extension UsesRunRetries { var runRetries: RunRetries { part() } }
+
 protocol UsesRuntimeInstructions: PartUser {}
 extension UsesRuntimeInstructions { var runtimeInstructions: RuntimeInstructions { part() } }
 
@@ -159,7 +162,8 @@ extension Execution: UsesAdHocSubProcesses, UsesAddedGroups, UsesBatchOperations
     UsesIncidentResolution, UsesIncidents, UsesInstanceAuthorization, UsesInstances, UsesJobs, UsesJoins, UsesLifecycle,
     UsesLinkedResources, UsesLoops, UsesMappings, UsesMessageDeliveries, UsesMessages, UsesMigrations, UsesModelChanges,
     UsesModifications, UsesOutputCollections, UsesPlacements, UsesQuarantines, UsesReceipts, UsesRegionVariables,
-    UsesRegions, UsesRemoteStarts, UsesRewinds, UsesRuleMigrations, UsesRuntimeInstructions, UsesServiceData,
+    UsesRegions, UsesRemoteStarts, UsesRewinds, UsesRuleMigrations, UsesRunRetries, UsesRuntimeInstructions,
+    UsesServiceData,
     UsesServiceNodes, UsesServiceSelector, UsesSharedSettings, UsesSignals, UsesSlots, UsesStartTriggers,
     UsesSuspensions, UsesTimers, UsesTransfers, UsesTriggers, UsesUserTasks, UsesVariableLocks, UsesVariables
 {}

@@ -1,8 +1,8 @@
-import FEEL
-import JSON
+package import FEEL
+package import JSON
 
 /// Between the stored form of a variable (JSON text) and the values of expressions.
-enum VariableConversion {
+package enum VariableConversion {
     /// The value of a stored variable. Numbers keep up to 34 digits.
     static func value(of json: [UInt8]) throws -> FEELValue {
         if let simple = simpleValue(json) { return simple }
@@ -23,7 +23,7 @@ enum VariableConversion {
         }
     }
 
-    static func value(of json: JSONValue) -> FEELValue {
+    package static func value(of json: JSONValue) -> FEELValue {
         switch json {
         case .null: .null
         case .bool(let flag): .boolean(flag)
@@ -36,7 +36,7 @@ enum VariableConversion {
 
     /// The stored form of a value, which is canonical (`CanonicalJSON`). What JSON cannot hold becomes text: dates,
     /// times, durations in ISO-8601, ranges as FEEL's `string()` shows them; functions become null.
-    static func json(of value: FEELValue) -> [UInt8] {
+    package static func json(of value: FEELValue) -> [UInt8] {
         if case .number(let number) = value { return Array(text(of: number).utf8) }
         var writer = JSONWriter()
         write(value, to: &writer)

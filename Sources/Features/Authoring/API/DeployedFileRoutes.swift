@@ -1,0 +1,121 @@
+import Gateway
+import HTTPAPI
+import Identifiers
+import JSON
+import NIOHTTP1
+import ProcessEngine
+import ProcessesFeature
+
+/// Deployed forms, decisions and other files, found by the ids that models refer to them by.
+enum DeployedFileRoutes {
+    private static let kinds = ["form", "decision", "resource", "process"]
+    private static let view = View.resourceVersion
+
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            "/thalweg/v1/forms",
+            "List the latest version of each form",
+            needs: .login,
+            audit: .resource,
+            query: ["consistency?": .consistency],
+            gives: ["items": [["formKey": .key, "formId resourceName tenantId": .text, "version": .integer]]],
+            note: "Shows those that the caller may read as resources",
+            handler: forms
+        ),
+        Route(
+            .GET,
+            "/thalweg/v1/deployed-files",
+            "Get the file of a form, decision, resource or process, and the files that it imports, in Base64",
+            needs: .login,
+            audit: .resource,
+            query: Shape.inTenant.and([
+                "kind": .words(kinds), "id": .name, "deployedWith?": .key, "consistency?": .consistency,
+            ]),
+            gives: ["items": [["key": .key, "resourceName content": .text, "version": .integer]]],
+            note: "The latest version, or the one that the binding `deployment` gives the process definition "
+                + "`deployedWith`. Needs permission to read it",
+            handler: files
+        ).withStrictQuery,
+    ]
+
+    private static var isNotDeleted: SearchFilter {
+        .compare(field: view.position("deletedAt"), .exists, values: [.integer(0)])
+    }
+
+    @Sendable
+    private static func forms(_ call: Call) async throws -> Response {
+        var latest: [String: JSONValue] = [:]
+        // Later versions have higher keys.
+        try await call.forEachRow(of: view, .all([view.equals("kind", .text("form")), isNotDeleted])) { row in
+            let (id, tenantID) = (row.text("resourceId", of: view), row.text("tenantId", of: view))
+            latest["\(id) \(tenantID)"] = JSONValue(members: [
+                "formKey": .string(String(row.integer("resourceKey", of: view) ?? 0)), "formId": .string(id),
+                "resourceName": .string(row.text("resourceName", of: view)), "tenantId": .string(tenantID),
+                "version": .int(row.integer("version", of: view) ?? 0),
+            ])
+        }
+        return .json(JSONValue(members: ["items": .array(latest.sorted { $0.key < $1.key }.map(\.value))]))
+    }
+
+    @Sendable
+    private static func files(_ call: Call) async throws -> Response {
+        guard let kind = call.queryText("kind"), kinds.contains(kind), let id = call.queryText("id") else {
+            throw Problem.invalid("The query needs an 'id', and a 'kind' of \(kinds.joined(separator: ", "))")
+        }
+        if kind == "process" { return try await process(id, call) }
+        let ofKind: SearchFilter =
+            kind == "resource"
+            ? .compare(field: view.position("kind"), .exists, values: [.integer(0)]) : view.equals("kind", .text(kind))
+        let filters = [view.equals("resourceId", .text(id)), ofKind, isNotDeleted]
+        let found = DeployedResource(try await newest(of: view, filters, called: "\(kind) \(Problem.quoted(id))", call))
+        var whole = found
+        if found.kind == .decision {
+            let row = try await call.existingRow(.decisionDefinition, found.key)
+            let parent = row.integer("decisionRequirementsKey", of: .decisionDefinition)
+            whole = try await call.seeingAll.resource(Key(parent ?? 0))
+        }
+        var items = [item(found.key, whole.file, version: found.version)]
+        for key in whole.importedKeys {
+            let imported = try await call.seeingAll.resource(key)
+            items.append(item(key, imported.file, version: imported.version))
+        }
+        return .json(JSONValue(members: ["items": .array(items)]))
+    }
+
+    private static func process(_ id: String, _ call: Call) async throws -> Response {
+        let view = View.processDefinition
+        let filters = [view.equals("processDefinitionId", .text(id)), view.equals("state", .text("ACTIVE"))]
+        let row = try await newest(of: view, filters, called: "process \(Problem.quoted(id))", call)
+        let key = Key(row.integer("processDefinitionKey", of: view) ?? 0)
+        let model = try await call.seeingAll.queries { try await $0.definitionXML(key, consistency: $1) }
+        let file = DeploymentResource(name: row.text("resourceName", of: view), content: model ?? [])
+        return .json(
+            JSONValue(members: ["items": .array([item(key, file, version: row.integer("version", of: view) ?? 0)])])
+        )
+    }
+
+    /// A file that was unchanged in a deployment has kept its earlier version, and that deployment's key.
+    private static func newest(of view: View, _ filters: [SearchFilter], called name: String, _ call: Call) async throws
+        -> ViewRow
+    {
+        let tenantID = try call.tenantID(named: call.queryText("tenantId") ?? defaultTenantID)
+        var filters = filters + [view.equals("tenantId", .text(tenantID))]
+        if let text = call.queryText("deployedWith") {
+            let definition = try await call.existingRow(.processDefinition, try Call.key(text, name: "deployedWith"))
+            let deployment = definition.values[View.processDefinition.position("deploymentKey")]
+            filters.append(.compare(field: view.position("deploymentKey"), .lessOrEqual, values: [deployment]))
+        }
+        let sort = [SearchSort(field: view.position("version"), isDescending: true)]
+        let page = try await call.page(SearchRequest(view: view, filter: .all(filters), sort: sort, limit: 1))
+        guard let row = page.rows.first else { throw Problem.notFound("No \(name) is deployed") }
+        return row
+    }
+
+    private static func item(_ key: Key, _ file: DeploymentResource, version: Int64) -> JSONValue {
+        JSONValue(members: [
+            "key": .string(key.description), "resourceName": .string(file.name), "version": .int(version),
+            "content": .string(Base64.encode(file.content)),
+        ])
+    }
+}

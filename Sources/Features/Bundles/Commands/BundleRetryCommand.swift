@@ -1,0 +1,91 @@
+import ArgumentParser
+import CommandLineClient
+import JSON
+
+/// `bundle retry`: continues failed runs with a corrected bundle.
+struct BundleRetryCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "retry",
+        abstract: "Retry failed runs with the latest version of their bundle.",
+        discussion: """
+            A run keeps the results of its earlier steps, and starts its failed steps afresh. New inputs get their \
+            defaults, or the values of --variables. A run that cannot move stays as it was, and the exit code is 1.
+
+            Examples:
+              thalweg bundle retry 2251799813685252
+              thalweg bundle retry --all nightly --variables '{"rate": 0.2}' --reason 'Corrected the tax'
+            """
+    )
+
+    @Argument(help: ArgumentHelp("Keys of failed runs.", valueName: "key"), transform: KeyArgument.argument)
+    var keys: [KeyArgument] = []
+
+    @Option(name: .customLong("all"), help: ArgumentHelp("All failed runs of earlier versions.", valueName: "bundle"))
+    var bundle: String?
+
+    @Option(help: ArgumentHelp("Why; kept in the run's changes and in the audit log.", valueName: "text"))
+    var reason: String?
+
+    @OptionGroup var variables: VariablesOption
+    @OptionGroup var common: CommonOptions
+
+    func validate() throws {
+        guard self.keys.isEmpty == (self.bundle == nil) else { return }
+        throw ValidationError("Pass either the keys of runs, or --all with the name of a bundle.")
+    }
+
+    func run() async throws {
+        try await self.common.perform { session in
+            var body = JSONFields(texts: ["reason": self.reason])
+            body["variables"] = try self.variables.load()
+            if let bundle = self.bundle { return try await Self.retryAll(of: bundle, body, in: session) }
+            try await session.forEach(self.keys) { key in
+                let answer = try await session.connection.send(
+                    APIRequest(
+                        .post,
+                        "process-instances",
+                        key.text,
+                        "retry",
+                        root: APIRequest.ownRoot,
+                        body: body,
+                        about: "run \(key)"
+                    )
+                )
+                try session.show(answer) { [Self.line(key.text, answer)] }
+            }
+        }
+    }
+
+    private static func line(_ key: String, _ item: JSONValue) -> String {
+        let error = item.text("error")
+        return TerminalText.sanitizedLines(error.isEmpty ? "run \(key) retries \(item.text("summary"))" : error)
+    }
+
+    private static func retryAll(of bundle: String, _ fields: JSONFields, in session: Session) async throws {
+        let key = try await BundleCommand.definition(of: bundle, in: session).text("processDefinitionKey")
+        var (body, items) = (fields, [JSONValue]())
+        repeat {
+            var request = APIRequest(
+                .post,
+                "bundles",
+                key,
+                "retries",
+                root: APIRequest.ownRoot,
+                body: body,
+                about: "bundle \(bundle)"
+            )
+            request.timeout = .seconds(120)
+            let answer = try await session.connection.send(request)
+            items += answer.member("items")?.arrayValue ?? []
+            body["after"] = answer.member("next")?.stringValue.map { .string($0) }
+            if body["after"] != nil, !session.isJSON { Console.note("\(items.count) runs so far") }
+        } while body["after"] != nil
+        try session.show(JSONValue(members: ["items": .array(items)])) {
+            items.isEmpty
+                ? ["no earlier version of \(bundle) has a failed run"]
+                : items.map { Self.line($0.text("processInstanceKey"), $0) }
+        }
+        let refused = items.count { !$0.text("error").isEmpty }
+        if refused > 0 { throw ClientFailure.refused("\(refused) of \(items.count) runs could not be retried") }
+    }
+}

@@ -1,0 +1,150 @@
+import Gateway
+import HTTPAPI
+import Inbox
+import JSON
+import NIOHTTP1
+import ProcessEngine
+import ProcessesFeature
+
+/// The list of an inbox, and the choices for its filters.
+enum InboxSearchRoutes {
+    /// How many tasks a search for words reads.
+    private static let scanLimit = 2_000
+    private static let batchSize = 250
+    private static let shownDetails = 4
+    private static let choiceLimit = 1_000
+
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/thalweg/v1/inbox/tasks/search",
+            "Search user tasks by the values that they show",
+            needs: .login,
+            audit: .userTask,
+            takes: .search(.of(.userTask)),
+            query: TaskNoteRoutes.personShape.and([
+                "text?": .text, "delegated?": .boolean, "consistency?": .consistency,
+            ]
+            ),
+            gives: Shape.page(.userTask).and(["details": .variables, "isPartial": .boolean]),
+            note: "`details` has some values for each `userTaskKey`. All words of `text` must occur in a task; "
+                + "`isPartial` says that only the first \(scanLimit) were read. With `delegated`, it searches the "
+                + "tasks that the caller can take back",
+            handler: search
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/inbox/filters/search",
+            "List the processes and candidate groups of the user tasks that match a filter",
+            needs: .login,
+            audit: .userTask,
+            takes: .search(.of(.userTask)),
+            query: ["consistency?": .consistency],
+            gives: ["processes": [["processDefinitionId name": .text]], "groups": [.text]],
+            handler: choices
+        ),
+    ]
+
+    @Sendable
+    private static func search(_ call: Call) async throws -> Response {
+        let schema = SearchSchema.of(.userTask)
+        let isDelegated = try call.flag("delegated", default: false)
+        var request = try SearchTranslator.request(call.jsonBody(), schema: schema)
+        guard request.limit <= Self.batchSize else {
+            throw Problem.invalid("A page can have at most \(Self.batchSize) tasks. Lower 'page.limit'")
+        }
+        // A delegator may no longer read the task, so only its own fields can be filtered, and it has no details.
+        if isDelegated, request.filter.asksRelated { throw Problem.invalid("'delegated' cannot filter by variables") }
+        let reader = isDelegated ? call.seeingAll : call
+        var details = isDelegated ? nil : TaskDetails(call)
+        if isDelegated { request.filter = .all([request.filter, try await Self.delegations(of: call)]) }
+        var isPartial = false
+        let words = (call.queryText("text") ?? "").lowercased().split(whereSeparator: \.isWhitespace)
+        if !words.isEmpty {
+            var scan = request
+            (scan.position, scan.limit) = (.offset(0), Self.scanLimit + 1)
+            let rows = try await reader.page(scan).rows
+            isPartial = rows.count > Self.scanLimit
+            let found = try await Self.matches(of: words, in: rows.prefix(Self.scanLimit), &details)
+            request.filter = .all([request.filter, Self.among(found)])
+        }
+        let page = try await reader.page(request)
+        var shown = JSONObject()
+        for (row, found) in zip(page.rows, try await details?.details(of: page.rows) ?? []) {
+            let key = String(row.integer("userTaskKey", of: .userTask) ?? 0)
+            shown.set(key, .array(found.prefix(Self.shownDetails).map(\.json)))
+        }
+        return try call.response(page, to: request, schema) { writer in
+            writer.member("isPartial", isPartial)
+            writer.key("details")
+            writer.raw(JSONValue.object(shown).serialized())
+        }
+    }
+
+    private static func among(_ keys: [ViewValue]) -> SearchFilter {
+        keys.isEmpty ? .any([]) : .compare(field: 0, .in, values: keys)
+    }
+
+    private static func matches(of words: [Substring], in tasks: ArraySlice<ViewRow>, _ details: inout TaskDetails?)
+        async throws -> [ViewValue]
+    {
+        var keys: [ViewValue] = []
+        for start in stride(from: 0, to: tasks.count, by: Self.batchSize) {
+            let batch = Array(tasks.dropFirst(start).prefix(Self.batchSize))
+            let values = try await details?.details(of: batch) ?? batch.map { _ in [] }
+            for (task, found) in zip(batch, values) {
+                let own = ["name", "elementId", "processName", "processDefinitionId", "businessId", "assignee"]
+                let texts = own.map { task.text($0, of: .userTask) } + found.map(\.value)
+                let text = texts.joined(separator: " ").lowercased()
+                if words.allSatisfy({ text.firstRange(of: $0) != nil }) { keys.append(task.values[0]) }
+            }
+        }
+        return keys
+    }
+
+    /// The tasks that are still with those to whom the caller has delegated them.
+    private static func delegations(of call: Call) async throws -> SearchFilter {
+        let (notes, tasks) = (View.taskNote, View.userTask)
+        let own = SearchFilter.all([
+            notes.equals("person", .text(try call.person())),
+            .compare(field: notes.position("delegate"), .exists, values: [.integer(1)]),
+        ])
+        var keys: [String: [ViewValue]] = [:]
+        try await call.seeingAll.forEachRow(of: notes, own) {
+            keys[$0.text("delegate", of: notes), default: []].append($0.values[notes.position("userTaskKey")])
+        }
+        let tenants = call.access.flatMap { $0.isAdministrator ? nil : $0.tenants }
+        let held = keys.map { SearchFilter.all([tasks.equals("assignee", .text($0.key)), Self.among($0.value)]) }
+        return .all([.any(held), tasks.equals("state", .text("CREATED"))] + tasks.oneOf(tenants, "tenantId"))
+    }
+
+    /// Each search skips the tasks that add nothing, so that few rows are read even from a long list.
+    @Sendable
+    private static func choices(_ call: Call) async throws -> Response {
+        let view = View.userTask
+        let filter = try SearchTranslator.request(call.jsonBody(), schema: .of(view)).filter
+        var (processes, lists) = ([String: String](), Set<String>())
+        var request = SearchRequest(view: view, filter: filter, limit: Self.batchSize)
+        while processes.count + lists.count < 2 * Self.choiceLimit {
+            let rows = try await call.page(request).rows
+            for row in rows {
+                let (id, name) = (row.text("processDefinitionId", of: view), row.text("processName", of: view))
+                processes[id] = name.isEmpty ? id : name
+                lists.insert(row.text("candidateGroups", of: view))
+            }
+            guard rows.count == request.limit, let last = rows.last else { break }
+            let isNew = SearchFilter.any([
+                .compare(field: view.position("processDefinitionId"), .notIn, values: processes.keys.map { .text($0) }),
+                .compare(field: view.position("candidateGroups"), .notIn, values: lists.map { .text($0) }),
+            ])
+            (request.filter, request.position) = (.all([filter, isNew]), .after([last.values[0]]))
+        }
+        let groups = Set(lists.flatMap { (try? JSONParser.parse($0))?.arrayValue?.compactMap(\.stringValue) ?? [] })
+        let named = processes.sorted { $0.key < $1.key }.map {
+            JSONValue(members: ["processDefinitionId": .string($0.key), "name": .string($0.value)])
+        }
+        return .json(
+            JSONValue(members: ["processes": .array(named), "groups": .array(groups.sorted().map { .string($0) })])
+        )
+    }
+}

@@ -1,0 +1,196 @@
+import BPMNModel
+import JSON
+package import Records
+
+/// Moves a failed run to another version of its bundle, and starts the failed steps afresh. All of it happens, or none.
+package struct RetryRun: EngineCommand, FieldCoded {
+    package static let number: UInt16 = 3_803
+    package static let name = "RETRY_RUN_WITH_VERSION"
+    package static let since: FeatureLevel = 3
+    package static let blank = Self(Key(0), with: nil, inputs: VariableDocument(), reason: "")
+
+    fileprivate var key: Key
+    fileprivate var definitionKey: Key?
+    fileprivate var inputs: VariableDocument
+    fileprivate var reason: String
+
+    /// - Parameter definitionKey: nil for the latest version.
+    package init(_ key: Key, with definitionKey: Key?, inputs: VariableDocument, reason: String) {
+        (self.key, self.definitionKey, self.inputs, self.reason) = (key, definitionKey, inputs, reason)
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("processInstanceKey", &key)
+        try visitor.field("targetProcessDefinitionKey", &definitionKey)
+        try visitor.field("variables", &inputs)
+        try visitor.field("reason", &reason)
+    }
+
+    package var document: VariableDocument? { inputs }
+    package var culprit: Culprit { .key(.elementInstance, key) }
+
+    /// What a migration within one process and a repetition need.
+    package func authorize(_ access: Access, in state: any GroupState) throws {
+        try Command.AssignBusinessID(key: key).authorize(access, in: state)
+        try Command.modifyInstance(key, .init()).content.authorize(access, in: state)
+    }
+
+    package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
+        try execution.runRetries.retry(self)
+    }
+}
+
+/// A run, and the version that it is to continue with.
+private struct Move {
+    let run: InstanceContext
+    let target: CompiledProcess
+    let active: [ElementInstanceRecord]
+
+    var version: String { "version \(target.definition.version)" }
+
+    var instructions: [MappingInstruction] {
+        func ids(_ model: ProcessModel) -> [String] { model.elements.dropFirst().map(\.id) + model.flows.map(\.id) }
+        let kept = Set(ids(target.model))
+        return ids(run.process.model).filter(kept.contains).map { MappingInstruction($0, to: $0) }
+    }
+
+    func refusal(_ reasons: [String], advice: String) -> Rejection {
+        let lines = ["Run \(run.key) cannot continue with \(version):"] + reasons.prefix(20) + [advice]
+        return Rejection(.invalidState, lines.joined(separator: "\n"))
+    }
+
+    /// - Returns: the steps that will not run.
+    func check() throws -> [String] {
+        let advice = "Change the bundle, or start a new run"
+        let gone = Set(active.map(\.elementID)).filter { target.model.index(of: $0) == nil }.sorted()
+        guard gone.isEmpty else {
+            throw refusal(gone.map { "'\($0)' is active, but that version has no such step" }, advice: advice)
+        }
+        let (before, after) = (RunPosition(active, in: run.process.model), RunPosition(active, in: target.model))
+        let objections = after.objections(comingFrom: before)
+        guard objections.isEmpty else { throw refusal(objections, advice: advice) }
+        return after.skippedSteps(comingFrom: before)
+    }
+}
+
+/// Carries out `RetryRun`.
+struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesIncidentResolution, UsesInstanceAuthorization,
+    UsesInstances,
+    UsesLifecycle, UsesMappings, UsesMigrations, UsesModelChanges, UsesModifications, UsesPlacements, UsesVariables
+{
+    let core: Core<Self>
+
+    fileprivate func retry(_ command: RetryRun) throws -> Answer {
+        let move = try self.move(of: command)
+        let (run, target) = (move.run, move.target.definition.key)
+        let failed = move.active.filter { $0.incidentKey != nil }
+        guard !failed.isEmpty else {
+            throw Rejection(
+                .invalidState,
+                "Run \(run.key) has no failed step. If a run that it calls has one, retry that"
+            )
+        }
+        let skipped = try move.check()
+        try authorization.authorizeMigration(of: run.key, to: target, move.instructions)
+        try authorization.authorize(.repeatNode, on: run)
+        let inputs = try self.inputs(of: move, given: command.inputs)
+        _ = try migrations.migrate(
+            Command.MigrateInstance(key: run.key, definitionKey: target, mappings: move.instructions)
+        )
+        try variables.setAllLocal(inputs, scope: run.key, instance: run.key)
+        try addLocals(of: move)
+        var seen: Set<String> = []
+        let steps = failed.map(\.elementID).filter { seen.insert($0).inserted }
+        let passed =
+            skipped.isEmpty ? "" : "; these new steps do not run: \(skipped.prefix(20).joined(separator: ", "))"
+        let details = JSONValue(members: [
+            "elementIds": .array(steps.map { .string($0) }), "skippedElementIds": .array(skipped.map { .string($0) }),
+        ])
+        let change = try modelChanges.recordChange(
+            of: run,
+            kind: "RETRY",
+            summary: "\(steps.prefix(20).joined(separator: ", ")) with \(move.version)\(passed)",
+            reason: command.reason,
+            author: transaction.subject,
+            details: details.serialized()
+        )
+        for record in failed { try restart(record, in: move) }
+        return .made(key: change, tenantID: run.record.tenantID)
+    }
+
+    private func move(of command: RetryRun) throws -> Move {
+        let run = try modifications.changeable(command.key)
+        let id = run.process.definition.processID
+        let wanted: DefinitionReference = command.definitionKey.map { .key($0) } ?? .processID(id, version: nil)
+        let target = try process(instances.wantedDefinition(wanted, tenantID: run.record.tenantID).key)
+        guard run.process.model.isBundle, target.model.isBundle, target.definition.processID.hasSameBytes(as: id) else {
+            throw Rejection(
+                .invalidArgument,
+                "Only the run of a bundle can be retried, and only with a version of that bundle. Migrate process "
+                    + "instance \(run.key) instead"
+            )
+        }
+        return Move(run: run, target: target, active: try placements.activeElements(of: run.key).records)
+    }
+
+    /// The inputs of the target: those that are given, else those of the run, else their defaults.
+    private func inputs(of move: Move, given: VariableDocument) throws -> VariableDocument {
+        let (names, run) = (move.target.model.elements[0].inputs.map(\.name), move.run)
+        if let strange = given.entries.first(where: { !names.contains($0.name) }) {
+            throw Rejection(
+                .invalidArgument,
+                "The bundle has no input '\(strange.name.prefix(200))' in \(move.version)"
+            )
+        }
+        var all = given
+        // A variable with a reserved name is the result of a step.
+        for name in names where !run.process.reservedVariables.contains(name) {
+            guard !given.entries.contains(where: { $0.name == name }),
+                let own = try state.variable(name, scope: run.key, processInstance: run.key)
+            else { continue }
+            all.entries.append(.init(name: name, value: own.value))
+        }
+        do {
+            return try mappings.withInputs(all, of: move.target)
+        } catch let failure as StepFailure {
+            throw move.refusal([failure.message], advice: "Pass these inputs with the retry")
+        }
+    }
+
+    /// The results of a loop's steps are local to each item. Without this, those of new steps would be shared.
+    private func addLocals(of move: Move) throws {
+        let key = move.run.key
+        for scope in move.active where scope.kind == .subProcess && scope.state == .activated {
+            let element = move.target.model.elements[try move.target.place(of: scope.elementID)]
+            for name in element.inputMappings.map({ $0.target[0] })
+            where try state.variable(name, scope: scope.key, processInstance: key) == nil {
+                try variables.setLocal(name, Array("null".utf8), scope: scope.key, instance: key)
+            }
+        }
+    }
+
+    /// A step gets a new element instance, so that nothing is left of its old arguments. Anything else, such as a
+    /// condition or a loop's list, is evaluated again where it stands.
+    private func restart(_ record: ElementInstanceRecord, in move: Move) throws {
+        let failed = try located(record.key)
+        let traits = failed.element.kind.traits
+        guard traits.role == .activity, !traits.hasChildren, let scope = record.scopeKey else {
+            do {
+                _ = try record.incidentKey.map { try incidentResolution.resolveIncident($0) }
+            } catch is Rejection where record.kind == .endEvent {
+                throw move.refusal(["Its error has left the step, and nothing catches it"], advice: "Start a new run")
+            }
+            return
+        }
+        guard !failed.isLoopInstance else {
+            throw move.refusal(
+                ["'\(record.elementID)' has failed for one of several providers"],
+                advice: "Retry the step"
+            )
+        }
+        let copy = lifecycle.newElement(failed.index, scope: scope, instance: failed.instance, consumedFlows: 0)
+        try lifecycle.enterActivating(copy)
+        try lifecycle.terminate(record.key)
+        enqueue(.activate(copy.key))
+    }
+}
