@@ -217,17 +217,35 @@ class Bundles(Case):
         call = '<extensionElements><zeebe:calledElement processId="payout"/></extensionElements>'
         caller = process("payer", f'<callActivity id="call">{call}</callActivity>' + flows("start", "call", "end"))
         site.api.deploy({"payout.bundle.yaml": BUNDLE, "payer.bpmn": caller})
-        for name in ("payout", "payer"):
+        for name, ignored in [("payout", {"_ignored": FORGED}), ("payer", {})]:
             site.begin(name, amount=20, note="kept", **FORGED)
             job = activate("rate")
             key = job["processInstanceKey"]
-            self.assertEqual(self.variables(key), {"amount": 20, "note": "kept"})
+            self.assertEqual(self.variables(key), {"amount": 20, "note": "kept", **ignored})
             site.api.call(
                 "PUT", f"/v2/element-instances/{key}/variables", {"variables": {"camunda": FORGED["camunda"]}}
             )
             site.api.call("POST", f"/v2/jobs/{job['jobKey']}/error", {"errorCode": "NOT_SOLVENT"})
             expected = {"discount": None, "rating": None, "fee": 100, "open": 0, "last": None}
             self.assertEqual(self.variables(key)["outputs"], expected)
+
+    def test_only_who_may_modify_a_run_sets_a_result(self):
+        site.api.deploy({"payout.bundle.yaml": BUNDLE})
+        key, job = site.begin("payout", amount=20), activate("rate")
+        developer, operator = account("dana", "developer"), account("otto", "operator")
+
+        def attempts(client, **variables):
+            yield client.send("PUT", f"/v2/element-instances/{key}/variables", {"variables": variables})
+            yield steer(client, key, "variables", variables=variables)
+
+        for name in ("discount", "outputs"):
+            for reply in attempts(developer, **{name: 90}):
+                self.expect_refusal(reply, 403, f"to set '{name}'")
+        self.assertEqual(self.variables(key), {"amount": 20})
+        for status, _ in [*attempts(developer, note="seen"), *attempts(operator, discount=7)]:
+            self.assertLess(status, 300)
+        site.api.call("POST", f"/v2/jobs/{job['jobKey']}/completion", {"variables": {"discount": 90}})
+        self.assertEqual(self.variables(key)["outputs"]["discount"], 7)
 
 
 class Ownership(Case):

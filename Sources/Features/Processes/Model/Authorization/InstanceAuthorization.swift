@@ -252,6 +252,7 @@ struct InstanceAuthorization: EnginePart, EmitsEvents, UsesTransaction, CallsBeh
         if memory.authorization.checkedForCalls == nil, actions.contains(where: \.canEndCalls) {
             memory.authorization.checkedForCalls = []
         }
+        for case .variables(let names) in actions { try protectResults(names, of: instance, from: access) }
         guard let authorization = instance.process.model.authorization else { return }
         var decisions: [AuthorizationDecisionRecord] = []
         for action in actions where !action.objects.isEmpty {
@@ -266,6 +267,14 @@ struct InstanceAuthorization: EnginePart, EmitsEvents, UsesTransaction, CallsBeh
             decision.key = newKey()
             try emit(AuthorizationDecided(decision))
         }
+    }
+
+    /// Setting a bundle's own variable replaces a step's result, so it takes the permission to modify the run.
+    private func protectResults(_ names: [String], of instance: InstanceContext, from access: Access) throws {
+        guard let name = names.first(where: instance.process.reservedVariables.contains),
+            !access.allows(.modifyInstance, on: instance.process.definition.processID)
+        else { return }
+        throw access.refusal("the permission \(Permission.modifyInstance) to set '\(name)', which the bundle computes")
     }
 
     /// The names of the rules that together allow an action.

@@ -1,5 +1,6 @@
 import BPMNModel
 import FEEL
+import JSON
 import Records
 
 extension ProcessModel {
@@ -9,7 +10,7 @@ extension ProcessModel {
     /// so one that came with the start would be taken for its result.
     func reservedVariables() -> Set<String> {
         guard isBundle else { return [] }
-        var names: Set<String> = [ClusterVariableCache.name, "outputs"]
+        var names: Set<String> = [ClusterVariableCache.name, "outputs", Mappings.ignoredName]
         for index in elements.indices {
             let use = ElementUse(index, in: self)
             let all = use.entry + use.work + use.exit + use.loopEntry + use.loopExit
@@ -20,6 +21,26 @@ extension ProcessModel {
 }
 
 extension Mappings {
+    /// The variable of a run that shows which start variables its bundle has ignored.
+    static let ignoredName = "_ignored"
+
+    /// Like `withInputs`, for a start whose variables exist nowhere else. What a bundle ignores is kept apart.
+    func withInputsKeepingIgnored(_ given: VariableDocument, of process: CompiledProcess) throws -> VariableDocument {
+        var document = try withInputs(given, of: process)
+        guard !process.reservedVariables.isEmpty else { return document }
+        let ignored = given.entries.filter { process.reservedVariables.contains($0.name) }
+        guard !ignored.isEmpty else { return document }
+        var writer = JSONWriter()
+        writer.beginObject()
+        for entry in ignored {
+            writer.key(entry.name)
+            writer.raw(entry.value)
+        }
+        writer.endObject()
+        document.entries.append(.init(name: Self.ignoredName, value: writer.bytes))
+        return document
+    }
+
     /// The first variables of an instance, checked and with the defaults of the inputs that its process declares.
     ///
     /// - Throws: `StepFailure`, with a line for each input that is missing or wrong.
