@@ -462,14 +462,6 @@ let targets: [Target] = [
     ),
     .clang("Features/Bundles/Console", named: "CBundlesConsole", exclude: ["assets"]),
     .library(
-        "Features/Bundles/Model",
-        named: "Bundles",
-        uses: [
-            "BPMNModel", "BPMNParsing", "FEEL", "JobSchema", "JSON", "JSONSchema", "PluginManifest", "Suggestions",
-            yams,
-        ]
-    ),
-    .library(
         "Features/Changes",
         named: "ChangesFeature",
         uses: [
@@ -489,7 +481,6 @@ let targets: [Target] = [
         named: "Changes",
         uses: ["ChangeRules", "Identifiers", "JSON", "ModelEditing", "ProcessEngine", "Records"]
     ),
-    .library("Features/Changes/Rules", named: "ChangeRules", uses: ["BPMNModel"]),
     .library(
         "Features/ClusterAdmin",
         named: "ClusterAdminFeature",
@@ -665,10 +656,9 @@ let targets: [Target] = [
         "Features/Insight/Commands",
         named: "InsightCommands",
         .cold,
-        uses: ["CommandLineClient", "EventLogs", "JSON", "ObjectsCommands", "ProcessKit", argumentParser]
+        uses: ["CommandLineClient", "JSON", argumentParser]
     ),
     .clang("Features/Insight/Console", named: "CInsightConsole", exclude: ["assets"]),
-    .library("Features/Insight/Export", named: "EventLogs", uses: ["JSON", "ProcessKit"]),
     .library("Features/Insight/Model", named: "Insight"),
     .library(
         "Features/Lake",
@@ -684,9 +674,10 @@ let targets: [Target] = [
         "Features/Lake/Commands",
         named: "LakeCommands",
         .cold,
-        uses: ["CommandLineClient", "InsightCommands", "JSON", argumentParser]
+        uses: ["CommandLineClient", "EventLogs", "JSON", "ObjectsCommands", "ProcessKit", argumentParser]
     ),
     .library("Features/Lake/DeltaLog", uses: ["FileStores", "JSON", "Parquet", "ProcessKit"]),
+    .library("Features/Lake/EventLogs", uses: ["JSON", "ProcessKit"]),
     .library("Features/Lake/Parquet", .hot, uses: ["CZlib", "CZstd", "JSON"]),
     .library(
         "Features/Lake/Stores",
@@ -765,7 +756,7 @@ let targets: [Target] = [
         "Features/Processes",
         named: "ProcessesFeature",
         uses: [
-            "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "Bundles", "BundlesFeature", "ClusterTransport",
+            "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "Bundles", "ClusterTransport",
             "CommandLineClient", "Console", "CProcessesConsole", "DMN", "FeatureKit", "Gateway", "HTTPAPI",
             "Identifiers", "JSON", "JSONSchema", "Node", "Outcomes", "ProcessEngine", "ProcessesCommands", "RaftCore",
             "RaftLog", "Records", "ReplicaCore", "ServiceDescriptions", "StateMachine", "StateStore", "TextFiles",
@@ -773,6 +764,15 @@ let targets: [Target] = [
         ]
     ),
     .library("Features/Processes/BPMNParsing", uses: ["BPMNModel", "FEEL", "Forms", "XMLReading"]),
+    .library(
+        "Features/Processes/BundleCompiler",
+        named: "Bundles",
+        uses: [
+            "BPMNModel", "BPMNParsing", "FEEL", "JobSchema", "JSON", "JSONSchema", "PluginManifest", "Suggestions",
+            yams,
+        ]
+    ),
+    .library("Features/Processes/ChangeRules", uses: ["BPMNModel"]),
     .library(
         "Features/Processes/Commands",
         named: "ProcessesCommands",
@@ -784,6 +784,7 @@ let targets: [Target] = [
         ]
     ),
     .clang("Features/Processes/Console", named: "CProcessesConsole", exclude: ["assets"]),
+    .library("Features/Processes/ServiceDescriptions", uses: ["JSON", "Suggestions", "XMLReading"]),
     .library(
         "Features/Processes/Model",
         named: "ProcessEngine",
@@ -861,15 +862,14 @@ let targets: [Target] = [
         uses: ["CommandLineClient", "JSON", argumentParser]
     ),
     .clang("Features/Services/Console", named: "CServicesConsole", exclude: ["assets"]),
-    .library("Features/Services/Model", named: "ServiceDescriptions", uses: ["JSON", "Suggestions", "XMLReading"]),
     .library(
         "Features/Subscriptions",
         named: "SubscriptionsFeature",
         uses: [
             "Alarms", "AlarmsFeature", "Authentication", "BPMNModel", "CommandLineClient", "Console",
             "CSubscriptionsConsole", "EventReading", "EventStream", "FeatureKit", "Gateway", "Hashing", "Health",
-            "HTTPAPI", "Identifiers", "Identity", "IdentityFeature", "JSON", "Node", "Outcomes", "Records", "Schedules",
-            "StateMachine", "Subscriptions", "SubscriptionsCommands", "OutboundHTTP", argumentParser, nioHTTP1, nioSSL,
+            "HTTPAPI", "Identifiers", "Identity", "IdentityFeature", "JSON", "Node", "OutboundHTTP", "Outcomes",
+            "Records", "StateMachine", "Subscriptions", "SubscriptionsCommands", argumentParser, nioHTTP1, nioSSL,
         ]
     ),
     .library(
@@ -953,7 +953,7 @@ let targets: [Target] = [
             "ClusterAdminFeature", "ConnectorsFeature", "DataTypesFeature", "DecisionsFeature", "EventsFeature",
             "FeatureKit", "FleetFeature", "Identifiers", "IdentityFeature", "InboxFeature", "InsightFeature",
             "LakeFeature", "Node", "ObjectsFeature", "PluginsFeature", "ProcessesFeature", "Records", "RunnersFeature",
-            "SchedulesFeature", "ServicesFeature", "StateMachine", "SubscriptionsFeature", "WebDAVFeature",
+            "Schedules", "SchedulesFeature", "ServicesFeature", "StateMachine", "SubscriptionsFeature", "WebDAVFeature",
         ]
     ),
     .library(

@@ -9,13 +9,15 @@ package import StateMachine
 
 /// BPMN processes: deployments, instances, jobs, user tasks, messages and signals.
 package struct ProcessesFeature: Feature {
-    package init() {}
+    private let compile: DeploymentCompiler
+
+    package init(compile: @escaping DeploymentCompiler) { self.compile = compile }
 
     package var module: Module? { .processEngine }
 
     package var routes: [Route] {
         [
-            DeploymentRoutes.routes, ResourceRoutes.routes, ProcessDefinitionRoutes.routes,
+            [DeploymentRoutes(compile: compile).route], ResourceRoutes.routes, ProcessDefinitionRoutes.routes,
             ProcessInstanceRoutes.routes, InstanceChangeRoutes.routes, InstanceViewRoutes.routes,
             ElementInstanceRoutes.routes, ElementStatisticsRoutes.routes, WaitStateRoutes.routes, JobRoutes.routes,
             UserTaskRoutes.routes, IncidentRoutes.routes, VariableRoutes.routes, MessageRoutes.routes,

@@ -6,12 +6,14 @@ package import Gateway
 package import HTTPAPI
 package import Node
 package import StateMachine
-import Subscriptions
+package import Subscriptions
 import SubscriptionsCommands
 
 /// Durable subscriptions to the event stream, webhooks, and publishing.
 package struct SubscriptionsFeature: Feature {
-    package init() {}
+    private let trigger: any TriggerCommand.Type
+
+    package init(trigger: any TriggerCommand.Type) { self.trigger = trigger }
 
     package var module: Module? { .subscriptions }
     package var routes: [Route] { SubscriptionRoutes.routes + ConsumerRoutes.routes + PublicationRoutes.routes }
@@ -19,7 +21,7 @@ package struct SubscriptionsFeature: Feature {
 
     package var console: ConsoleFiles? { ConsoleFiles(subscriptionsConsoleFiles) }
 
-    package func nodeService(on node: NodeContext) -> (any NodeService)? { Dispatcher(node) }
+    package func nodeService(on node: NodeContext) -> (any NodeService)? { Dispatcher(node, trigger: trigger) }
 
     /// Lets a node deliver. That needs services of the API, such as the key for secrets.
     package static func startDeliveries(with services: Services) { services[Dispatcher.self]?.start(with: services) }

@@ -18,14 +18,16 @@ import ObjectsFeature
 import PluginsFeature
 import ProcessesFeature
 import RunnersFeature
+import Schedules
 import SchedulesFeature
 import ServicesFeature
 import SubscriptionsFeature
 import WebDAVFeature
 
-/// The one list of features. Within a group, their scheduled work runs in this order.
+/// The one list of features. Within a group, their scheduled work runs in this order. Where a feature needs
+/// something of one that imports it, this list hands it over.
 package let installedFeatures: [any Feature] = [
-    ProcessesFeature(),
+    ProcessesFeature(compile: BundleRoutes.prepare),
     ChangesFeature(),
     DecisionsFeature(),
     EventsFeature(),
@@ -37,7 +39,7 @@ package let installedFeatures: [any Feature] = [
     RunnersFeature(),
     ConnectorsFeature(),
     SchedulesFeature(),
-    SubscriptionsFeature(),
+    SubscriptionsFeature(trigger: DeliverEvents.self),
     LakeFeature(),
     ObjectsFeature(),
     WebDAVFeature(),

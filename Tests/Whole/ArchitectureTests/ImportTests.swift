@@ -25,7 +25,7 @@ import Testing
         "Forms", "Gateway", "Hashing", "Health", "Identifiers", "InstanceRecords", "JobSchema", "JSON",
         "JSONSchema", "Linearizability",
         "Outcomes", "RaftCore", "Randomness", "Records", "ReplicaCore", "StateMachine", "Suggestions", "XMLReading",
-        "ChangeRules", "ModelEditing", "PluginManifest",
+        "Bundles", "ChangeRules", "ModelEditing", "PluginManifest", "ServiceDescriptions",
     ]
 
     /// Libraries in C of which pure targets call only functions of their input.

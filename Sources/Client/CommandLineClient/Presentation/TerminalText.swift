@@ -113,6 +113,11 @@ package enum TerminalText {
         return time > now ? "in \(text ?? "\(seconds)s")" : "\(text ?? "\(seconds)s") ago"
     }
 
+    /// As in "1,200 events".
+    package static func counted(_ count: Int, _ noun: String) -> String {
+        "\(grouped(count)) \(noun)\(count == 1 ? "" : "s")"
+    }
+
     /// A whole number with a comma between thousands.
     package static func grouped(_ number: Int) -> String {
         let digits = Array(String(number.magnitude))

@@ -6,7 +6,7 @@ import Bundles
 import Gateway
 package import HTTPAPI
 import NIOHTTP1
-package import PluginManifest
+import PluginManifest
 import PluginStore
 package import ProcessEngine
 
@@ -53,8 +53,18 @@ package enum BundleRoutes {
     /// A large bundle compiles slowly, and must not block an event loop.
     private static let compiler = SlowLane("bundles", limit: 64)
 
+    /// Compiles the files of a deployment, and finds their warnings.
+    @Sendable
+    package static func prepare(_ resources: [DeploymentResource], _ call: Call) async throws
+        -> (resources: [DeploymentResource], warnings: [String])
+    {
+        let plugins = try await plugins(for: resources, call)
+        let warnings = await warnings(of: resources, plugins: plugins)
+        return (try await compiled(resources, plugins: plugins), warnings)
+    }
+
     /// The enabled plug-ins, if one of the files may use any.
-    package static func plugins(for resources: [DeploymentResource], _ call: Call) async throws -> [PluginManifest] {
+    static func plugins(for resources: [DeploymentResource], _ call: Call) async throws -> [PluginManifest] {
         let mayUse = resources.contains {
             BundleFile.isNamed($0.name)
                 ? PluginTasks.mayOccur(inBundle: $0.content) : PluginTasks.mayOccur(inModel: $0.content)
@@ -64,7 +74,7 @@ package enum BundleRoutes {
 
     /// The files of a deployment, with each bundle's model in its place. No group ever sees YAML
     /// (`docs/internals/runners.md`).
-    package static func compiled(_ resources: [DeploymentResource], plugins: [PluginManifest]) async throws
+    private static func compiled(_ resources: [DeploymentResource], plugins: [PluginManifest]) async throws
         -> [DeploymentResource]
     {
         guard !plugins.isEmpty || resources.contains(where: { BundleFile.isNamed($0.name) }) else { return resources }
@@ -81,7 +91,7 @@ package enum BundleRoutes {
     }
 
     /// The warnings of the models and bundles in a deployment. They are left out when too many files wait to be read.
-    package static func warnings(of resources: [DeploymentResource], plugins: [PluginManifest]) async -> [String] {
+    private static func warnings(of resources: [DeploymentResource], plugins: [PluginManifest]) async -> [String] {
         await compiler.run({
             resources.flatMap {
                 CompiledBundle.warnings(

@@ -70,7 +70,7 @@ package struct InsightCommand: AsyncParsableCommand {
         )
         let elements = report.items("elements").filter { $0.member("waiting")?.count("total") != 0 }
         if let first = elements.first {
-            let analyzed = counted(report.count("analyzed"), "completed instance")
+            let analyzed = TerminalText.counted(report.count("analyzed"), "completed instance")
             lines += [TerminalText.sanitized("Bottleneck in \(analyzed): \(first.text("elementName"))"), ""]
             lines += table(ofElements: elements).lines(fitting: width)
         }

@@ -1,10 +1,6 @@
 import CommandLineClient
 import JSON
 
-func counted(_ count: Int, _ noun: String) -> String {
-    "\(TerminalText.grouped(count)) \(noun)\(count == 1 ? "" : "s")"
-}
-
 extension JSONValue {
     func count(_ name: String) -> Int { member(name)?.integerValue ?? 0 }
     func items(_ name: String) -> [JSONValue] { member(name)?.arrayValue ?? [] }
@@ -22,7 +18,8 @@ extension JSONValue {
     var accuracyLines: [String] {
         let share = (100 * count("withinRange") + count("forecasts") / 2) / max(1, count("forecasts"))
         return [
-            "On \(counted(count("heldBack"), "held-back instance")) the forecast was off by \(duration("error")) on "
+            "On \(TerminalText.counted(count("heldBack"), "held-back instance")) the forecast was off by "
+                + "\(duration("error")) on "
                 + "average, a plain average by \(duration("plainAverageError")).",
             "\(share) % of its ranges contained the true end; 80 % should.",
         ]

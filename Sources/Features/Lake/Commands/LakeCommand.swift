@@ -1,6 +1,5 @@
 import ArgumentParser
 package import CommandLineClient
-import InsightCommands
 import JSON
 
 package var lakeCommands: Subcommands { [.data: [LakeCommand.self]] }

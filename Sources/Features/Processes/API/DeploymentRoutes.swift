@@ -1,12 +1,17 @@
-import BundlesFeature
-import HTTPAPI
+package import HTTPAPI
 import JSON
 import NIOHTTP1
-import ProcessEngine
+package import ProcessEngine
 import TextFiles
 
+/// Replaces the bundles in a deployment with their models, and finds the warnings of all its files.
+package typealias DeploymentCompiler =
+    @Sendable ([DeploymentResource], Call) async throws -> (resources: [DeploymentResource], warnings: [String])
+
 /// Deployments of models and bundles.
-enum DeploymentRoutes {
+struct DeploymentRoutes {
+    let compile: DeploymentCompiler
+
     private static let nameLengthLimit = 1024
     private static let resourceLimit = 500
 
@@ -35,7 +40,7 @@ enum DeploymentRoutes {
         "form": .anyOf([["formId resourceName tenantId": .text, "version": .integer, "formKey": .key], .null]),
     ]
 
-    static let routes: [Route] = [
+    var route: Route {
         Route(
             .POST,
             "/v2/deployments",
@@ -45,15 +50,15 @@ enum DeploymentRoutes {
             body: .multipart,
             takes: ["resources": [.file], "tenantId?": .tenant],
             gives: [
-                "deploymentKey": .key, "tenantId": .text, "deployments": [deployedShape],
+                "deploymentKey": .key, "tenantId": .text, "deployments": [Self.deployedShape],
                 "warnings?": [["message": .text]],
             ],
             handler: deploy
         )
-    ]
+    }
 
     @Sendable
-    private static func deploy(_ call: Call) async throws -> Response {
+    private func deploy(_ call: Call) async throws -> Response {
         let contentType = call.request.header("Content-Type")
         let bytes = call.request.body
         let body = try MultipartBody(bytes, contentType: contentType)
@@ -74,9 +79,8 @@ enum DeploymentRoutes {
             throw Problem.invalid("Expected 1 to \(Self.resourceLimit) resources, but got \(resources.count)")
         }
         try await call.checkQuota(of: tenantID, startsInstance: false)
-        let plugins = try await BundleRoutes.plugins(for: resources, call)
-        let warnings = await BundleRoutes.warnings(of: resources, plugins: plugins)
-        resources = try await BundleRoutes.compiled(resources, plugins: plugins)
+        let warnings: [String]
+        (resources, warnings) = try await compile(resources, call)
         let answer = try await call.submit(.deploy(resources: resources, tenantID: tenantID))
         guard let deployment = answer.deployment else { throw Call.unexpectedAnswer(Command.Deploy.name) }
         call.note?.set(created: deployment.key, tenantID: deployment.tenantID)

@@ -18,6 +18,7 @@ struct DeliveryContext: Sendable {
     let node: NodeContext
     let services: Services
     let rules: AddressRules
+    let trigger: any TriggerCommand.Type
 
     /// Nil if the command was rejected, or its outcome is unknown.
     func send(_ command: some SubscriptionCommand) async -> SubscriptionAnswer? {

@@ -17,14 +17,16 @@ final class Dispatcher: NodeService {
     private typealias Workers = [Key: (revision: Key, task: Task<Void, Never>)]
 
     private let node: NodeContext
+    private let trigger: any TriggerCommand.Type
     private let services = Mutex<Services?>(nil)
     /// Nil while this node does not lead.
     private let lead = Mutex<Lead?>(nil)
     private let changes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
     let rules: AddressRules
 
-    init(_ node: NodeContext) {
+    init(_ node: NodeContext, trigger: any TriggerCommand.Type) {
         self.node = node
+        self.trigger = trigger
         rules =
             node.configuration.options[WebhookOptions.self]?.rules
             ?? AddressRules(networks: [], authorityFile: nil, from: .nodeOptions)
@@ -50,7 +52,7 @@ final class Dispatcher: NodeService {
         var workers = Workers()
         for await _ in changes.stream {
             guard let services = services.withLock({ $0 }) else { continue }
-            let context = DeliveryContext(node: node, services: services, rules: rules)
+            let context = DeliveryContext(node: node, services: services, rules: rules, trigger: trigger)
             if let rows = await wantedRows(context) {
                 adjust(&workers, to: rows, context)
             } else if (try? await Task.sleep(for: .milliseconds(200))) != nil {

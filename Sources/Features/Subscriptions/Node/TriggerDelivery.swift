@@ -3,7 +3,6 @@ import EventStream
 import Identifiers
 import OutboundHTTP
 import Records
-import Schedules
 import StateMachine
 import Subscriptions
 
@@ -43,7 +42,7 @@ struct TriggerDelivery {
                 continue
             }
             let events = Self.events(of: page, after: start)
-            let answer = await context.send(DeliverEvents(to: row, events))
+            let answer = await context.send(context.trigger.init(to: row, events))
             // If the outcome is unknown, the next command finds another cursor, does nothing, and returns the row.
             row = answer?.rows.first ?? row
             scanned = nil

@@ -45,36 +45,9 @@ extension LiveSchedule {
     }
 }
 
-/// An event that is being delivered to a trigger.
-package struct TriggeringEvent: Hashable, Sendable, FieldCoded {
-    package static let blank = Self(id: "", processID: nil, json: [], cursor: "")
-    /// A larger event is recorded as a failed run, so its content need not be sent.
-    package static let byteLimit = 256 << 10
-
-    fileprivate var id: String
-    fileprivate var processID: String?
-    fileprivate var json: [UInt8]
-    fileprivate var cursor: String
-
-    /// - Parameters:
-    ///   - processID: of the process that the event is about.
-    ///   - cursor: just after it.
-    package init(id: String, processID: String?, json: [UInt8], cursor: String) {
-        (self.id, self.processID, self.cursor) = (id, processID, cursor)
-        self.json = json.count <= Self.byteLimit ? json : []
-    }
-
-    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
-        try visitor.field("id", &id)
-        try visitor.field("processDefinitionId", &processID)
-        try visitor.text("json", &json)
-        try visitor.field("cursor", &cursor)
-    }
-}
-
 /// A node delivers events to a trigger. Their runs and the cursor are one transaction, and the command does nothing
 /// unless the cursor is still where the node read from. So each event gets one run, however often it is sent.
-package struct DeliverEvents: SubscriptionCommand {
+package struct DeliverEvents: TriggerCommand {
     package static let number: UInt16 = 2_210
     package static let name = "DELIVER_EVENTS"
     package static let blank = Self(to: .blank, [])

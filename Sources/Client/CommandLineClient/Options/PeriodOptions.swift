@@ -1,9 +1,8 @@
 import ArgumentParser
-import CommandLineClient
 import ProcessKit
 
 /// Chooses instances by when they ended.
-struct PeriodOptions: ParsableArguments {
+package struct PeriodOptions: ParsableArguments {
     @Option(
         name: [.customLong("from"), .customLong("since")],
         help: ArgumentHelp(
@@ -21,6 +20,8 @@ struct PeriodOptions: ParsableArguments {
     )
     var to: String?
 
+    package init() {}
+
     /// A day alone means its beginning in UTC.
     private static func time(_ text: String) throws -> String {
         let isDay = text.utf8.count == 10 && text.split(separator: "-").count == 3
@@ -28,7 +29,7 @@ struct PeriodOptions: ParsableArguments {
     }
 
     /// A query with its `?`, or nothing.
-    func query(and others: [(String, String?)]) -> String {
+    package func query(and others: [(String, String?)]) -> String {
         let all: [(String, String?)] = [("from", from), ("to", to)] + others
         let pairs: [String] = all.compactMap { name, value in value.map { "\(name)=\($0.percentEncoded)" } }
         return pairs.isEmpty ? "" : "?" + pairs.joined(separator: "&")

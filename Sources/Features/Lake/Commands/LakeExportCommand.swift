@@ -1,4 +1,4 @@
-package import ArgumentParser
+import ArgumentParser
 import CommandLineClient
 import EventLogs
 import Glibc
@@ -8,12 +8,12 @@ import ProcessKit
 import Synchronization
 
 /// `lake export`: event logs for process mining.
-package struct LakeExportCommand: AsyncParsableCommand {
+struct LakeExportCommand: AsyncParsableCommand {
     enum Format: String, CaseIterable, ExpressibleByArgument {
         case ocel, xes
     }
 
-    package static let configuration = CommandConfiguration(
+    static let configuration = CommandConfiguration(
         commandName: "export",
         abstract: "Write the ended instances in the lake as an event log for process mining.",
         discussion: """
@@ -44,13 +44,11 @@ package struct LakeExportCommand: AsyncParsableCommand {
     @OptionGroup var period: PeriodOptions
     @OptionGroup var common: CommonOptions
 
-    package init() {}
-
-    package func validate() throws {
+    func validate() throws {
         if lifecycle, format != .xes { throw ValidationError("--lifecycle needs --format xes") }
     }
 
-    package func run() async throws {
+    func run() async throws {
         try await common.perform { session in
             if output == "-" || OutputFile.isStandardOutput(output) {
                 _ = try await export(session, to: STDOUT_FILENO)
@@ -66,7 +64,8 @@ package struct LakeExportCommand: AsyncParsableCommand {
             result["instances"] = .integer(instances)
             result["events"] = .integer(events)
             try session.show(result.value) {
-                let counts = "\(counted(instances, "instance")) with \(counted(events, "event"))"
+                let counts =
+                    "\(TerminalText.counted(instances, "instance")) with \(TerminalText.counted(events, "event"))"
                 return [TerminalText.sanitized("wrote \(counts) to \(output)")]
             }
             if instances == 0 {
