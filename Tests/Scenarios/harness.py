@@ -2,7 +2,6 @@
 
 import json
 import os
-import random
 import shutil
 import signal
 import socket
@@ -15,30 +14,12 @@ from pathlib import Path
 PROJECT = Path(__file__).resolve().parents[2]
 sys.path.append(str(PROJECT / "Tests/Upgrades"))
 
-from servers import TIMEOUT_SECONDS, Api, Installation, binary_under_test, wait_for
+from servers import LONG, TIMEOUT_SECONDS, Api, Installation, binary_under_test, free_port, long, wait_for  # noqa: F401
 
 # Where scripts/setup unpacks the servers that tests start, and the Python that has its `python_packages`.
 TOOLS = PROJECT / ".build/tools/root"
 PYTHON = PROJECT / ".build/tools/python/bin/python"
-LONG = os.environ.get("THALWEG_LONG") == "1"
-# Marks a test or class that only `scripts/test --long` runs. Its kind of fault must keep another test in CI.
-long = unittest.skipUnless(LONG, "runs in scripts/test --long")
 SEED = int(os.environ.get("THALWEG_CRASH_SEED", "1"))
-_given_ports = set()
-
-
-def free_port():
-    """A port below those of outgoing connections, one of which could take it before its server does."""
-    while True:
-        port = random.SystemRandom().randrange(10_000, 15_000)
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        if port not in _given_ports:
-            _given_ports.add(port)
-            return port
 
 
 def settled(send, *request):

@@ -3,11 +3,14 @@
 import fcntl
 import json
 import os
+import random
 import re
 import signal
+import socket
 import subprocess
 import tempfile
 import time
+import unittest
 import urllib.error
 import urllib.request
 from collections.abc import Callable, Iterator, Sequence
@@ -29,6 +32,24 @@ CLUSTER_ID = "00000000f1c70000"
 MEMBERS = {node: (f"127.84.72.{node}", 29301) for node in (1, 2, 3)}
 SECRETS_KEY = "0123456789abcdef" * 4
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+LONG = os.environ.get("THALWEG_LONG") == "1"
+# Marks a test or class that only `scripts/test --long` runs. Its kind of fault must keep another test in CI.
+long = unittest.skipUnless(LONG, "runs in scripts/test --long")
+_given_ports: set[int] = set()
+
+
+def free_port() -> int:
+    """A port below those of outgoing connections, one of which could take it before its server does."""
+    while True:
+        port = random.SystemRandom().randrange(10_000, 15_000)
+        with socket.socket() as probe:
+            try:
+                probe.bind(("127.0.0.1", port))
+            except OSError:
+                continue
+        if port not in _given_ports:
+            _given_ports.add(port)
+            return port
 
 
 def binary_under_test() -> Path:
@@ -129,6 +150,10 @@ class Installation:
         self.members = members
         self.root = root
         self.nodes = range(1, nodes + 1)
+        # HTTP ports by node. The others take any free port.
+        self.http_ports: dict[int, int] = {}
+        # The servers' standard input.
+        self.standard_input: int | None = None
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith("THALWEG_")}
         self.environment["THALWEG_CONFIG"] = str(root / "contexts.json")
@@ -163,12 +188,13 @@ class Installation:
             file.write_text(json.dumps(settings) + "\n")
 
     def launch(self, node: int, options: Sequence[str] = (), prefix: Sequence[str] = ()) -> subprocess.Popen[bytes]:
-        command = [*prefix, str(self.binary), "serve", "--data", f"node{node}", "--port", "0", *options]
+        port = str(self.http_ports.get(node, 0))
+        command = [*prefix, str(self.binary), "serve", "--data", f"node{node}", "--port", port, *options]
         # The longest retention there is, so that a fixture's history does not expire.
         command += ["--history-retention", "36500d"]
         with (self.root / f"log{node}").open("w") as log:
             self.processes[node] = subprocess.Popen(
-                command, cwd=self.root, env=self.environment, stdout=log, stderr=log
+                command, cwd=self.root, env=self.environment, stdin=self.standard_input, stdout=log, stderr=log
             )
         return self.processes[node]
 

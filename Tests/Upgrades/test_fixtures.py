@@ -1,14 +1,11 @@
 """Opens the folders and backups of every release, compares the answers, and drives every instance to its end."""
 
-import os
 import shutil
-import unittest
 
 from archives import FIXTURES, FixtureCase, unpacked
-from servers import RELEASES
+from servers import RELEASES, long
 from workload import has_features
 
-long = unittest.skipUnless(os.environ.get("THALWEG_LONG") == "1", "runs in scripts/test --long")
 # A fixture with feature data takes about 12 s of CPU for each node. These two have groups, a log to replay and a backup.
 ALWAYS = {("folder", "groups-killed"), ("backup", "single-stopped")}
 
