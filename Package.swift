@@ -152,21 +152,22 @@ let systemLibraries: [Target] = [
 let targets: [Target] = [
     // MARK: Base
 
-    .library("Base/BPMNModel", .hot),
+    .library("Base/BPMNModel", .hot, uses: ["Encodings"]),
     .clang("Base/CCurl"),
     .library("Base/Checksum", .hot, uses: ["CProcessor"]),
-    .library("Base/Compression", .hot, uses: ["CZstd"]),
+    .library("Base/Compression", .hot, uses: ["CZlib", "CZstd"]),
     .library("Base/DMN", uses: ["FEEL", "JSON", "XMLReading"]),
-    .library("Base/FEEL", .hot, uses: ["Randomness"]),
+    .library("Base/Encodings", .hot),
+    .library("Base/FEEL", .hot, uses: ["Encodings", "Randomness"]),
     .library("Base/Forms", uses: ["FEEL", "JSON"]),
     .library("Base/Hashing", uses: ["COpenSSL"]),
     .library("Base/Identifiers", .hot),
     .library("Base/JSON", .hot),
     .library("Base/JSONSchema", .hot, uses: ["FEEL", "JSON"]),
     .library("Base/Linearizability", .hot),
-    .library("Base/MailTransport", uses: ["COpenSSL", "Hashing", "ProcessKit"]),
+    .library("Base/MailTransport", uses: ["Hashing", "ProcessKit"]),
     .library("Base/OutboundHTTP", uses: ["Hashing", httpClient, nioCore, nioHTTP1, nioSSL]),
-    .library("Base/ProcessKit", uses: ["JSON"]),
+    .library("Base/ProcessKit", uses: ["COpenSSL", "Encodings", "JSON"]),
     .library("Base/Randomness", .hot),
     .library("Base/SQLite", .hot, uses: ["CSQLite"]),
     .library("Base/StorageFiles", .hot, uses: ["CFileIdentity"]),
@@ -270,22 +271,22 @@ let targets: [Target] = [
 
     .library(
         "Web/Authentication",
-        uses: ["COpenSSL", "Hashing", "JSON", "OutboundHTTP", httpClient, logging, nioCore, nioHTTP1]
+        uses: ["COpenSSL", "Encodings", "Hashing", "JSON", "OutboundHTTP", httpClient, logging, nioCore, nioHTTP1]
     ),
     .clang("Web/CConsoleSite"),
     .library("Web/Console", uses: ["CConsoleSite", "Checksum", "Compression"], exclude: ["Site"]),
     .library(
         "Web/HTTPAPI",
         uses: [
-            "Authentication", "Console", "Gateway", "Identifiers", "JSON", "OutboundHTTP", "Outcomes", "StateMachine",
-            lifecycle, logging, nioCore, nioHTTP1, nioHTTP2, nioPosix, nioSSL, nioTLS,
+            "Authentication", "Console", "Encodings", "Gateway", "Identifiers", "JSON", "OutboundHTTP", "Outcomes",
+            "StateMachine", lifecycle, logging, nioCore, nioHTTP1, nioHTTP2, nioPosix, nioSSL, nioTLS,
         ]
     ),
     .tests("Web/AuthenticationTests", uses: ["Authentication", "Hashing"]),
     .tests(
         "Web/HTTPAPITests",
         uses: [
-            "Comparison", "Compression", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "Identity",
+            "Comparison", "Compression", "Encodings", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "Identity",
             "IdentityFeature", "InstalledFeatures", "JSON", "Outcomes", "ProcessEngine", "ProcessesFeature",
             "Randomness", "RunnersFeature", "StateMachine", httpTypes, lifecycle, logging, nioCore, nioHTTP1, nioPosix,
         ]
@@ -296,8 +297,8 @@ let targets: [Target] = [
     .library(
         "Client/CommandLineClient",
         uses: [
-            "BPMNModel", "ClusterCertificates", "JSON", "OutboundHTTP", "ProcessKit", "Suggestions", argumentParser,
-            httpClient, nioCore, nioHTTP1, nioPosix, nioSSL,
+            "BPMNModel", "ClusterCertificates", "Encodings", "JSON", "OutboundHTTP", "ProcessKit", "Suggestions",
+            argumentParser, httpClient, nioCore, nioHTTP1, nioPosix, nioSSL,
         ]
     ),
     .library("Client/ResourceFiles", uses: ["CommandLineClient", "TextFiles"]),
@@ -317,7 +318,10 @@ let targets: [Target] = [
     .clang("Runner/CPDFRenderer", exclude: ["renderer.py"]),
     .clang("Runner/CSSH"),
     .library("Runner/ConnectorKit", uses: ["BPMNModel", "FEEL", "JSON", "Rows"]),
-    .library("Runner/Databases", uses: ["CSQLite", "FEEL", "JobKit", "JobSchema", "JSON", "ProcessKit", "Rows"]),
+    .library(
+        "Runner/Databases",
+        uses: ["CSQLite", "Encodings", "FEEL", "JobKit", "JobSchema", "JSON", "ProcessKit", "Rows"]
+    ),
     .library("Runner/DatabaseSync", uses: ["Databases", "Hashing", "JobKit", "JobSchema", "JSON"]),
     .library(
         "Runner/JobKit",
@@ -330,18 +334,17 @@ let targets: [Target] = [
         "Runner/Jobs",
         named: "BuiltInJobs",
         uses: [
-            "BPMNModel", "ConnectorKit",
-            "CJobs", "CommandLineClient", "Databases", "DatabaseSync", "DMN", "FEEL", "Hashing", "JobKit", "JobSchema",
-            "JSON", "JSONSchema", "Mail", "PDF", "ProcessKit", "RemoteFiles", "Rows", "WebAccess", httpClient, nioCore,
-            nioHTTP1, nioSSL,
+            "BPMNModel", "CJobs", "CommandLineClient", "ConnectorKit", "Databases", "DatabaseSync", "DMN", "Encodings",
+            "FEEL", "Hashing", "JobKit", "JobSchema", "JSON", "JSONSchema", "Mail", "PDF", "ProcessKit", "RemoteFiles",
+            "Rows", "WebAccess", httpClient, nioCore, nioHTTP1, nioSSL,
         ]
     ),
     .library("Runner/JobSchema", uses: ["JSON"]),
     .library(
         "Runner/Mail",
         uses: [
-            "CJobs", "CMIME", "Hashing", "JobKit", "JobSchema", "JSON", "MailTransport", "ProcessKit", "Templates",
-            "Waiting", "WebAccess",
+            "CJobs", "CMIME", "Encodings", "Hashing", "JobKit", "JobSchema", "JSON", "MailTransport", "ProcessKit",
+            "Templates", "Waiting", "WebAccess",
         ]
     ),
     .library(
@@ -359,7 +362,10 @@ let targets: [Target] = [
     .library("Runner/RemoteFiles", uses: ["CCurl", "CSSH", "Hashing", "JobKit", "JSON", "ProcessKit", "XMLReading"]),
     .library(
         "Runner/Rows",
-        uses: ["CExpat", "Checksum", "CZlib", "DMN", "FEEL", "JobKit", "JobSchema", "JSON", "JSONSchema"]
+        uses: [
+            "Checksum", "Compression", "DMN", "Encodings", "FEEL", "JobKit", "JobSchema", "JSON", "JSONSchema",
+            "XMLReading",
+        ]
     ),
     .library(
         "Runner/Runner",
@@ -371,7 +377,7 @@ let targets: [Target] = [
     .library("Runner/Templates", uses: ["FEEL", "JobKit", "JobSchema", "JSON", mustache]),
     .library(
         "Runner/WebAccess",
-        uses: ["CZlib", "JobKit", "JSON", "OutboundHTTP", "ProcessKit", httpClient, nioCore, nioHTTP1, nioSSL]
+        uses: ["Compression", "JobKit", "JSON", "OutboundHTTP", "ProcessKit", httpClient, nioCore, nioHTTP1, nioSSL]
     ),
     .tests(
         "Runner/BuiltInJobsTests",
@@ -419,9 +425,9 @@ let targets: [Target] = [
         "Features/Authoring",
         named: "AuthoringFeature",
         uses: [
-            "Authentication", "BuiltInJobs", "CAuthoringConsole", "Console", "DMN", "FeatureKit", "FEEL", "Forms",
-            "Gateway", "HTTPAPI", "Identifiers", "JobSchema", "JSON", "ProcessEngine", "ProcessesFeature", "TimeZones",
-            nioHTTP1,
+            "Authentication", "BuiltInJobs", "CAuthoringConsole", "Console", "DMN", "Encodings", "FeatureKit", "FEEL",
+            "Forms", "Gateway", "HTTPAPI", "Identifiers", "JobSchema", "JSON", "ProcessEngine", "ProcessesFeature",
+            "TimeZones", nioHTTP1,
         ]
     ),
     .clang("Features/Authoring/Console", named: "CAuthoringConsole", exclude: ["assets"]),
@@ -505,9 +511,9 @@ let targets: [Target] = [
         named: "ConnectorsFeature",
         uses: [
             "Authentication", "BPMNModel", "BPMNParsing", "CommandLineClient", "ConnectorKit", "Connectors",
-            "ConnectorsCommands", "FeatureKit", "FEEL", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "JobKit",
-            "JSON", "OutboundHTTP", "ProcessEngine", "ProcessesFeature", "Runners", "RunnersFeature", "StateMachine",
-            logging, nioHTTP1,
+            "ConnectorsCommands", "Encodings", "FeatureKit", "FEEL", "Gateway", "Hashing", "HTTPAPI", "Identifiers",
+            "JobKit", "JSON", "OutboundHTTP", "ProcessEngine", "ProcessesFeature", "Runners", "RunnersFeature",
+            "StateMachine", logging, nioHTTP1,
         ]
     ),
     .library(
@@ -541,8 +547,8 @@ let targets: [Target] = [
         "Features/Decisions",
         named: "DecisionsFeature",
         uses: [
-            "CommandLineClient", "DecisionsCommands", "FeatureKit", "Gateway", "HTTPAPI", "JSON", "ProcessEngine",
-            "ProcessesFeature", nioHTTP1,
+            "CommandLineClient", "DecisionsCommands", "Encodings", "FeatureKit", "Gateway", "HTTPAPI", "JSON",
+            "ProcessEngine", "ProcessesFeature", nioHTTP1,
         ]
     ),
     .library(
@@ -596,8 +602,8 @@ let targets: [Target] = [
         "Features/GRPC",
         named: "GRPCGateway",
         uses: [
-            "CZlib", "Gateway", "GRPCMessages", "HTTPAPI", "JSON", "ProcessEngine", grpcCore, lifecycle, nioCore,
-            nioHPACK, nioHTTP1, nioHTTP2, swiftProtobuf,
+            "Compression", "Encodings", "Gateway", "GRPCMessages", "HTTPAPI", "JSON", "ProcessEngine", grpcCore,
+            lifecycle, nioCore, nioHPACK, nioHTTP1, nioHTTP2, swiftProtobuf,
         ]
     ),
     .library(
@@ -610,10 +616,10 @@ let targets: [Target] = [
         "Features/Identity",
         named: "IdentityFeature",
         uses: [
-            "Authentication", "CIdentityConsole", "ClusterTransport", "CommandLineClient", "Console", "FeatureKit",
-            "Gateway", "Hashing", "HTTPAPI", "Identifiers", "Identity", "IdentityCommands", "JSON", "Node", "Objects",
-            "Outcomes", "RaftCore", "Records", "ReplicaCore", "Runners", "StateMachine", argumentParser, logging,
-            nioHTTP1,
+            "Authentication", "CIdentityConsole", "ClusterTransport", "CommandLineClient", "Console", "Encodings",
+            "FeatureKit", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "Identity", "IdentityCommands", "JSON",
+            "Node", "Objects", "Outcomes", "RaftCore", "Records", "ReplicaCore", "Runners", "StateMachine",
+            argumentParser, logging, nioHTTP1,
         ]
     ),
     .library(
@@ -677,7 +683,7 @@ let targets: [Target] = [
         uses: ["CommandLineClient", "EventLogs", "JSON", "ObjectsCommands", "ProcessKit", argumentParser]
     ),
     .library("Features/Lake/DeltaLog", uses: ["FileStores", "JSON", "Parquet", "ProcessKit"]),
-    .library("Features/Lake/EventLogs", uses: ["JSON", "ProcessKit"]),
+    .library("Features/Lake/EventLogs", uses: ["Encodings", "JSON", "ProcessKit"]),
     .library("Features/Lake/Parquet", .hot, uses: ["CZlib", "CZstd", "JSON"]),
     .library(
         "Features/Lake/Stores",
@@ -695,9 +701,9 @@ let targets: [Target] = [
         named: "ObjectsFeature",
         uses: [
             "Authentication", "ClusterTransport", "CObjectsConsole", "CommandLineClient", "Console", "COpenSSL",
-            "FeatureKit", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "Identity", "IdentityFeature", "JSON", "Node",
-            "Objects", "ObjectsCommands", "Outcomes", "RaftCore", "Records", "ReplicaCore", "StateMachine",
-            "StateStore", argumentParser, logging, nioCore, nioHTTP1, nioPosix,
+            "Encodings", "FeatureKit", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "Identity", "IdentityFeature",
+            "JSON", "Node", "Objects", "ObjectsCommands", "Outcomes", "RaftCore", "Records", "ReplicaCore",
+            "StateMachine", "StateStore", argumentParser, logging, nioCore, nioHTTP1, nioPosix,
         ]
     ),
     .library(
@@ -716,8 +722,8 @@ let targets: [Target] = [
         "Features/Plugins",
         named: "PluginsFeature",
         uses: [
-            "CommandLineClient", "Console", "CPluginKit", "CPluginsConsole", "FeatureKit", "Gateway", "HTTPAPI",
-            "Identifiers", "JSON", "Node", "ObjectsFeature", "PluginHost", "PluginManifest", "Plugins",
+            "CommandLineClient", "Console", "CPluginKit", "CPluginsConsole", "Encodings", "FeatureKit", "Gateway",
+            "HTTPAPI", "Identifiers", "JSON", "Node", "ObjectsFeature", "PluginHost", "PluginManifest", "Plugins",
             "PluginsCommands", "PluginStore", "ProcessKit", "StateMachine", argumentParser, lifecycle, logging,
             nioHTTP1,
         ]
@@ -768,8 +774,8 @@ let targets: [Target] = [
         "Features/Processes/BundleCompiler",
         named: "Bundles",
         uses: [
-            "BPMNModel", "BPMNParsing", "FEEL", "JobSchema", "JSON", "JSONSchema", "PluginManifest", "Suggestions",
-            yams,
+            "BPMNModel", "BPMNParsing", "Encodings", "FEEL", "JobSchema", "JSON", "JSONSchema", "PluginManifest",
+            "Suggestions", yams,
         ]
     ),
     .library("Features/Processes/ChangeRules", uses: ["BPMNModel"]),
@@ -799,9 +805,10 @@ let targets: [Target] = [
         named: "RunnersFeature",
         uses: [
             "Alarms", "AlarmsFeature", "Authentication", "BuiltInJobs", "ClusterTransport", "CommandLineClient",
-            "Compression", "Console", "CRunnersConsole", "FeatureKit", "Gateway", "Health", "HTTPAPI", "Identifiers",
-            "JobKit", "JSON", "Node", "Outcomes", "PluginManifest", "PluginStore", "ProcessEngine", "RaftCore",
-            "Records", "ReplicaCore", "Runners", "RunnersCommands", "StateMachine", argumentParser, nioHTTP1,
+            "Compression", "Console", "CRunnersConsole", "Encodings", "FeatureKit", "Gateway", "Health", "HTTPAPI",
+            "Identifiers", "JobKit", "JSON", "Node", "Outcomes", "PluginManifest", "PluginStore", "ProcessEngine",
+            "RaftCore", "Records", "ReplicaCore", "Runners", "RunnersCommands", "StateMachine", argumentParser,
+            nioHTTP1,
         ]
     ),
     .library(
@@ -823,16 +830,16 @@ let targets: [Target] = [
         "Features/Schedules",
         named: "SchedulesFeature",
         uses: [
-            "Authentication", "CommandLineClient", "Console", "CSchedulesConsole", "DropFolders", "FeatureKit",
-            "Gateway", "HTTPAPI", "Identifiers", "JSON", "Node", "RunnersFeature", "Schedules", "SchedulesCommands",
-            "StateMachine", argumentParser, logging, nioHTTP1,
+            "Authentication", "CommandLineClient", "Console", "CSchedulesConsole", "DropFolders", "Encodings",
+            "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON", "Node", "RunnersFeature", "Schedules",
+            "SchedulesCommands", "StateMachine", argumentParser, logging, nioHTTP1,
         ]
     ),
     .library(
         "Features/Schedules/Commands",
         named: "SchedulesCommands",
         .cold,
-        uses: ["Bundles", "CommandLineClient", "JSON", "ProcessKit", argumentParser]
+        uses: ["Bundles", "CommandLineClient", "Encodings", "JSON", "ProcessKit", argumentParser]
     ),
     .clang("Features/Schedules/Console", named: "CSchedulesConsole", exclude: ["assets"]),
     .library(
@@ -867,9 +874,10 @@ let targets: [Target] = [
         named: "SubscriptionsFeature",
         uses: [
             "Alarms", "AlarmsFeature", "Authentication", "BPMNModel", "CommandLineClient", "Console",
-            "CSubscriptionsConsole", "EventReading", "EventStream", "FeatureKit", "Gateway", "Hashing", "Health",
-            "HTTPAPI", "Identifiers", "Identity", "IdentityFeature", "JSON", "Node", "OutboundHTTP", "Outcomes",
-            "Records", "StateMachine", "Subscriptions", "SubscriptionsCommands", argumentParser, nioHTTP1, nioSSL,
+            "CSubscriptionsConsole", "Encodings", "EventReading", "EventStream", "FeatureKit", "Gateway", "Hashing",
+            "Health", "HTTPAPI", "Identifiers", "Identity", "IdentityFeature", "JSON", "Node", "OutboundHTTP",
+            "Outcomes", "Records", "StateMachine", "Subscriptions", "SubscriptionsCommands", argumentParser, nioHTTP1,
+            nioSSL,
         ]
     ),
     .library(
@@ -887,16 +895,16 @@ let targets: [Target] = [
     .library(
         "Features/Shares",
         uses: [
-            "Gateway", "HTTPAPI", "Identifiers", "JSON", "Objects", "ObjectsFeature", "Outcomes", "Records",
-            "StateMachine", nioCore, nioHTTP1,
+            "Encodings", "Gateway", "HTTPAPI", "Identifiers", "JSON", "Objects", "ObjectsFeature", "Outcomes",
+            "Records", "StateMachine", nioCore, nioHTTP1,
         ]
     ),
     .library(
         "Features/WebDAV",
         named: "WebDAVFeature",
         uses: [
-            "Authentication", "CExpat", "FeatureKit", "HTTPAPI", "Identifiers", "Objects", "ObjectsFeature", "Shares",
-            nioCore, nioHTTP1,
+            "Authentication", "Encodings", "FeatureKit", "HTTPAPI", "Identifiers", "Objects", "ObjectsFeature",
+            "Shares", "XMLReading", nioCore, nioHTTP1,
         ]
     ),
     .tests("Features/BPMNParsingTests", uses: ["BPMNModel", "BPMNParsing", "Randomness"], exclude: ["Models"]),
@@ -944,7 +952,7 @@ let targets: [Target] = [
     .library(
         "Tools/Drills",
         .cold,
-        uses: ["JSON", "Linearizability", "ProcessKit", "Randomness", argumentParser, yams]
+        uses: ["Encodings", "JSON", "Linearizability", "ProcessKit", "Randomness", argumentParser, yams]
     ),
     .library(
         "Tools/InstalledFeatures",
@@ -977,9 +985,8 @@ let targets: [Target] = [
     .program(
         "Tools/thalweg-bench",
         uses: [
-            "BPMNModel", "BPMNParsing", "COpenSSL", "DMN", "FEEL", "Identifiers", "JSON", "ProcessEngine", "ProcessKit",
-            "RaftCore", "RaftLog", "Randomness", "Records", "StateMachine", "StateStore", "TestCatalogue",
-            argumentParser,
+            "BPMNModel", "BPMNParsing", "DMN", "FEEL", "Identifiers", "JSON", "ProcessEngine", "ProcessKit", "RaftCore",
+            "RaftLog", "Randomness", "Records", "StateMachine", "StateStore", "TestCatalogue", argumentParser,
         ]
     ),
     .program("Tools/thalweg-simulate", uses: ["NodeSimulation", "Simulation", argumentParser]),
@@ -988,7 +995,7 @@ let targets: [Target] = [
         "Tools/LegacyImportTests",
         uses: ["Identifiers", "LegacyImport", "SQLite", "StateMachine", "StateStore", "TestCatalogue"]
     ),
-    .tests("Tools/ThalwegBenchTests", uses: ["JSON", "thalweg-bench"]),
+    .tests("Tools/ThalwegBenchTests", uses: ["JSON", "ProcessKit", "thalweg-bench"]),
 
     // MARK: TestKits
 

@@ -1,3 +1,5 @@
+import Encodings
+
 /// A calendar day, with the properties that cron expressions need.
 struct CronDay {
     /// 1 to 31.
@@ -10,33 +12,15 @@ struct CronDay {
     let weekday: Int
 
     init(daysSince1970 day: Int64) {
-        // 1970-01-01 was a Thursday.
-        self.weekday = Int(CronDay.divide(day + 4, by: 7).remainder)
-        // The civil calendar in eras of 400 years that begin in March, so that leap days end a year.
-        let (era, dayOfEra) = CronDay.divide(day + 719_468, by: 146_097)
-        let yearOfEra = (dayOfEra - dayOfEra / 1_460 + dayOfEra / 36_524 - dayOfEra / 146_096) / 365
-        let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-        let monthFromMarch = (5 * dayOfYear + 2) / 153
-        self.dayOfMonth = Int(dayOfYear - (153 * monthFromMarch + 2) / 5 + 1)
-        self.month = Int(monthFromMarch < 10 ? monthFromMarch + 3 : monthFromMarch - 9)
-        switch self.month {
-        case 2:
-            // February ends a year that began in March of the year before.
-            let year = era * 400 + yearOfEra + 1
-            self.lengthOfMonth = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) ? 29 : 28
-        case 4, 6, 9, 11: self.lengthOfMonth = 30
-        default: self.lengthOfMonth = 31
-        }
+        let date = CivilDate.civil(days: day)
+        (self.dayOfMonth, self.month) = (date.day, date.month)
+        self.lengthOfMonth = CivilDate.dayCount(year: date.year, month: date.month)
+        self.weekday = CivilDate.weekday(days: day) % 7
     }
 
     /// The day of the week of another day of the same month.
     func weekday(of other: Int) -> Int {
-        Int(CronDay.divide(Int64(self.weekday + other - self.dayOfMonth), by: 7).remainder)
-    }
-
-    static func divide(_ value: Int64, by divisor: Int64) -> (quotient: Int64, remainder: Int64) {
-        let (quotient, remainder) = value.quotientAndRemainder(dividingBy: divisor)
-        return remainder < 0 ? (quotient - 1, remainder + divisor) : (quotient, remainder)
+        Int(CivilDate.floorModulo(Int64(self.weekday + other - self.dayOfMonth), 7))
     }
 }
 

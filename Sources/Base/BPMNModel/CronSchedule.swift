@@ -1,3 +1,5 @@
+import Encodings
+
 /// A cron expression with six fields: second, minute, hour, day of month, month, day of week; all in UTC. Knows `*`,
 /// lists, ranges, steps, names of months and days, the macros `@yearly`, `@monthly`, `@weekly`, `@daily`, `@hourly`,
 /// and in the two fields of days `?`, `L`, `W` and `#` (`CronDaysOfMonth`, `CronDaysOfWeek`). A time fits when all
@@ -38,7 +40,8 @@ package struct CronSchedule: Hashable, Sendable {
     /// longest time between two 29ths of February that fall on the same day of the week.
     package func next(after now: Int64) -> Int64? {
         let dayMilliseconds: Int64 = 86_400_000
-        let (today, timeOfDay) = CronDay.divide(now, by: dayMilliseconds)
+        let today = CivilDate.floorDivide(now, dayMilliseconds)
+        let timeOfDay = CivilDate.floorModulo(now, dayMilliseconds)
         // Far beyond every calendar; keeps the sums below clear of overflow.
         guard today.magnitude < 1 << 31 else { return nil }
         for day in today...(today + 41 * 366) where fits(day) {

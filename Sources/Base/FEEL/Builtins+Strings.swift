@@ -1,3 +1,4 @@
+import Encodings
 import Randomness
 
 /// String functions (DMN 1.3, table 74) and those of Camunda. Positions count characters as code points, from 1.
@@ -49,10 +50,10 @@ extension BuiltinFunction {
         },
         BuiltinFunction("to base64", "value") { evaluator, arguments throws(FEELEvaluationError) in
             guard let text = arguments.string(0) else { return nil }
-            return try evaluator.produce(Base64Text.encode(Array(text.utf8)))
+            return try evaluator.produce(Base64.encode(Array(text.utf8)))
         },
         BuiltinFunction("from base64", "value") { evaluator, arguments throws(FEELEvaluationError) in
-            guard let text = arguments.string(0), let bytes = Base64Text.decode(Array(text.utf8)),
+            guard let text = arguments.string(0), let bytes = Base64.decode(text), Base64.encode(bytes) == text,
                 let decoded = String(validating: bytes, as: UTF8.self)
             else { return nil }
             return try evaluator.produce(decoded)

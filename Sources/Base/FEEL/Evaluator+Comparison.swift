@@ -1,3 +1,5 @@
+import Encodings
+
 /// Equality and order (DMN 1.3, 10.3.2.3).
 extension Evaluator {
     /// FEEL's `=`: nil for values of different types; null equals only null.

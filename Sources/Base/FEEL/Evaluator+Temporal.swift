@@ -1,3 +1,5 @@
+import Encodings
+
 /// Arithmetic and properties of dates, times and durations (DMN 1.3, tables 45 to 53 and 65).
 extension Evaluator {
     /// The result of an operator on temporal values, or nil if it is not defined for them.

@@ -1,3 +1,5 @@
+import Encodings
+
 /// A day of the proleptic Gregorian calendar, of the years ±999,999,999.
 package struct FEELDate: Sendable, Hashable, CustomStringConvertible {
     /// The year; 0 is the year before 1.

@@ -1,3 +1,5 @@
+import Encodings
+
 /// A date with a time of day, local or in a zone.
 package struct FEELDateTime: Sendable, Hashable, CustomStringConvertible {
     package let date: FEELDate

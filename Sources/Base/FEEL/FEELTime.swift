@@ -1,3 +1,5 @@
+import Encodings
+
 /// The zone of a time of day or a date-time.
 package enum FEELZone: Sendable, Hashable {
     /// Seconds east of UTC.

@@ -1,4 +1,3 @@
-import COpenSSL
 import Glibc
 import ProcessKit
 
@@ -99,12 +98,21 @@ package final class MailSocket {
     package func startTLS() throws {
         // Anybody on the way could have put it there, and it would be taken for a protected response.
         guard unread.isEmpty else { throw MailFailure("TLS", "\(server.name) sent data before the TLS handshake") }
-        let session = try TLSSession(server, descriptor: descriptor)
+        let trust = TLSSession.Trust(
+            host: server.host,
+            authorityFiles: server.authorityFiles,
+            authorities: server.authorities ?? ""
+        )
+        let session: TLSSession
+        do { session = try TLSSession(descriptor: descriptor, trust: trust) } catch {
+            throw MailFailure("TLS", error.description)
+        }
         tls = session
         do {
-            _ = try insist(POLLIN) { Int(SSL_connect(session.handle)) }
+            _ = try insist(POLLIN) { session.connect() }
         } catch let failure as MailFailure {
-            throw session.distrust(of: server) ?? failure
+            guard let reason = session.distrust else { throw failure }
+            throw MailFailure("TLS", "the certificate of \(server.name) is not trusted: \(reason)")
         }
     }
 
@@ -118,7 +126,7 @@ package final class MailSocket {
             while let start = bytes.baseAddress.map({ $0 + offset }), offset < bytes.count {
                 let count = min(bytes.count - offset, Self.bufferBytes)
                 offset += try insist(POLLOUT) {
-                    tls.map { Int(SSL_write($0.handle, start, Int32(count))) } ?? send(descriptor, start, count, 0)
+                    tls?.write(UnsafeRawBufferPointer(start: start, count: count)) ?? send(descriptor, start, count, 0)
                 }
             }
         }
@@ -150,8 +158,7 @@ package final class MailSocket {
     package func waitForInput(until deadline: Int64) throws -> Bool {
         guard unread.isEmpty else { return true }
         let count = try transfer(POLLIN, until: deadline) {
-            tls.map { Int(SSL_read($0.handle, &buffer, Int32(Self.bufferBytes))) }
-                ?? recv(descriptor, &buffer, Self.bufferBytes, 0)
+            buffer.withUnsafeMutableBytes { tls?.read(into: $0) ?? recv(descriptor, $0.baseAddress, $0.count, 0) }
         }
         unread = 0..<(count ?? 0)
         return count != nil
@@ -176,7 +183,6 @@ package final class MailSocket {
     private func transfer(_ events: Int32, until deadline: Int64, _ call: () -> Int) throws -> Int? {
         while true {
             try check()
-            ERR_clear_error()
             errno = 0
             let count = call()
             let number = errno
@@ -184,7 +190,7 @@ package final class MailSocket {
             let isBlocked = count < 0 && (number == EAGAIN || number == EINTR)
             let awaited = if let tls { tls.awaitedEvents(after: count) } else { isBlocked ? events : nil }
             guard let awaited else {
-                let reason = TLSSession.lastError ?? (number == 0 ? "the server closed it" : SystemText.message(number))
+                let reason = tls?.failure ?? (number == 0 ? "the server closed it" : SystemText.message(number))
                 throw MailFailure.network("the connection to \(server.name) was lost: \(reason)")
             }
             guard try wait(for: awaited, until: deadline) else { return nil }

@@ -1,3 +1,4 @@
+import Encodings
 package import HTTPAPI
 package import NIOCore
 import NIOHTTP1

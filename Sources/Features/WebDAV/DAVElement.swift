@@ -1,5 +1,6 @@
-import CExpat
+import Encodings
 import Shares
+import XMLReading
 
 /// An element of a request's body. Unlike `XMLDocument` it keeps all namespaces and the order of text and children,
 /// because properties must come back as they were set.
@@ -33,13 +34,6 @@ struct DAVElement {
 
     static func empty(_ name: Name) -> String { DAVElement(name: name, attributes: []).xml }
 
-    /// For text and attribute values. White space other than the blank would be normalised by the reader.
-    static func escaped(_ text: String) -> String {
-        func isSpecial(_ byte: UInt8) -> Bool { byte < 0x20 || byte == 0x22 || byte == 0x26 || byte | 2 == 0x3E }
-        guard text.utf8.contains(where: isSpecial) else { return text }
-        return String(decoding: text.utf8.flatMap { isSpecial($0) ? Array("&#\($0);".utf8) : [$0] }, as: UTF8.self)
-    }
-
     private static func parts(of name: Name) -> (namespace: String, localName: String) {
         let parts = name.utf8.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
         return (parts.count > 1 ? parts[0] : "", parts.last ?? "")
@@ -50,22 +44,22 @@ struct DAVElement {
         // That namespace has a fixed prefix, and may not be declared.
         let isReserved = namespace == Self.xmlNamespace
         let tag = isReserved ? "xml:\(localName)" : localName
-        var text = "<\(tag)" + (namespace == outer || isReserved ? "" : " xmlns=\"\(Self.escaped(namespace))\"")
+        var text = "<\(tag)" + (namespace == outer || isReserved ? "" : " xmlns=\"\(XMLText.escaped(namespace))\"")
         for (place, attribute) in attributes.enumerated() {
             let (namespace, localName) = Self.parts(of: attribute.name)
             let prefix =
                 switch namespace {
                 case "": ""
                 case Self.xmlNamespace: "xml:"
-                default: "xmlns:a\(place)=\"\(Self.escaped(namespace))\" a\(place):"
+                default: "xmlns:a\(place)=\"\(XMLText.escaped(namespace))\" a\(place):"
                 }
-            text += " \(prefix)\(localName)=\"\(Self.escaped(attribute.value))\""
+            text += " \(prefix)\(localName)=\"\(XMLText.escaped(attribute.value))\""
         }
         guard !content.isEmpty else { return text + "/>" }
         text += ">"
         for part in content {
             switch part {
-            case .text(let characters): text += Self.escaped(characters)
+            case .text(let characters): text += XMLText.escaped(characters)
             case .element(let child): text += child.xml(within: isReserved ? outer : namespace)
             }
         }
@@ -76,83 +70,51 @@ struct DAVElement {
 
     /// Refuses a document type declaration, and with it all entities.
     static func parse(_ bytes: [UInt8], root: String) throws(ShareError) -> DAVElement {
-        guard let parser = XML_ParserCreateNS(nil, XML_Char(UInt8(ascii: "\n"))) else {
-            throw ShareError(.unavailable, "The server is out of memory")
+        let reader = Reader()
+        do {
+            try XMLEventParser(resolvesNamespaces: true).parse(bytes[...], for: reader)
+        } catch {
+            throw error as? ShareError ?? refusal((error as? XMLEventParser.SyntaxError)?.reason ?? "it is malformed")
         }
-        defer { XML_ParserFree(parser) }
-        let reader = Reader(parser)
-        guard reader.read(bytes), let element = reader.root else {
-            let reason = reader.refusal ?? XML_ErrorString(XML_GetErrorCode(parser)).map { String(cString: $0) }
-            throw ShareError(.invalid, "The XML in the request is refused: \(reason ?? "it is malformed")")
-        }
-        guard element.name == dav(root) else {
+        guard let element = reader.root, element.name == dav(root) else {
             throw ShareError(.invalid, "The root element of the request must be '\(root)' in the namespace 'DAV:'")
         }
         return element
     }
 
-    private final class Reader {
+    private static func refusal(_ reason: String) -> ShareError {
+        ShareError(.invalid, "The XML in the request is refused: \(reason)")
+    }
+
+    private final class Reader: XMLEventHandler {
         /// A long namespace is declared once, but is part of every name that uses it.
         private static let nameBytesLimit = 256 << 10
 
-        private let parser: XML_Parser
-        private var open: [DAVElement] = []
+        private var path: [DAVElement] = []
         private var nameBytes = 0
         private(set) var root: DAVElement?
-        private(set) var refusal: String?
 
-        init(_ parser: XML_Parser) { self.parser = parser }
-
-        private static func of(_ data: UnsafeMutableRawPointer?) -> Reader? {
-            data.map { Unmanaged<Reader>.fromOpaque($0).takeUnretainedValue() }
+        func open(_ name: UnsafePointer<CChar>, _ attributes: XMLEventParser.Attributes) throws {
+            let name = try counted(String(cString: name))
+            path.append(DAVElement(name: name, attributes: try attributes.map { (try counted($0.name), $0.value) }))
+            if path.count > depthLimit { throw refusal("it is nested more than \(depthLimit) deep") }
         }
 
-        func read(_ bytes: [UInt8]) -> Bool {
-            XML_SetUserData(parser, Unmanaged.passUnretained(self).toOpaque())
-            XML_SetElementHandler(
-                parser,
-                { data, name, attributes in Reader.of(data)?.begin(name, attributes) },
-                { data, _ in Reader.of(data)?.end() }
-            )
-            XML_SetCharacterDataHandler(parser) { data, characters, count in
-                let bytes = UnsafeRawBufferPointer(start: characters, count: Int(count))
-                Reader.of(data)?.add(.text(String(decoding: bytes, as: UTF8.self)))
-            }
-            XML_SetStartDoctypeDeclHandler(parser) { data, _, _, _, _ in
-                Reader.of(data)?.refuse("it has a DOCTYPE. Remove it and its entities")
-            }
-            let status = bytes.withUnsafeBytes {
-                XML_Parse(parser, $0.baseAddress?.assumingMemoryBound(to: CChar.self), Int32($0.count), 1)
-            }
-            return status == XML_STATUS_OK && refusal == nil
+        func close(_ name: UnsafePointer<CChar>) {
+            guard let element = path.popLast() else { return }
+            if path.isEmpty { root = element } else { add(.element(element)) }
         }
 
-        private func begin(_ name: UnsafePointer<XML_Char>?, _ list: UnsafeMutablePointer<UnsafePointer<XML_Char>?>?) {
-            var element = DAVElement(name: name.map { String(cString: $0) } ?? "", attributes: [])
-            nameBytes += element.name.utf8.count
-            // The list of names and values ends with a null pointer.
-            while nameBytes <= Self.nameBytesLimit, case let next = 2 * element.attributes.count,
-                let name = list?[next], let value = list?[next + 1]
-            {
-                let attribute = (name: String(cString: name), value: String(cString: value))
-                element.attributes.append(attribute)
-                nameBytes += attribute.name.utf8.count
-            }
-            open.append(element)
-            if nameBytes > Self.nameBytesLimit { refuse("its names with their namespaces exceed 256 KiB") }
-            if open.count > DAVElement.depthLimit { refuse("it is nested more than \(DAVElement.depthLimit) deep") }
-        }
+        func add(text: UnsafeRawBufferPointer) { add(.text(String(decoding: text, as: UTF8.self))) }
 
-        private func end() {
-            guard let element = open.popLast() else { return }
-            if open.isEmpty { root = element } else { add(.element(element)) }
-        }
+        func doctype(isAtEnd: Bool) throws { throw refusal("it has a DOCTYPE. Remove it and its entities") }
 
-        private func add(_ content: Content) { if !open.isEmpty { open[open.count - 1].content.append(content) } }
+        private func add(_ content: Content) { if !path.isEmpty { path[path.count - 1].content.append(content) } }
 
-        private func refuse(_ reason: String) {
-            refusal = reason
-            XML_StopParser(parser, XML_Bool(0))
+        private func counted(_ name: Name) throws -> Name {
+            nameBytes += name.utf8.count
+            if nameBytes > Self.nameBytesLimit { throw refusal("its names with their namespaces exceed 256 KiB") }
+            return name
         }
     }
 }

@@ -1,3 +1,4 @@
+import Encodings
 import HTTPAPI
 import Objects
 import Shares
@@ -117,7 +118,7 @@ struct PropertyWriter {
             return entry.isFolder ? nil : "<D:getcontentlength>\(entry.size)</D:getcontentlength>"
         case .getcontenttype:
             return entry.isFolder
-                ? nil : "<D:getcontenttype>\(DAVElement.escaped(entry.contentType))</D:getcontenttype>"
+                ? nil : "<D:getcontenttype>\(XMLText.escaped(entry.contentType))</D:getcontenttype>"
         case .getetag: return entry.entityTag.map { "<D:getetag>\($0)</D:getetag>" }
         case .supportedlock: return Self.supportedLocks
         case .lockdiscovery:

@@ -99,7 +99,7 @@ struct MailAccount: Sendable {
         else {
             return "The setting 'url' must be like \(name)://HOST:PORT or \(name)s://HOST, without a login or a path"
         }
-        if let ca = setting("ca"), !MailServer.hasCertificate(ca) {
+        if let ca = setting("ca"), !TLSSession.hasCertificate(ca) {
             return "The setting 'ca' has no certificate. Give the content of a PEM file, not its path"
         }
         guard service == .imap || isOAuth || setting("user") != nil || !secrets.isEmpty else { return nil }

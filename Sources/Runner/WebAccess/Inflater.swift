@@ -1,4 +1,4 @@
-import CZlib
+import Compression
 import JobKit
 
 /// Decompresses a body with the content coding `gzip` or `deflate`, in pieces of bounded size.
@@ -6,10 +6,9 @@ package final class Inflater {
     package static let codings = ["gzip", "x-gzip", "deflate"]
     private static let pieceBytes = 256 << 10
 
-    /// zlib keeps the address of its stream.
-    private let stream: UnsafeMutablePointer<z_stream>
+    private var stream: ZlibStream?
     private let isGzip: Bool
-    private var input: [UInt8] = []
+    private var input: ArraySlice<UInt8> = []
     private var state = State.new
 
     private enum State {
@@ -30,16 +29,9 @@ package final class Inflater {
         }
         guard Self.codings.contains(coding) else { return nil }
         isGzip = coding != "deflate"
-        stream = .allocate(capacity: 1)
-        stream.initialize(to: z_stream())
     }
 
-    deinit {
-        if state == .inflating || state == .complete { inflateEnd(stream) }
-        stream.deallocate()
-    }
-
-    func add(_ bytes: [UInt8]) { input += bytes }
+    func add(_ bytes: [UInt8]) { input = (Array(input) + bytes)[...] }
 
     /// - Returns: nil if it needs more input.
     func next() throws -> [UInt8]? {
@@ -47,29 +39,18 @@ package final class Inflater {
             guard input.count >= 2 else { return nil }
             try start()
         }
-        if state == .copying { return input.isEmpty ? nil : exchange(&input, with: []) }
-        guard state == .inflating else { return nil }
-        var output = [UInt8](repeating: 0, count: Self.pieceBytes)
-        let stream = stream
-        let status = input.withUnsafeMutableBufferPointer { input in
-            output.withUnsafeMutableBufferPointer { output in
-                (stream.pointee.next_in, stream.pointee.avail_in) = (input.baseAddress, UInt32(input.count))
-                (stream.pointee.next_out, stream.pointee.avail_out) = (output.baseAddress, UInt32(output.count))
-                return inflate(stream, Z_NO_FLUSH)
-            }
-        }
-        if status == Z_BUF_ERROR { return nil }
-        guard status == Z_OK || status == Z_STREAM_END else { throw Self.damage }
-        if status == Z_STREAM_END { state = .complete }
-        input.removeFirst(input.count - Int(stream.pointee.avail_in))
-        output.removeLast(Int(stream.pointee.avail_out))
-        return output
+        if state == .copying { return input.isEmpty ? nil : Array(exchange(&input, with: [])) }
+        guard state == .inflating, let stream else { return nil }
+        let (output, status) = stream.step(&input, limit: Self.pieceBytes)
+        if status == .damaged { throw Self.damage }
+        if status == .ended { state = .complete }
+        return status == .needsInput ? nil : output
     }
 
     /// - Returns: what is left after the last input.
     func finish() throws -> [UInt8] {
         guard state != .inflating else { throw Self.damage }
-        return state == .new ? input : []
+        return state == .new ? Array(input) : []
     }
 
     private func start() throws {
@@ -77,17 +58,15 @@ package final class Inflater {
         if state == .complete {
             // Another member, or padding.
             guard hasGzipHeader else { return input.removeAll() }
-            inflateReset(stream)
+            stream?.reset()
         } else if isGzip, !hasGzipHeader {
             state = .copying
             return
         } else {
             // Some servers send `deflate` without the zlib header that it should have.
-            let hasZlibHeader = input[0] & 0x0F == 8 && (Int(input[0]) << 8 | Int(input[1])) % 31 == 0
-            let windowBits: Int32 = hasGzipHeader ? 31 : hasZlibHeader ? 15 : -15
-            guard inflateInit2_(stream, windowBits, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size)) == Z_OK else {
-                throw JobFailure("NETWORK", "There is not enough memory to decompress the response")
-            }
+            let header = input.prefix(2).reduce(0) { $0 << 8 | Int($1) }
+            let hasZlibHeader = header & 0x0F00 == 0x0800 && header % 31 == 0
+            stream = ZlibStream(hasGzipHeader ? .gzip : hasZlibHeader ? .zlib : .raw)
         }
         state = .inflating
     }

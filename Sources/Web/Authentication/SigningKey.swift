@@ -1,4 +1,4 @@
-import Foundation
+import Encodings
 import JSON
 
 /// A public key of an identity provider (RFC 7517), for one algorithm. The key decides what it is used with, never the
@@ -36,8 +36,7 @@ struct SigningKey: Hashable, Sendable {
     private init?(_ members: JSONObject, algorithm: String) {
         func bytes(_ name: String) -> [UInt8] {
             // Some providers pad these values or use the standard alphabet, although RFC 7518 allows neither.
-            let text = (members[name]?.stringValue ?? "").replacing("+", with: "-").replacing("/", with: "_")
-            return Base64URL.decode(text.prefix { $0 != "=" }) ?? []
+            Base64.decode(String((members[name]?.stringValue ?? "").prefix { $0 != "=" })) ?? []
         }
         let key: PublicKey? =
             switch algorithm {
@@ -60,12 +59,9 @@ struct SigningKey: Hashable, Sendable {
     }
 }
 
-/// Base 64 with the alphabet for URLs, without padding (RFC 7515, section 2).
-enum Base64URL {
-    static func decode(_ text: Substring) -> [UInt8]? {
-        guard !text.contains(where: { "+/=".contains($0) }) else { return nil }
-        let standard = String(text.map { $0 == "-" ? "+" : $0 == "_" ? "/" : $0 })
-        let padding = String(repeating: "=", count: (4 - text.utf8.count % 4) % 4)
-        return Data(base64Encoded: standard + padding).map { Array($0) }
+extension Base64 {
+    /// Reads only the alphabet for URLs, without padding (RFC 7515, section 2).
+    static func decode(url text: Substring) -> [UInt8]? {
+        text.utf8.contains { "+/=".utf8.contains($0) } ? nil : decode(String(text))
     }
 }

@@ -1,3 +1,4 @@
+import Encodings
 package import JSON
 
 /// A JSON Web Token in its compact form (RFC 7519), parsed but not yet verified.
@@ -14,11 +15,11 @@ struct WebToken: Sendable {
         guard text.utf8.count <= Self.byteLimit else { return nil }
         let parts = text.split(separator: ".", omittingEmptySubsequences: false)
         func object(_ part: Substring) -> JSONObject? {
-            Base64URL.decode(part).flatMap { try? JSONParser.parse($0, limits: JSONLimits(depth: 16)) }?.objectValue
+            Base64.decode(url: part).flatMap { try? JSONParser.parse($0, limits: JSONLimits(depth: 16)) }?.objectValue
         }
         // No extension is understood, so none may be critical.
         guard parts.count == 3, let header = object(parts[0]), header["crit"] == nil, let claims = object(parts[1]),
-            let algorithm = header["alg"]?.stringValue, let signature = Base64URL.decode(parts[2])
+            let algorithm = header["alg"]?.stringValue, let signature = Base64.decode(url: parts[2])
         else { return nil }
         self.algorithm = algorithm
         self.keyID = header["kid"]?.stringValue

@@ -1,8 +1,9 @@
 import Glibc
 import JSON
-import ProcessKit
 import Synchronization
 import Testing
+
+@testable import ProcessKit
 
 /// What a server was asked.
 private final class Heard: Sendable {
@@ -100,5 +101,12 @@ private final class Heard: Sendable {
         } throws: { error in
             if case .noAnswer = error as? HTTPFailure { true } else { false }
         }
+    }
+
+    @Test func `the port is in the server's first line`() {
+        let line = "thalweg 0.1.0 is listening on http://127.0.0.1:4711 (data in /tmp/x)\n"
+
+        #expect(ClusterLauncher.port(in: line) == 4711)
+        #expect(ClusterLauncher.port(in: "nothing here") == nil)
     }
 }

@@ -157,7 +157,7 @@ import Testing
 
         #expect(form.boundary == "thalweg-boundary-1")
         #expect(
-            String(decoding: form.encoded(boundary: "B"), as: UTF8.self) == """
+            String(decoding: form.encoded(boundary: "B").body, as: UTF8.self) == """
                 --B\r
                 Content-Disposition: form-data; name="resources"; filename="a%22b%0D%0A.bpmn"\r
                 Content-Type: application/octet-stream\r
@@ -208,10 +208,5 @@ import Testing
         #expect(try Credentials(token: "", user: nil, password: "p").headerValue == nil)
         #expect(throws: ClientFailure.self) { try Credentials(token: "a\r\nb", user: nil, password: nil) }
         #expect(throws: ClientFailure.self) { try Credentials(token: nil, user: "a:b", password: nil) }
-    }
-
-    @Test(arguments: [("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foob", "Zm9vYg==")])
-    func `base 64 follows the RFC's own examples`(text: String, encoded: String) {
-        #expect(Base64.encoded(Array(text.utf8)) == encoded)
     }
 }

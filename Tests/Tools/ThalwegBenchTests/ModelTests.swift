@@ -1,3 +1,4 @@
+import ProcessKit
 import Testing
 
 @testable import thalweg_bench
@@ -45,10 +46,14 @@ struct ModelTests {
         #expect((2_000...2_100).contains(TypicalProcess.variables.utf8.count))
     }
 
-    @Test func `the port stands in the server's first line`() {
-        let line = "thalweg 0.1.0 is listening on http://127.0.0.1:4711 (data in /tmp/x)\n"
+    @Test func `keys are found behind their member's name alone`() {
+        let text = #"{"jobs":[{"jobKey":"12","x":"\"jobKey\":\"7\""},{"jobKey":"4503599627370497"},{"jobKey":""}]}"#
+        var keys: [Int64] = []
 
-        #expect(ServerProcess.port(in: line) == 4711)
-        #expect(ServerProcess.port(in: "nothing here") == nil)
+        Array(text.utf8).withUnsafeBytes { bytes in
+            ByteSearch.integers(after: "\"jobKey\":\"", in: bytes) { keys.append($0) }
+        }
+
+        #expect(keys == [12, 4_503_599_627_370_497])
     }
 }

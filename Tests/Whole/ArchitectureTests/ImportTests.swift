@@ -21,7 +21,7 @@ import Testing
     /// Pure targets beside the features' models.
     private static let pureCores: Set<String> = [
         "BackupCore", "BPMNModel", "BPMNParsing", "Checksum", "ClusterState", "Comparison", "Compression", "DMN",
-        "FEEL",
+        "Encodings", "FEEL",
         "Forms", "Gateway", "Hashing", "Health", "Identifiers", "InstanceRecords", "JobSchema", "JSON",
         "JSONSchema", "Linearizability",
         "Outcomes", "RaftCore", "Randomness", "Records", "ReplicaCore", "StateMachine", "Suggestions", "XMLReading",
@@ -29,7 +29,9 @@ import Testing
     ]
 
     /// Libraries in C of which pure targets call only functions of their input.
-    private static let pureLibraries: Set<String> = ["CExpat", "COpenSSL", "CProcessor", "CYaml", "CZstd", "Swift"]
+    private static let pureLibraries: Set<String> = [
+        "CExpat", "COpenSSL", "CProcessor", "CYaml", "CZlib", "CZstd", "Swift",
+    ]
 
     private static func isPure(_ target: Project.Target) -> Bool {
         pureCores.contains(target.name) || target.layer == "Features" && target.folder.hasSuffix("/Model")
@@ -101,11 +103,12 @@ import Testing
                         "TestCatalogue",
                     ]
                     #expect(users.contains(file.target), "\(file.path)")
+                case "CExpat": #expect(file.target == "XMLReading", "\(file.path)")
                 case "CLibuv": #expect(file.target == "ClusterTransport", "\(file.path)")
                 case "COpenSSL":
                     let users = [
-                        "Authentication", "ClusterCertificates", "ClusterTransport", "Hashing", "MailTransport",
-                        "ObjectsFeature", "PluginHost", "thalweg-bench",
+                        "Authentication", "ClusterCertificates", "ClusterTransport", "Hashing",
+                        "ObjectsFeature", "PluginHost", "ProcessKit",
                     ]
                     #expect(users.contains(file.target), "\(file.path)")
                 default: break

@@ -1,20 +1,23 @@
 import Glibc
 
-/// A blocking, persistent HTTP connection. Not thread-safe.
+/// A persistent HTTP/1.1 connection for drills, benchmarks and tests, with one request at a time. Not thread-safe.
+///
+/// `send(_:)` blocks. A load generator that drives many connections polls `descriptor` and uses `begin`, `flush` and
+/// `receive`, which do not copy the response.
 package final class HTTPConnection {
-    private static let headLimit = 64 << 10
-    private static let bodyLimit = 256 << 20
-
     package let address: HTTPAddress
+    package private(set) var descriptor: Int32 = -1
     private let timeoutSeconds: Double
-    private var descriptor: Int32 = -1
-    private var received: [UInt8] = []
-    private var position = 0
+    private let isEncrypted: Bool
+    private var tls: TLSSession?
+    private var input = ResponseBuffer()
+    private var output: ArraySlice<UInt8> = []
 
-    /// - Parameter timeoutSeconds: for connecting and for each part that is sent or received.
-    package init(_ address: HTTPAddress, timeoutSeconds: Double = 30) {
-        self.address = address
-        self.timeoutSeconds = timeoutSeconds
+    /// - Parameters:
+    ///   - timeoutSeconds: for connecting and for each part that is sent or received.
+    ///   - isEncrypted: use TLS, without verifying the server.
+    package init(_ address: HTTPAddress, timeoutSeconds: Double = 30, isEncrypted: Bool = false) {
+        (self.address, self.timeoutSeconds, self.isEncrypted) = (address, timeoutSeconds, isEncrypted)
     }
 
     deinit { self.disconnect() }
@@ -28,144 +31,118 @@ package final class HTTPConnection {
         try HTTPConnection(address, timeoutSeconds: timeoutSeconds).send(request)
     }
 
-    /// Sends one request and waits for its response.
+    /// Sends one request and waits for its response. It connects again if necessary.
     package func send(_ request: HTTPRequest) throws(HTTPFailure) -> HTTPReply {
-        if self.descriptor >= 0, self.isClosedByPeer { self.disconnect() }
+        // An idle connection that is readable has been closed by the server.
+        if self.descriptor >= 0, self.wait(for: POLLIN, seconds: 0) { self.disconnect() }
         if self.descriptor < 0 { try self.connect() }
-        do throws(HTTPFailure) {
-            try self.write(request.bytes(self.address))
-            let reply = try self.reply()
-            if reply.header("connection")?.lowercased() == "close" { self.disconnect() }
-            return reply
-        } catch {
-            self.disconnect()
-            throw error
-        }
+        var isReusable = false
+        defer { if !isReusable { self.disconnect() } }
+        try self.begin(request.bytes(self.address))
+        guard let response = try self.response(isWaiting: true) else { throw .noAnswer("the time is up") }
+        isReusable = !response.isLast
+        let headers = self.input.headers(of: response)
+        return HTTPReply(status: response.status, headers: headers, body: self.input.consume(response) { Array($0) })
     }
 
-    package func disconnect() {
-        if self.descriptor >= 0 { close(self.descriptor) }
-        self.descriptor = -1
-        self.received = []
-        self.position = 0
-    }
-
-    /// An idle connection that is readable has been closed by the server.
-    private var isClosedByPeer: Bool {
-        var request = pollfd(fd: self.descriptor, events: Int16(POLLIN), revents: 0)
-        return poll(&request, 1, 0) != 0
-    }
-
-    private func connect() throws(HTTPFailure) {
-        var hints = addrinfo()
-        hints.ai_family = AF_INET
-        hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
-        var found: UnsafeMutablePointer<addrinfo>?
+    package func connect() throws(HTTPFailure) {
+        var (hints, found) = (addrinfo(), UnsafeMutablePointer<addrinfo>?.none)
+        (hints.ai_family, hints.ai_socktype) = (AF_INET, Int32(SOCK_STREAM.rawValue))
         guard getaddrinfo(self.address.host, String(self.address.port), &hints, &found) == 0, let found else {
             throw .notConnected("the host \(self.address.host) could not be looked up")
         }
         defer { freeaddrinfo(found) }
-        let flags = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
-        let descriptor = socket(AF_INET, flags, 0)
-        guard descriptor >= 0 else { throw .notConnected(SystemText.message(errno)) }
+        self.descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         var on: Int32 = 1
-        setsockopt(descriptor, Int32(IPPROTO_TCP), TCP_NODELAY, &on, socklen_t(MemoryLayout<Int32>.size))
+        setsockopt(self.descriptor, Int32(IPPROTO_TCP), TCP_NODELAY, &on, socklen_t(MemoryLayout<Int32>.size))
         let whole = Int(self.timeoutSeconds)
         var limit = timeval(tv_sec: whole, tv_usec: Int((self.timeoutSeconds - Double(whole)) * 1_000_000))
         // On Linux the send limit also bounds the time to connect.
-        setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
-        setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
-        guard Glibc.connect(descriptor, found.pointee.ai_addr, found.pointee.ai_addrlen) == 0 else {
-            let reason = SystemText.message(errno)
-            close(descriptor)
-            throw .notConnected(reason)
+        for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
+            setsockopt(self.descriptor, SOL_SOCKET, option, &limit, socklen_t(MemoryLayout<timeval>.size))
         }
-        self.descriptor = descriptor
-    }
-
-    private func write(_ bytes: [UInt8]) throws(HTTPFailure) {
-        var start = 0
-        while start < bytes.count {
-            let count = bytes[start...].withUnsafeBytes {
-                Glibc.send(self.descriptor, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))
+        do {
+            guard Glibc.connect(self.descriptor, found.pointee.ai_addr, found.pointee.ai_addrlen) == 0 else {
+                throw SystemFailure(SystemText.message(errno))
             }
-            guard count > 0 else { throw .noAnswer(SystemText.message(errno)) }
-            start += count
+            guard self.isEncrypted else { return }
+            _ = fcntl(self.descriptor, F_SETFL, O_NONBLOCK)
+            let tls = try TLSSession(descriptor: self.descriptor, trust: nil)
+            self.tls = tls
+            _ = try self.transfer(isWaiting: true) { _ in tls.connect() }
+        } catch {
+            self.disconnect()
+            throw .notConnected("\(error)")
         }
     }
 
-    private func reply() throws(HTTPFailure) -> HTTPReply {
-        while true {
-            let head = try self.line(endingWith: [13, 10, 13, 10])
-            let lines = head.split(separator: "\r\n")
-            let words = (lines.first ?? "").split(separator: " ")
-            guard words.count >= 2, let status = Int(words[1]) else { throw .noAnswer("malformed status line") }
-            if status == 100 { continue }
-            var reply = HTTPReply(status: status)
-            for line in lines.dropFirst() {
-                let parts = line.split(separator: ":", maxSplits: 1)
-                let value = parts.count == 2 ? parts[1].drop { $0 == " " } : ""
-                reply.headers.append((parts.first.map { $0.lowercased() } ?? "", String(value)))
-            }
-            reply.body = try self.body(of: reply)
-            return reply
-        }
+    package func disconnect() {
+        self.tls = nil
+        if self.descriptor >= 0 { close(exchange(&self.descriptor, with: -1)) }
+        self.input.removeAll()
     }
 
-    private func body(of reply: HTTPReply) throws(HTTPFailure) -> [UInt8] {
-        let isChunked = reply.header("transfer-encoding")?.lowercased() == "chunked"
-        let body = isChunked ? try self.chunks() : try self.take(Int(reply.header("content-length") ?? "0") ?? 0)
-        if self.position == self.received.count {
-            self.received.removeAll(keepingCapacity: true)
-            self.position = 0
-        }
-        return body
+    /// Sends a request. Returns whether the kernel took all of it; the rest goes with `flush`.
+    @discardableResult
+    package func begin(_ request: [UInt8], isWaiting: Bool = true) throws(HTTPFailure) -> Bool {
+        self.output = request[...]
+        return try self.flush(isWaiting: isWaiting)
     }
 
-    private func chunks() throws(HTTPFailure) -> [UInt8] {
-        var body: [UInt8] = []
-        while true {
-            let line = try self.line(endingWith: [13, 10])
-            guard let size = Int(line.prefix { $0 != ";" }, radix: 16) else { throw .noAnswer("malformed chunk") }
-            body += try self.take(size)
-            _ = try self.take(2)
-            if size == 0 { return body }
-        }
-    }
-
-    /// Reads until `mark` is there, and returns what is before it.
-    private func line(endingWith mark: [UInt8]) throws(HTTPFailure) -> String {
-        var searched = self.position
-        while true {
-            let last = self.received.count - mark.count
-            while searched <= last {
-                if self.received[searched..<searched + mark.count].elementsEqual(mark) {
-                    let text = String(decoding: self.received[self.position..<searched], as: UTF8.self)
-                    self.position = searched + mark.count
-                    return text
+    package func flush(isWaiting: Bool) throws(HTTPFailure) -> Bool {
+        while !self.output.isEmpty {
+            let count = try self.transfer(isWaiting: isWaiting) { flags in
+                self.output.withUnsafeBytes {
+                    self.tls?.write($0)
+                        ?? Glibc.send(self.descriptor, $0.baseAddress, $0.count, flags | Int32(MSG_NOSIGNAL))
                 }
-                searched += 1
             }
-            guard self.received.count - self.position < Self.headLimit else { throw .noAnswer("endless head") }
-            try self.receive()
+            guard let count else { return false }
+            self.output = self.output.dropFirst(count)
+        }
+        return true
+    }
+
+    /// Calls `use` with the status and the body once the response is complete. Returns nil before that.
+    package func receive<Value>(isWaiting: Bool, _ use: (Int, UnsafeRawBufferPointer) throws -> Value) throws -> Value?
+    {
+        guard let response = try self.response(isWaiting: isWaiting) else { return nil }
+        guard !response.isLast else {
+            throw HTTPFailure.noAnswer("the server closes the connection after status \(response.status)")
+        }
+        return try self.input.consume(response) { try use(response.status, $0) }
+    }
+
+    private func response(isWaiting: Bool) throws(HTTPFailure) -> ResponseBuffer.Response? {
+        while true {
+            let count = try self.transfer(isWaiting: isWaiting) { flags in
+                self.input.fill { self.tls?.read(into: $0) ?? recv(self.descriptor, $0.baseAddress, $0.count, flags) }
+            }
+            guard count != nil else { return nil }
+            if let response = try self.input.response() { return response }
         }
     }
 
-    private func take(_ count: Int) throws(HTTPFailure) -> [UInt8] {
-        guard (0...Self.bodyLimit).contains(count) else { throw .noAnswer("a body of \(count) bytes") }
-        while self.received.count - self.position < count { try self.receive() }
-        defer { self.position += count }
-        return Array(self.received[self.position..<self.position + count])
+    /// Repeats a call until it makes progress. Nil if it would block and `isWaiting` is false.
+    private func transfer(isWaiting: Bool, _ call: (_ flags: Int32) -> Int) throws(HTTPFailure) -> Int? {
+        while true {
+            errno = 0
+            let count = call(isWaiting ? 0 : Int32(MSG_DONTWAIT))
+            let number = errno
+            if count > 0 { return count }
+            if let events = self.tls?.awaitedEvents(after: count) {
+                guard isWaiting else { return nil }
+                guard self.wait(for: events, seconds: self.timeoutSeconds) else { throw .noAnswer("the time is up") }
+                continue
+            }
+            if number == EAGAIN, !isWaiting { return nil }
+            let reason = number == 0 ? "the connection was closed" : SystemText.message(number)
+            throw .noAnswer(self.tls?.failure ?? reason)
+        }
     }
 
-    private func receive() throws(HTTPFailure) {
-        errno = 0
-        let chunk = [UInt8](unsafeUninitializedCapacity: 65_536) { buffer, count in
-            count = max(0, recv(self.descriptor, buffer.baseAddress, buffer.count, 0))
-        }
-        guard !chunk.isEmpty else {
-            throw .noAnswer(errno == 0 ? "the connection was closed" : SystemText.message(errno))
-        }
-        self.received += chunk
+    private func wait(for events: Int32, seconds: Double) -> Bool {
+        var entry = pollfd(fd: self.descriptor, events: Int16(events), revents: 0)
+        return poll(&entry, 1, Int32(seconds * 1_000)) > 0
     }
 }

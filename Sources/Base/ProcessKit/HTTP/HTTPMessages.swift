@@ -1,3 +1,4 @@
+import Encodings
 package import JSON
 
 /// Why a request got no response.
@@ -72,24 +73,12 @@ package struct HTTPRequest: Sendable {
 
     /// A deployment of files, as `multipart/form-data`.
     package static func deployment(_ files: [(name: String, content: [UInt8])]) -> HTTPRequest {
-        let boundary = "thalweg-part"
-        var body: [UInt8] = []
-        for file in files {
-            body += "--\(boundary)\r\nContent-Disposition: form-data; name=\"resources\"; ".utf8
-            body += "filename=\"\(file.name)\"\r\nContent-Type: application/octet-stream\r\n\r\n".utf8
-            body += file.content
-            body += "\r\n".utf8
-        }
-        body += "--\(boundary)--\r\n".utf8
-        return HTTPRequest(
-            method: "POST",
-            path: "/v2/deployments",
-            body: body,
-            contentType: "multipart/form-data; boundary=\(boundary)"
-        )
+        var form = MultipartWriter(boundary: "thalweg-part")
+        for file in files { form.add("resources", filename: file.name, file.content) }
+        return HTTPRequest(method: "POST", path: "/v2/deployments", body: form.finish(), contentType: form.contentType)
     }
 
-    func bytes(_ address: HTTPAddress) -> [UInt8] {
+    package func bytes(_ address: HTTPAddress) -> [UInt8] {
         var head =
             "\(self.method) \(self.path) HTTP/1.1\r\nHost: \(address.host):\(address.port)\r\n"
             + "Accept: application/json\r\n"

@@ -1,3 +1,5 @@
+import Encodings
+
 /// A `multipart/form-data` body (RFC 7578) of files.
 package struct MultipartForm: Equatable, Sendable {
     /// One file part; all are called `resources`.
@@ -31,38 +33,13 @@ package struct MultipartForm: Equatable, Sendable {
         }
     }
 
-    /// The encoded body for ``boundary``.
-    package func encoded(boundary: String) -> [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(self.files.reduce(256) { $0 + $1.content.count + 256 })
-        if let tenantID {
-            bytes += Array("--\(boundary)\r\nContent-Disposition: form-data; name=\"tenantId\"\r\n\r\n".utf8)
-            bytes += Array("\(tenantID)\r\n".utf8)
-        }
+    func encoded(boundary: String) -> (contentType: String, body: [UInt8]) {
+        var form = MultipartWriter(boundary: boundary)
+        if let tenantID { form.add("tenantId", Array(tenantID.utf8)) }
         for file in self.files {
-            let name = Self.quotable(file.name)
-            bytes += Array("--\(boundary)\r\n".utf8)
-            bytes += Array("Content-Disposition: form-data; name=\"resources\"; filename=\"\(name)\"\r\n".utf8)
-            bytes += Array("Content-Type: application/octet-stream\r\n\r\n".utf8)
-            bytes += file.content
-            bytes += Array("\r\n".utf8)
+            form.add("resources", filename: file.name, type: "application/octet-stream", file.content)
         }
-        bytes += Array("--\(boundary)--\r\n".utf8)
-        return bytes
-    }
-
-    /// Quotes and line ends percent-encoded, as the HTML standard's form encoding does.
-    private static func quotable(_ name: String) -> String {
-        var result = ""
-        for character in name.unicodeScalars {
-            switch character {
-            case "\"": result += "%22"
-            case "\r": result += "%0D"
-            case "\n": result += "%0A"
-            default: result.unicodeScalars.append(character)
-            }
-        }
-        return result
+        return (form.contentType, form.finish())
     }
 
     private static func contains(_ content: [UInt8], _ pattern: [UInt8]) -> Bool {

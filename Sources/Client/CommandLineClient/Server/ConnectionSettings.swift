@@ -1,3 +1,5 @@
+import Encodings
+
 /// What is needed to talk to a server.
 package struct ConnectionSettings: Equatable, Sendable {
     let address: ServerAddress
@@ -42,7 +44,7 @@ package enum Credentials: Equatable, Sendable {
         switch self {
         case .none: nil
         case .bearer(let token): "Bearer \(token)"
-        case .basic(let user, let password): "Basic " + Base64.encoded(Array("\(user):\(password)".utf8))
+        case .basic(let user, let password): "Basic " + Base64.encode(Array("\(user):\(password)".utf8))
         }
     }
 
@@ -61,27 +63,5 @@ package enum Credentials: Equatable, Sendable {
         } else {
             self = .none
         }
-    }
-}
-
-/// RFC 4648 base 64 with padding, for one header.
-package enum Base64 {
-    package static func encoded(_ bytes: [UInt8]) -> String {
-        let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
-        var result: [UInt8] = []
-        var index = 0
-        while index < bytes.count {
-            let rest = bytes.count - index
-            let first = UInt32(bytes[index])
-            let second = rest > 1 ? UInt32(bytes[index + 1]) : 0
-            let third = rest > 2 ? UInt32(bytes[index + 2]) : 0
-            let group = first << 16 | second << 8 | third
-            result.append(alphabet[Int(group >> 18 & 63)])
-            result.append(alphabet[Int(group >> 12 & 63)])
-            result.append(rest > 1 ? alphabet[Int(group >> 6 & 63)] : 61)
-            result.append(rest > 2 ? alphabet[Int(group & 63)] : 61)
-            index += 3
-        }
-        return String(decoding: result, as: UTF8.self)
     }
 }

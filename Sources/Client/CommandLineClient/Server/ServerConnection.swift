@@ -200,9 +200,9 @@ package struct ServerConnection: Sendable {
             result.headers.add(name: "content-type", value: "application/json")
             result.body = .bytes(ByteBuffer(bytes: value.serialized()))
         case .multipart(let form):
-            let boundary = form.boundary
-            result.headers.add(name: "content-type", value: "multipart/form-data; boundary=\(boundary)")
-            result.body = .bytes(ByteBuffer(bytes: form.encoded(boundary: boundary)))
+            let (contentType, body) = form.encoded(boundary: form.boundary)
+            result.headers.add(name: "content-type", value: contentType)
+            result.body = .bytes(ByteBuffer(bytes: body))
         }
         return result
     }

@@ -1,5 +1,6 @@
 import Authentication
 import ConnectorKit
+import Encodings
 import Gateway
 import HTTPAPI
 import Hashing

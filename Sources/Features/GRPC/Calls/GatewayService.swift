@@ -1,3 +1,4 @@
+import Encodings
 import Foundation
 import GRPCCore
 import GRPCMessages
@@ -60,11 +61,9 @@ struct GatewayService: ZeebeGateway.SimpleServiceProtocol {
     }
 
     func deployResource(request: ZeebeDeployRequest, context: ServerContext) async throws -> ZeebeDeployment {
-        let boundary = UUID().uuidString
-        var headers = context.call.headers
-        headers.add(name: "Content-Type", value: "multipart/form-data; boundary=\(boundary)")
-        let body = try Self.multipartBody(request, boundary: boundary)
-        let answer = try await context.call.send(.POST, "/v2/deployments", headers: headers, bytes: body)
+        var (form, headers) = (try Self.form(request), context.call.headers)
+        headers.add(name: "Content-Type", value: form.contentType)
+        let answer = try await context.call.send(.POST, "/v2/deployments", headers: headers, bytes: form.finish())
         var deployment: ZeebeDeployment = try answer.decoded()
         // The protocol has no entry for other kinds of files.
         deployment.deployments.removeAll { $0 == ZeebeDeployment.Item() }
@@ -79,26 +78,20 @@ struct GatewayService: ZeebeGateway.SimpleServiceProtocol {
         return response
     }
 
-    private static func multipartBody(_ request: ZeebeDeployRequest, boundary: String) throws -> [UInt8] {
+    private static func form(_ request: ZeebeDeployRequest) throws -> MultipartWriter {
         guard request.resources.count <= Self.resourceLimit else {
             let message = "The deployment has too many resources (\(request.resources.count)). Deploy them in parts"
             throw RPCError(code: .invalidArgument, message: message)
         }
-        var body: [UInt8] = []
-        func add(_ parameters: String, _ content: some Sequence<UInt8>) {
-            body += "--\(boundary)\r\nContent-Disposition: form-data; \(parameters)\r\n\r\n".utf8
-            body += content
-            body += "\r\n".utf8
-        }
-        if !request.tenantID.isEmpty { add("name=tenantId", request.tenantID.utf8) }
+        var form = MultipartWriter(boundary: UUID().uuidString, quoting: .backslash)
+        if !request.tenantID.isEmpty { form.add("tenantId", Array(request.tenantID.utf8)) }
         for resource in request.resources {
             guard resource.name.utf8.allSatisfy({ $0 >= 0x20 }) else {
                 throw RPCError(code: .invalidArgument, message: "A resource's name must not have control characters")
             }
-            let name = resource.name.unicodeScalars.map { $0 == "\"" || $0 == "\\" ? "\\\($0)" : String($0) }.joined()
-            add("name=resources; filename=\"\(name)\"", resource.content)
+            form.add("resources", filename: resource.name, Array(resource.content))
         }
-        return body + "--\(boundary)--\r\n".utf8
+        return form
     }
 }
 

@@ -1,4 +1,4 @@
-import CZlib
+import Compression
 import GRPCCore
 import HTTPAPI
 import NIOCore
@@ -72,25 +72,10 @@ struct IncomingMessage {
     private func content(upTo limit: Int) throws(RPCError) -> [UInt8]? {
         guard self.isCompressed else { return self.bytes.count <= limit ? self.bytes : nil }
         let damage = RPCError(code: .internalError, message: "The compressed message is damaged or incomplete")
-        var (stream, status) = (z_stream(), Z_OK)
-        let content = [UInt8](unsafeUninitializedCapacity: limit + 1) { output, count in
-            self.bytes.withUnsafeBufferPointer { input in
-                // zlib keeps the address of its stream.
-                withUnsafeMutablePointer(to: &stream) { stream in
-                    // The largest window, behind a header of either format.
-                    status = inflateInit2_(stream, 15 + 32, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size))
-                    guard status == Z_OK else { return }
-                    stream.pointee.next_in = UnsafeMutablePointer(mutating: input.baseAddress)
-                    stream.pointee.avail_in = UInt32(input.count)
-                    (stream.pointee.next_out, stream.pointee.avail_out) = (output.baseAddress, UInt32(limit + 1))
-                    status = inflate(stream, Z_FINISH)
-                    inflateEnd(stream)
-                }
-            }
-            count = Int(stream.total_out)
-        }
+        var input = self.bytes[...]
+        let (content, status) = ZlibStream(.gzipOrZlib).step(&input, limit: limit + 1)
         guard content.count <= limit else { return nil }
-        guard status == Z_STREAM_END, stream.avail_in == 0 else { throw damage }
+        guard status == .ended, input.isEmpty else { throw damage }
         // A copy without the spare capacity, which the memory budget does not count.
         return content.withUnsafeBufferPointer { Array($0) }
     }

@@ -1,4 +1,5 @@
 package import Authentication
+import Encodings
 package import Gateway
 package import HTTPAPI
 import Identifiers

@@ -1,4 +1,5 @@
 import Authentication
+import Encodings
 import HTTPAPI
 import Hashing
 import Identifiers

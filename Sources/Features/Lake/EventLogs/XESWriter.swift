@@ -1,3 +1,5 @@
+import Encodings
+
 /// Writes an event log in XES (IEEE 1849-2016): a trace for each instance.
 struct XESWriter: EventLogWriter {
     private static let head = """
@@ -55,15 +57,6 @@ struct XESWriter: EventLogWriter {
     }
 
     private static func string(_ key: String, _ value: String) -> String {
-        var text = "<string key=\"\(key)\" value=\""
-        for scalar in value.unicodeScalars {
-            switch scalar {
-            case "&", "<", ">", "\"", "\t", "\n", "\r": text += "&#\(scalar.value);"
-            // XML cannot hold these, not even escaped.
-            case "\0"..<" ", "\u{FFFE}", "\u{FFFF}": text += "\u{FFFD}"
-            default: text.unicodeScalars.append(scalar)
-            }
-        }
-        return text + "\"/>"
+        "<string key=\"\(key)\" value=\"\(XMLText.escaped(value))\"/>"
     }
 }

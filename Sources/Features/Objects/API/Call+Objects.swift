@@ -1,3 +1,4 @@
+import Encodings
 import Gateway
 package import HTTPAPI
 import JSON

@@ -1,4 +1,5 @@
 import Authentication
+import Encodings
 import Gateway
 package import HTTPAPI
 import JSON

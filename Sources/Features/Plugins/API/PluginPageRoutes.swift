@@ -1,4 +1,5 @@
 import CPluginKit
+import Encodings
 import HTTPAPI
 import JSON
 import NIOHTTP1

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CommandLineClient
+import Encodings
 import JSON
 
 /// What operators do to one schedule.
@@ -148,7 +149,7 @@ extension SchedulesCommand {
                 }
                 let secret =
                     given?.filter { !$0.isWhitespace } ?? "whsec_"
-                    + Base64.encoded((0..<32).map { _ in .random(in: 0...255) })
+                    + Base64.encode((0..<32).map { _ in .random(in: 0...255) })
                 let item = try await session.connection.send(session.request(.get, .schedule, self.name))
                 guard var definition = item.member("definition")?.objectValue, definition["webhook"] != nil else {
                     throw ClientFailure.refused("schedule \(self.name) has no webhook; add one to its definition first")

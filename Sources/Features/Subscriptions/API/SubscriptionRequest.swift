@@ -1,5 +1,6 @@
 import Authentication
 import BPMNModel
+import Encodings
 import EventStream
 import Gateway
 import HTTPAPI

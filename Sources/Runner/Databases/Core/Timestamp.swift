@@ -1,3 +1,4 @@
+import Encodings
 import Glibc
 
 /// A date and a time in ISO 8601, or as SQL prints them, with or without an offset.
@@ -88,14 +89,7 @@ package struct Timestamp {
 
     private var exists: Bool {
         let (year, month, day) = (field(0, 4), field(5), field(8))
-        let isLeap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
-        let days: Int32 =
-            switch month {
-            case 1, 3, 5, 7, 8, 10, 12: 31
-            case 4, 6, 9, 11: 30
-            case 2: isLeap ? 29 : 28
-            default: 0
-            }
+        let days = (1...12).contains(month) ? CivilDate.dayCount(year: Int64(year), month: Int(month)) : 0
         return day >= 1 && day <= days && field(11) < 24 && field(14) < 60 && field(17) < 60
     }
 

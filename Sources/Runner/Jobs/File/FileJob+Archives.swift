@@ -123,7 +123,7 @@ extension FileJob {
         _ = try encryption(isZip: false)
         let paths = try with.texts("paths") ?? [with.required("path")]
         guard paths.count == 1 else { throw JobFailure.invalid("A .gz file holds one file. Use .tar.gz for several") }
-        let writer = try ContentWriter(draft)
+        let writer = ContentWriter(draft)
         try files.source(paths[0]).forEachPiece(attempt) { try writer.write($0) }
         try writer.write([], isLast: true)
         return try commit(draft, ["files": .count(1)])

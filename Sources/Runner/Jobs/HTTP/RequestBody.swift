@@ -1,4 +1,5 @@
 import AsyncHTTPClient
+import Encodings
 import Hashing
 import JSON
 import JobKit
@@ -68,7 +69,7 @@ struct RequestBody: Sendable {
     private static func multipart(_ object: JobArguments, _ files: JobFiles, _ attempt: Attempt) throws
         -> RequestBody
     {
-        let parts = try fields(of: object).map { try part($0.name, $0.value, files) }
+        let parts = try fields(of: object).map { try Part($0.name, $0.value, files) }
         // The same in every attempt: a server may compare the bodies of requests with the same idempotency key.
         var seed = Array(attempt.idempotencyKey.utf8)
         for part in parts {
@@ -77,37 +78,41 @@ struct RequestBody: Sendable {
             case .file(let file): seed += file.stamp.utf8
             }
         }
-        let boundary = "thalweg-" + Digest.hexadecimal(Array(Digest.of(seed).prefix(20)))
-        func text(_ text: String) -> Segment { .bytes(Array(text.utf8)) }
-        var segments: [Segment] = []
-        for part in parts { segments += [text("--\(boundary)\r\n\(part.head)\r\n\r\n"), part.content, text("\r\n")] }
-        segments.append(text("--\(boundary)--\r\n"))
-        return RequestBody(segments: segments, contentType: "multipart/form-data; boundary=\(boundary)")
+        var form = MultipartWriter(boundary: "thalweg-" + Digest.hexadecimal(Array(Digest.of(seed).prefix(20))))
+        let segments = parts.flatMap { part -> [Segment] in
+            form.add(part.name, filename: part.filename, type: part.type)
+            return [.bytes(form.take()), part.content]
+        }
+        return RequestBody(segments: segments + [.bytes(form.finish())], contentType: form.contentType)
     }
 
-    private static func part(_ name: String, _ value: JSONValue, _ files: JobFiles) throws
-        -> (head: String, content: Segment)
-    {
-        func escaped(_ text: String) -> String {
-            text.unicodeScalars.map { $0 == "\"" || $0.value < 32 ? String($0).percentEncoded : String($0) }.joined()
+    private struct Part {
+        let name: String
+        let content: Segment
+        var filename: String?
+        var type: String?
+
+        init(_ name: String, _ value: JSONValue, _ files: JobFiles) throws {
+            self.name = name
+            if let text = value.scalarText {
+                content = .bytes(Array(text.utf8))
+                return
+            }
+            let part = try JobArguments(value, declared: partMembers, path: "with.multipart.\(name)")
+            let (path, given) = (try part.text("file"), part["value"])
+            guard path == nil || given == nil else {
+                throw JobFailure.invalid("The part \(quoted(name)) has both 'file' and 'value'. Give only one")
+            }
+            let file = try path.map { try files.source($0) }
+            content = file.map { .file($0) } ?? .bytes(given?.contentBytes ?? [])
+            filename = try part.text("filename") ?? file?.name
+            let isJSON = given != nil && given?.scalarText == nil
+            let implied = isJSON ? "application/json" : filename.map(RequestBody.type(ofFile:))
+            type = try part.text("contentType") ?? implied
+            if type?.utf8.contains(where: { $0 < 32 }) == true {
+                throw part.mismatch("contentType", expected: "one line")
+            }
         }
-        var head = "Content-Disposition: form-data; name=\"\(escaped(name))\""
-        if let text = value.scalarText { return (head, .bytes(Array(text.utf8))) }
-        let part = try JobArguments(value, declared: partMembers, path: "with.multipart.\(name)")
-        let (path, given) = (try part.text("file"), part["value"])
-        guard path == nil || given == nil else {
-            throw JobFailure.invalid("The part \(quoted(name)) has both 'file' and 'value'. Give only one")
-        }
-        let file = try path.map { try files.source($0) }
-        let filename = try part.text("filename") ?? file?.name
-        if let filename { head += "; filename=\"\(escaped(filename))\"" }
-        let isJSON = given != nil && given?.scalarText == nil
-        if let type = try part.text("contentType") ?? (isJSON ? "application/json" : filename.map(Self.type(ofFile:))) {
-            guard type.utf8.allSatisfy({ $0 >= 32 }) else { throw part.mismatch("contentType", expected: "one line") }
-            head += "\r\nContent-Type: \(type)"
-        }
-        if let file { return (head, .file(file)) }
-        return (head, .bytes(given?.contentBytes ?? []))
     }
 
     func content(_ attempt: Attempt) -> HTTPClientRequest.Body {

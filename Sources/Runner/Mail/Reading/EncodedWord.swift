@@ -1,3 +1,4 @@
+import Encodings
 import Foundation
 
 /// A piece of a header like `=?utf-8?q?Gr=C3=BC=C3=9Fe?=` (RFC 2047).
@@ -59,25 +60,16 @@ struct EncodedWord {
         return output
     }
 
-    private static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
-
-    /// Unlike Foundation's decoder, this needs no padding, and goes on after it.
+    /// Skips what is not Base64, and goes on after padding.
     private static func base64(_ text: ArraySlice<UInt8>) -> (bytes: [UInt8], isExact: Bool) {
         var (bytes, isExact) = ([UInt8](), true)
         for group in text.split(separator: equals) {
-            var (bits, count) = (0, 0)
-            for byte in group where byte > 32 {
-                guard let digit = alphabet.firstIndex(of: byte) else {
-                    isExact = false
-                    continue
-                }
-                (bits, count) = (bits << 6 | digit, count + 6)
-                guard count >= 8 else { continue }
-                count -= 8
-                bytes.append(UInt8(bits >> count))
-                bits &= (1 << count) - 1
-            }
-            if bits != 0 || count == 6 { isExact = false }
+            var digits = group.filter(Base64.alphabet.contains)
+            if digits.count % 4 == 1 { digits.removeLast() }
+            let piece = Base64.decode(String(decoding: digits, as: UTF8.self)) ?? []
+            let canonical = Base64.encode(piece).utf8.filter { $0 != equals }
+            if canonical != group.filter({ $0 > 32 }) { isExact = false }
+            bytes += piece
         }
         return (bytes, isExact)
     }

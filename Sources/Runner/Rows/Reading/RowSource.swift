@@ -65,7 +65,7 @@ package final class RowSource: @unchecked Sendable {
         case .jsonl: reader = DocumentReader(LineParser { try JobContent.json($0) }, input)
         case .xml:
             let fields = XMLFields(schema)
-            (reader, xmlFields) = (DocumentReader(try XMLRowParser(format, fields), input), fields)
+            (reader, xmlFields) = (DocumentReader(XMLRowParser(format, fields), input), fields)
         case .fixed: reader = DocumentReader(LineParser(fixed: format.columns ?? []), input)
         case .xlsx: throw JobFailure.invalid("The format xlsx needs a 'file'")
         }

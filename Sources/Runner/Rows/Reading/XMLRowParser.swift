@@ -1,12 +1,14 @@
-import CExpat
 import JSON
 import JobKit
+import XMLReading
 
 /// Reads the elements of one name as rows, with expat. Prefixes of names are left out.
 ///
 /// Once expat has found the end of a DOCTYPE, parsing starts again behind it. So nothing that it declares has any
 /// effect, and a reference to one of its entities is an error.
-final class XMLRowParser: DocumentParser {
+final class XMLRowParser: DocumentParser, XMLEventHandler {
+    private struct DoctypeEnd: Error { let offset: Int }
+
     private struct Open {
         let name: String
         /// In the order of their first appearance.
@@ -41,7 +43,8 @@ final class XMLRowParser: DocumentParser {
     private static let depthLimit = 64
     private static let instanceNamespace = "http://www.w3.org/2001/XMLSchema-instance"
 
-    private let parser: XML_Parser
+    /// The text is UTF-8 by now, whatever its declaration says.
+    private var parser = XMLEventParser(encoding: "UTF-8")
     private let element: String
     private let fields: XMLFields
     /// Nil once there is a row, or if a file may lack rows.
@@ -52,109 +55,66 @@ final class XMLRowParser: DocumentParser {
     private var path: [Open] = []
     private var depth = 0
     private var rows: [JSONValue] = []
-    private var failure: JobFailure?
     private var fed = 0
     /// Where the last thing outside of a row began. Expat holds all of an unfinished tag, so this bounds those too.
     private var mark = 0
     /// The text so far, as long as a DOCTYPE may still end in it.
     private var prolog: [UInt8]? = []
-    private var doctypeEnd: Int?
 
-    init(_ format: RowFormat, _ fields: XMLFields) throws {
-        // The text is UTF-8 by now, whatever its declaration says.
-        guard let parser = XML_ParserCreate("UTF-8") else { throw JobFailure("FILE", "there is not enough memory") }
-        (self.parser, self.fields, element) = (parser, fields, Self.local(format.element))
+    init(_ format: RowFormat, _ fields: XMLFields) {
+        (self.fields, element) = (fields, Self.local(format.element))
         outline = format.allowsEmpty ? nil : XMLOutline(element: element)
-        setHandlers()
-    }
-
-    deinit { XML_ParserFree(parser) }
-
-    private func setHandlers() {
-        XML_SetUserData(parser, Unmanaged.passUnretained(self).toOpaque())
-        XML_SetElementHandler(
-            parser,
-            { reader, name, attributes in XMLRowParser.of(reader)?.open(name, attributes) },
-            { reader, _ in XMLRowParser.of(reader)?.close() }
-        )
-        XML_SetCharacterDataHandler(parser) { reader, characters, count in
-            XMLRowParser.of(reader)?.add(UnsafeRawBufferPointer(start: characters, count: Int(count)))
-        }
-        XML_SetEndDoctypeDeclHandler(parser) { reader in XMLRowParser.of(reader)?.endDoctype() }
     }
 
     func read(_ piece: [UInt8], isLast: Bool) throws -> [JSONValue] {
         prolog?.append(contentsOf: piece)
-        let status = piece.withUnsafeBytes {
-            XML_Parse(parser, $0.baseAddress?.assumingMemoryBound(to: CChar.self), Int32($0.count), isLast ? 1 : 0)
+        do {
+            try parser.parse(piece[...], isLast: isLast, for: self)
+        } catch let end as DoctypeEnd {
+            let text = exchange(&prolog, with: nil) ?? []
+            (parser, fed) = (XMLEventParser(encoding: "UTF-8"), 0)
+            // The line feeds stay, so that messages count lines as the file does.
+            return try read(text[..<end.offset].filter { $0 == .lineFeed } + text[end.offset...], isLast: isLast)
+        } catch let error as XMLEventParser.SyntaxError {
+            let entity = "An entity is undefined. Those of a DOCTYPE are not resolved; write the text itself"
+            let reason = error.isUndefinedEntity ? entity : "Expected XML, but got: \(error.reason)"
+            throw JobFailure.badContent("line \(parser.line): \(reason)")
         }
         fed += piece.count
-        if let failure { throw failure }
-        if let end = exchange(&doctypeEnd, with: nil), let text = exchange(&prolog, with: nil) {
-            XML_ParserReset(parser, "UTF-8")
-            setHandlers()
-            fed = 0
-            // The line feeds stay, so that messages count lines as the file does.
-            return try read(text[..<end].filter { $0 == .lineFeed } + text[end...], isLast: isLast)
-        }
-        guard status == XML_STATUS_OK else { throw syntaxFailure }
         guard fed - mark <= RowLimits.rowBytes + piece.count else { throw RowLimits.tooLarge }
         if isLast { try outline?.checkIsEmpty() }
         return exchange(&rows, with: [])
     }
 
-    private var syntaxFailure: JobFailure {
-        let (code, line) = (XML_GetErrorCode(parser), XML_GetCurrentLineNumber(parser))
-        guard code != XML_ERROR_UNDEFINED_ENTITY else {
-            return .badContent(
-                "line \(line): An entity is undefined. Those of a DOCTYPE are not resolved; write the text itself"
-            )
-        }
-        let reason = XML_ErrorString(code).map { String(cString: $0) } ?? "unknown"
-        return .badContent("line \(line): Expected XML, but got: \(reason)")
-    }
-
-    private static func of(_ pointer: UnsafeMutableRawPointer?) -> XMLRowParser? {
-        pointer.map { Unmanaged<XMLRowParser>.fromOpaque($0).takeUnretainedValue() }
-    }
-
     private static func local(_ name: String) -> String { String(name.split(separator: ":").last ?? "") }
 
-    private func fail(_ failure: JobFailure) {
-        self.failure = failure
-        XML_StopParser(parser, XML_Bool(0))
-    }
-
-    private func endDoctype() {
-        guard prolog != nil else { return fail(.badContent("The file has more than one DOCTYPE. Remove the second")) }
+    func doctype(isAtEnd: Bool) throws {
+        guard isAtEnd else { return }
+        guard prolog != nil else {
+            throw JobFailure.badContent("The file has more than one DOCTYPE. Remove the second")
+        }
         // The current event is the closing bracket.
-        doctypeEnd = Int(XML_GetCurrentByteIndex(parser)) + 1
-        XML_StopParser(parser, XML_Bool(0))
+        throw DoctypeEnd(offset: parser.offset + 1)
     }
 
-    private func moveMark() { if path.isEmpty { mark = Int(XML_GetCurrentByteIndex(parser)) } }
+    private func moveMark() { if path.isEmpty { mark = parser.offset } }
 
     /// Without the declarations of namespaces.
-    private func attributes(_ list: UnsafeMutablePointer<UnsafePointer<XML_Char>?>?) -> [(key: String, value: String)] {
-        var (found, next) = ([(key: String, value: String)](), 0)
-        // Expat ends the list of names and values with a null pointer.
-        while let list, let key = list[next].map({ String(cString: $0) }), let text = list[next + 1] {
-            let value = String(cString: text)
-            if key != "xmlns", !key.hasPrefix("xmlns:") {
-                found.append((key, value))
-            } else if value == Self.instanceNamespace, nilNames.count < 1_000 {
-                nilNames.insert("\(Self.local(key)):nil")
-            }
-            next += 2
+    private func attributes(_ list: XMLEventParser.Attributes) -> [(name: String, value: String)] {
+        list.filter { name, value in
+            guard name == "xmlns" || name.hasPrefix("xmlns:") else { return true }
+            if value == Self.instanceNamespace, nilNames.count < 1_000 { nilNames.insert("\(Self.local(name)):nil") }
+            return false
         }
-        return found
     }
 
-    private func open(_ name: UnsafePointer<XML_Char>?, _ list: UnsafeMutablePointer<UnsafePointer<XML_Char>?>?) {
+    func open(_ name: UnsafePointer<CChar>, _ list: XMLEventParser.Attributes) throws {
         moveMark()
         (depth, prolog) = (depth + 1, nil)
-        guard depth <= Self.depthLimit else { return fail(.badContent("Expected at most \(Self.depthLimit) levels")) }
-        var open = Open(name: Self.local(name.map { String(cString: $0) } ?? ""))
+        guard depth <= Self.depthLimit else {
+            throw JobFailure.badContent("Expected at most \(Self.depthLimit) levels")
+        }
+        var open = Open(name: Self.local(String(cString: name)))
         let attributes = attributes(list)
         guard !path.isEmpty || open.name == element else {
             outline?.open(open.name, hasAttributes: !attributes.isEmpty)
@@ -172,7 +132,7 @@ final class XMLRowParser: DocumentParser {
         path.append(open)
     }
 
-    private func close() {
+    func close(_ name: UnsafePointer<CChar>) {
         depth -= 1
         defer { moveMark() }
         guard let closed = path.popLast() else {
@@ -185,7 +145,7 @@ final class XMLRowParser: DocumentParser {
         for (name, value) in fitted ?? [(closed.name, closed.value)] { path[path.count - 1].add(name, value) }
     }
 
-    private func add(_ characters: UnsafeRawBufferPointer) {
+    func add(text characters: UnsafeRawBufferPointer) {
         guard path.isEmpty else {
             path[path.count - 1].text += characters
             return

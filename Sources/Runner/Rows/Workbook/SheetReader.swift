@@ -1,6 +1,7 @@
 import FEEL
 import Glibc
 import JobKit
+import XMLReading
 
 /// Reads the rows of a sheet as records, with the values that a spreadsheet program shows.
 final class SheetReader: RowReader {

@@ -1,3 +1,4 @@
+import Encodings
 import FEEL
 import JobKit
 
@@ -152,10 +153,7 @@ final class SheetWriter {
         while index < text.count {
             let byte = text[index]
             switch Unicode.Scalar(byte) {
-            case "<": out.append("&lt;")
-            case ">": out.append("&gt;")
-            case "&": out.append("&amp;")
-            case "\"": out.append("&quot;")
+            case "<", ">", "&", "\"": out.append(XMLText.entity(for: byte, inAttribute: true) ?? "")
             case "_" where RichText.escape(in: text, at: index) != nil: out.append("_x005F_")
             // XML has no U+FFFE and U+FFFF.
             case "\u{EF}" where index + 2 < text.count && text[index + 1] == 0xBF && text[index + 2] >= 0xBE:

@@ -1,6 +1,7 @@
 import Glibc
 import JSON
 import JobKit
+import XMLReading
 
 /// An xlsx file (ECMA-376), with everything that the cells of one sheet refer to.
 final class Workbook {
@@ -69,7 +70,7 @@ final class Workbook {
         let (archive, wanted) = (try Archive(reading: file), path.lowercased())
         for _ in 0..<Self.itemLimit {
             guard let entry = try archive.next() else { break }
-            if entry.name.lowercased().trimmingPrefix("/") == wanted { return try XMLPart(archive, name: path) }
+            if entry.name.lowercased().trimmingPrefix("/") == wanted { return XMLPart(archive, name: path) }
         }
         return nil
     }

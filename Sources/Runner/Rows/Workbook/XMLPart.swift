@@ -1,25 +1,10 @@
-import CExpat
-import Glibc
 import JobKit
+import XMLReading
 
-/// Streams one XML file of a workbook through expat. Names reach the handlers without their prefixes.
-final class XMLPart {
-    struct Attributes {
-        fileprivate let list: UnsafeMutablePointer<UnsafePointer<XML_Char>?>?
+/// Streams one XML file of a workbook. Names reach the handlers without their prefixes.
+final class XMLPart: XMLEventHandler {
+    typealias Attributes = XMLEventParser.Attributes
 
-        subscript(name: StaticString) -> String? {
-            let wanted = UnsafeRawPointer(name.utf8Start).assumingMemoryBound(to: CChar.self)
-            var next = 0
-            // Expat ends the list of names and values with a null pointer.
-            while let list, let key = list[next], let value = list[next + 1] {
-                if strcmp(XMLPart.local(key), wanted) == 0 { return String(cString: value) }
-                next += 2
-            }
-            return nil
-        }
-    }
-
-    private static let pieceBytes = 64 << 10
     private static let depthLimit = 64
 
     var onOpen: (String, Attributes) throws -> Void = { _, _ in }
@@ -27,8 +12,8 @@ final class XMLPart {
     var onText: (ByteSpan) throws -> Void = { _ in }
     private let archive: Archive
     private let name: String
-    private let parser: XML_Parser
-    private var failure: (any Error)?
+    private let parser = XMLEventParser()
+    private var piece = [UInt8](repeating: 0, count: 64 << 10)
     private var isPaused = false
     private var isAtEnd = false
     private var depth = 0
@@ -36,82 +21,49 @@ final class XMLPart {
     private var bytesSinceEvent = 0
 
     /// - Parameter archive: at the beginning of the entry.
-    init(_ archive: Archive, name: String) throws {
-        guard let parser = XML_ParserCreate(nil) else { throw JobFailure("FILE", "there is not enough memory") }
-        (self.archive, self.name, self.parser) = (archive, name, parser)
-        XML_SetUserData(parser, Unmanaged.passUnretained(self).toOpaque())
-        XML_SetElementHandler(
-            parser,
-            { part, name, list in
-                XMLPart.handle(part) { part in
-                    part.depth += 1
-                    guard let name, part.depth <= XMLPart.depthLimit else { throw part.damaged("too many levels") }
-                    try part.onOpen(String(cString: XMLPart.local(name)), Attributes(list: list))
-                }
-            },
-            { part, name in
-                XMLPart.handle(part) { part in
-                    part.depth -= 1
-                    if let name { try part.onClose(String(cString: XMLPart.local(name))) }
-                }
-            }
-        )
-        XML_SetCharacterDataHandler(parser) { part, characters, count in
-            let start = UnsafeRawPointer(characters)?.assumingMemoryBound(to: UInt8.self)
-            XMLPart.handle(part) { try $0.onText(ByteSpan(start: start, count: Int(count))) }
-        }
-        XML_SetStartDoctypeDeclHandler(parser) { part, _, _, _, _ in
-            XMLPart.handle(part) { throw $0.damaged("a DOCTYPE") }
-        }
+    init(_ archive: Archive, name: String) { (self.archive, self.name) = (archive, name) }
+
+    func open(_ name: UnsafePointer<CChar>, _ attributes: Attributes) throws {
+        (depth, bytesSinceEvent) = (depth + 1, 0)
+        guard depth <= Self.depthLimit else { throw damaged("too many levels") }
+        try onOpen(String(cString: XMLEventParser.local(name)), attributes)
     }
 
-    deinit { XML_ParserFree(parser) }
-
-    private static func local(_ name: UnsafePointer<CChar>) -> UnsafePointer<CChar> {
-        strchr(name, Int32(UInt8.colon)).map { UnsafePointer($0) + 1 } ?? name
+    func close(_ name: UnsafePointer<CChar>) throws {
+        (depth, bytesSinceEvent) = (depth - 1, 0)
+        try onClose(String(cString: XMLEventParser.local(name)))
     }
 
-    private static func handle(_ pointer: UnsafeMutableRawPointer?, _ body: (XMLPart) throws -> Void) {
-        guard let part = pointer.map({ Unmanaged<XMLPart>.fromOpaque($0).takeUnretainedValue() }), part.failure == nil
-        else { return }
-        part.bytesSinceEvent = 0
-        do {
-            try body(part)
-        } catch {
-            part.failure = error
-            XML_StopParser(part.parser, XML_Bool(0))
-        }
+    func add(text: UnsafeRawBufferPointer) throws {
+        bytesSinceEvent = 0
+        try onText(text.assumingMemoryBound(to: UInt8.self))
     }
+
+    func doctype(isAtEnd: Bool) throws { throw damaged("a DOCTYPE") }
 
     func damaged(_ reason: String) -> JobFailure {
         .badContent("The workbook is damaged (\(name): \(reason)). Open it in a spreadsheet program and save it again")
     }
 
     /// For handlers: makes `run` return after this event.
-    func pause() { XML_StopParser(parser, XML_Bool(1)) }
+    func pause() { parser.pause() }
 
     /// - Returns: true if a handler has paused it, false at the end.
     @discardableResult
     func run(_ attempt: Attempt) throws -> Bool {
-        while isPaused || !isAtEnd {
-            let status: XML_Status
-            if isPaused {
-                status = XML_ResumeParser(parser)
-            } else {
+        do {
+            if isPaused { isPaused = try parser.resume(for: self) }
+            while !isPaused, !isAtEnd {
                 try attempt.check()
-                guard bytesSinceEvent <= RowLimits.rowBytes, let buffer = XML_GetBuffer(parser, Int32(Self.pieceBytes))
-                else { throw damaged("a tag is too long") }
-                let count = try archive.read(into: buffer, count: Self.pieceBytes)
+                guard bytesSinceEvent <= RowLimits.rowBytes else { throw damaged("a tag is too long") }
+                let capacity = piece.count
+                let count = try archive.read(into: &piece, count: capacity)
                 (isAtEnd, bytesSinceEvent) = (count == 0, bytesSinceEvent + count)
-                status = XML_ParseBuffer(parser, Int32(count), isAtEnd ? 1 : 0)
+                isPaused = try parser.parse(piece[..<count], isLast: isAtEnd, for: self)
             }
-            if let failure { throw failure }
-            guard status != XML_STATUS_ERROR else {
-                throw damaged(XML_ErrorString(XML_GetErrorCode(parser)).map { String(cString: $0) } ?? "not XML")
-            }
-            isPaused = status == XML_STATUS_SUSPENDED
-            if isPaused { return true }
+        } catch let error as XMLEventParser.SyntaxError {
+            throw damaged(error.reason)
         }
-        return false
+        return isPaused
     }
 }

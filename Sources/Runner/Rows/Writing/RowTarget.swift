@@ -32,7 +32,7 @@ package final class RowTarget {
         }
         let isTextFile = draft != nil && sheet == nil
         (self.draft, writer) = (draft, RowWriter(format, sheet: sheet, isForRejects: isForRejects))
-        content = try draft.map { try ContentWriter($0) }
+        content = draft.map(ContentWriter.init)
         converter = isTextFile && format.encoding != nil ? try TextConverter(format.encoding, isReading: false) : nil
         // iconv begins UTF-16 with a mark by itself.
         let isUTF8 = ["utf-8", "utf8"].contains(format.encoding?.lowercased() ?? "utf-8")

@@ -1,3 +1,4 @@
+import Encodings
 import JSON
 import JobKit
 
@@ -74,14 +75,11 @@ struct XMLWriter {
     private func writeText(_ value: JSONValue, isAttribute: Bool = false) throws(Refusal) {
         let bytes = value.isNull ? [] : value.contentBytes
         for (index, byte) in bytes.enumerated() {
+            if let entity = XMLText.entity(for: byte, inAttribute: isAttribute) {
+                out.append(entity)
+                continue
+            }
             switch Unicode.Scalar(byte) {
-            case "<": out.append("&lt;")
-            case ">": out.append("&gt;")
-            case "&": out.append("&amp;")
-            // Readers turn these into line feeds or spaces, or end the attribute.
-            case "\r",
-                "\t" where isAttribute, "\n" where isAttribute, "\"" where isAttribute:
-                out.append("&#\(byte);")
             case "\u{EF}" where bytes[index + 1] == 0xBF && bytes[index + 2] >= 0xBE:
                 throw Refusal(text: "XML cannot hold the characters U+FFFE and U+FFFF")
             case "\t", "\n", " "...: out.append(byte)

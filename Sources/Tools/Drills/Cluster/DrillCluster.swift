@@ -100,15 +100,22 @@ final class DrillCluster: Sendable {
     func found() throws {
         for node in 0..<self.count { try Files.makeFolder("\(self.settings.folder)/node-\(node + 1)") }
         guard self.settings.isCluster else { return }
-        try self.run(["certs", "create-ca", "--out", self.certificateAuthority])
+        try self.launcher.createAuthority()
         for node in 0..<self.count { try self.certify(node, id: node + 1, into: self.member(node).certificates) }
-        let list = self.present.map { "\($0 + 1)=\(self.network.peerAddress($0))" }.joined(separator: ",")
+        let founder = ClusterLauncher(executable: self.firstExecutable, authority: self.certificateAuthority)
         for node in self.present {
-            let member = self.member(node)
-            let command = ["cluster", "init", "--data", member.data, "--certs", member.certificates, "--members", list]
-            let options = ["--groups", String(self.settings.groups)] + self.listenOptions(node)
-            _ = try CommandResult.require([self.firstExecutable] + command + options)
+            try founder.format(
+                self.member(node).data,
+                certificates: self.member(node).certificates,
+                members: self.present.map { "\($0 + 1)=\(self.network.peerAddress($0))" },
+                groups: self.settings.groups,
+                options: self.listenOptions(node)
+            )
         }
+    }
+
+    private var launcher: ClusterLauncher {
+        ClusterLauncher(executable: self.settings.executable, authority: self.certificateAuthority)
     }
 
     /// Gives a node a new id, and a folder for its new certificates.
@@ -131,11 +138,8 @@ final class DrillCluster: Sendable {
 
     /// Creates a node's certificate, short-lived if the scenario asks for that.
     func certify(_ node: Int, id: Int, into folder: String) throws {
-        var command = ["certs", "create-node", "--ca", self.certificateAuthority, "--node", String(id)]
-        for host in self.network.certificateHosts(node) { command += ["--host", host] }
-        command += ["--out", folder]
-        if let seconds = self.settings.certificateSeconds { command += ["--not-after", String(Int(seconds))] }
-        try self.run(command)
+        let options = self.settings.certificateSeconds.map { ["--not-after", String(Int($0))] } ?? []
+        try self.launcher.certify(node: id, hosts: self.network.certificateHosts(node), into: folder, options: options)
     }
 
     /// Runs a command of the executable that has to succeed.
@@ -148,33 +152,14 @@ final class DrillCluster: Sendable {
 
     /// Starts a node and waits until it listens.
     func start(_ node: Int) throws {
-        let output = try self.launch(node)
-        let process = self.process(node)
-        let isListening: Bool? = try waitFor(seconds: Self.startLimit, every: 0.002) {
-            if let text = Files.text(output), text.contains(" is listening on ") { return true }
-            if let ending = process?.ending {
-                throw DrillFailure(
-                    "Expected node \(node + 1) to listen, but it ended with \(ending): \(self.logTail(node))"
-                )
-            }
-            return nil
-        }
-        guard isListening == true else {
-            throw DrillFailure("Expected node \(node + 1) to listen within \(Self.startLimit) s: \(self.logTail(node))")
-        }
+        _ = try ClusterLauncher.port(of: self.launch(node), log: self.logPath(node), seconds: Self.startLimit)
         // Set only now, so that a failed start is reported to the caller, not to the supervisor.
         self.change(node) { $0.isWanted = true }
     }
 
     /// Starts the process of a node, and does not wait for it.
-    /// - Returns: the file of its standard output.
-    func launch(_ node: Int) throws -> String {
+    func launch(_ node: Int) throws -> ChildProcess {
         let address = self.network.clientAddress(node)
-        let number = self.members.withLock { members -> Int in
-            members[node].launches += 1
-            return members[node].launches
-        }
-        let output = "\(self.settings.folder)/node-\(node + 1)/output-\(number)"
         var command = self.network.commandPrefix(node)
         command +=
             self.member(node).isUpgraded
@@ -190,17 +175,16 @@ final class DrillCluster: Sendable {
             command += ["--backup-dir", backups, "--backup-every", "never", "--backup-log-every", "1s"]
             command += ["--backup-rate", String(self.settings.backupRate)]
         }
-        let process = try ChildProcess(
+        let process = try ClusterLauncher.launch(
             command + self.settings.serveOptions,
+            log: self.logPath(node),
             input: .pipe,
-            output: .file(output),
-            errors: self.logPath(node),
             environment: self.settings.environment[node] ?? [:]
         )
-        self.change(node) { $0.process = process }
+        self.change(node) { ($0.process, $0.launches) = (process, $0.launches + 1) }
         self.settings.watch(process.identifier)
         self.network.node(node, runsAs: process.identifier)
-        return output
+        return process
     }
 
     func startAll() throws {

@@ -1,16 +1,18 @@
+import Encodings
+
 /// The report as a self-contained HTML page.
 enum HTMLReport {
     static func text(_ record: DrillRecord) -> String {
         let tables = ReportTables(record: record)
-        let name = HTMLText.escaped(record.scenario.name + (record.isShort ? " (short)" : ""))
-        let summary = HTMLText.escaped(tables.summary)
+        let name = XMLText.escaped(record.scenario.name + (record.isShort ? " (short)" : ""))
+        let summary = XMLText.escaped(tables.summary)
         var parts = [
             "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\">",
             "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">",
             "<title>Drill \(name): \(summary)</title><style>\(Self.style)</style></head><body>",
             "<h1>Drill \(name): <span class=\"\(record.hasPassed ? "ok" : "bad")\">\(summary)</span></h1>",
-            "<p>\(HTMLText.escaped(tables.sentence)).</p>",
-            "<p><b>Hypothesis.</b> \(HTMLText.escaped(record.scenario.hypothesis))</p>",
+            "<p>\(XMLText.escaped(tables.sentence)).</p>",
+            "<p><b>Hypothesis.</b> \(XMLText.escaped(record.scenario.hypothesis))</p>",
             TimelinePicture(record).svg, Self.legend,
         ]
         for table in tables.all where !table.rows.isEmpty { parts.append(Self.table(table)) }
@@ -19,15 +21,15 @@ enum HTMLReport {
     }
 
     private static func table(_ table: ReportTables.Table) -> String {
-        let heading = table.heading.map { "<th>\(HTMLText.escaped($0))</th>" }.joined()
+        let heading = table.heading.map { "<th>\(XMLText.escaped($0))</th>" }.joined()
         let rows = table.rows.map { row in
             let cells = row.map { cell in
                 let style = cell == "FAILED" ? " class=\"bad\"" : cell == "ok" ? " class=\"ok\"" : ""
-                return "<td\(style)>\(HTMLText.escaped(cell).replacing("\n", with: "<br>"))</td>"
+                return "<td\(style)>\(XMLText.escaped(cell).replacing("\n", with: "<br>"))</td>"
             }
             return "<tr>\(cells.joined())</tr>"
         }
-        return "<h2>\(HTMLText.escaped(table.title))</h2><div class=\"wide\"><table><thead><tr>\(heading)</tr></thead>"
+        return "<h2>\(XMLText.escaped(table.title))</h2><div class=\"wide\"><table><thead><tr>\(heading)</tr></thead>"
             + "<tbody>\(rows.joined(separator: "\n"))</tbody></table></div>"
     }
 

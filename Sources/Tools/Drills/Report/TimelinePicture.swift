@@ -1,3 +1,4 @@
+import Encodings
 import Foundation
 
 /// The timeline of a drill as an SVG picture: who led, which faults there were, how many commands were acknowledged,
@@ -51,12 +52,12 @@ struct TimelinePicture {
     {
         let (x, right) = (self.x(from), self.x(to))
         return "<rect x=\"\(Self.number(x))\" y=\"\(Self.number(top))\" width=\"\(Self.number(max(1, right - x)))\" "
-            + "height=\"\(Self.number(height))\" class=\"\(style)\"><title>\(HTMLText.escaped(title))</title></rect>"
+            + "height=\"\(Self.number(height))\" class=\"\(style)\"><title>\(XMLText.escaped(title))</title></rect>"
     }
 
     private func text(_ text: String, x: Double, y: Double, anchor: String = "start") -> String {
         "<text x=\"\(Self.number(x))\" y=\"\(Self.number(y))\" "
-            + "text-anchor=\"\(anchor)\">\(HTMLText.escaped(text))</text>"
+            + "text-anchor=\"\(anchor)\">\(XMLText.escaped(text))</text>"
     }
 
     private func faults(top: Double, bottom: Double) -> [String] {

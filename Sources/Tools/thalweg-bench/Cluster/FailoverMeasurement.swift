@@ -85,16 +85,16 @@ struct FailoverMeasurement {
     }
 
     /// - Returns: a connection that must stay open until the round is over.
-    private func perform(_ event: Event, _ leader: ThalwegCluster.Node) throws -> Connection? {
+    private func perform(_ event: Event, _ leader: ThalwegCluster.Node) throws -> HTTPConnection? {
         switch event {
         case .none: break
         case .kill: leader.server?.process.signal(SIGKILL)
         case .stop: leader.server?.process.signal(SIGTERM)
         case .transfer:
             guard let endpoint = leader.endpoint else { break }
-            let connection = try Connection(endpoint)
+            let connection = try endpoint.connect()
             let path = "/thalweg/v1/cluster/transfer-leadership"
-            _ = try connection.send(RequestWriter(endpoint).post(path, #"{"nodeId":null}"#), isWaiting: true)
+            _ = try connection.begin(RequestWriter(endpoint).post(path, #"{"nodeId":null}"#), isWaiting: true)
             return connection
         }
         return nil

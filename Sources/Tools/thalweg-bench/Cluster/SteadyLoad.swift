@@ -1,4 +1,5 @@
 import Glibc
+import ProcessKit
 
 /// Clients that survive node failures: a request without a response is retried with its idempotency key, at another
 /// node if necessary, until it is acknowledged.
@@ -15,7 +16,7 @@ final class SteadyLoad {
     private static let silenceLimitSeconds = 60.0
 
     private struct Client {
-        var connection: Connection?
+        var connection: HTTPConnection?
         var endpoint: Endpoint?
         var isSent = false
         var request: [UInt8] = []
@@ -97,13 +98,13 @@ final class SteadyLoad {
     private func request(of index: Int) -> [UInt8] {
         let number = self.clients[index].number
         // The start time distinguishes loads on the same cluster.
-        let key = "Idempotency-Key: bench-\(self.times[0])-\(index)-\(number)\r\n"
+        let key = "bench-\(self.times[0])-\(index)-\(number)"
         let writer = RequestWriter(Endpoint(port: 0))
         switch self.work {
         case .creation(let model):
-            return writer.post("/v2/process-instances", Array(model.creationBody.utf8), fields: key)
+            return writer.post("/v2/process-instances", Array(model.creationBody.utf8), idempotencyKey: key)
         case .counting(let instances):
-            return writer.variable(Self.variable, of: instances[index], value: "\(number)", fields: key)
+            return writer.variable(Self.variable, of: instances[index], value: "\(number)", idempotencyKey: key)
         }
     }
 
@@ -113,7 +114,7 @@ final class SteadyLoad {
             let endpoints = self.cluster.endpoints.filter { $0 != self.avoided }
             guard !endpoints.isEmpty else { return }
             let endpoint = endpoints[self.clients[index].turn % endpoints.count]
-            self.clients[index].connection = try? Connection(endpoint)
+            self.clients[index].connection = try? endpoint.connect()
             self.clients[index].endpoint = endpoint
         }
         guard let connection = self.clients[index].connection else { return self.tryElsewhere(index, now) }
@@ -123,7 +124,7 @@ final class SteadyLoad {
             let request = self.request(of: index)
             self.clients[index].request = request
         }
-        guard (try? connection.send(self.clients[index].request, isWaiting: true)) == true else {
+        guard (try? connection.begin(self.clients[index].request, isWaiting: true)) == true else {
             return self.tryElsewhere(index, now)
         }
         self.clients[index].isSent = true

@@ -59,7 +59,7 @@ struct TLSCopy {
     private func waitUntilListening(_ endpoint: Endpoint, _ server: ChildProcess, _ log: String) throws {
         for _ in 0..<500 {
             guard server.isRunning else { break }
-            if (try? Connection(endpoint)) != nil { return }
+            if (try? endpoint.connect()) != nil { return }
             try pause(seconds: 0.01)
         }
         throw BenchError("Expected openssl to listen, but it does not: \(Files.text(log) ?? "")")

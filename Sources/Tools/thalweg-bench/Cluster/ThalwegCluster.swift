@@ -98,15 +98,12 @@ final class ThalwegCluster {
         self.nodes = zip(places, ports).enumerated().map { offset, node in
             Node(offset + 1, node.0, peerPort: node.1, folder: self.path)
         }
-        try self.command(["certs", "create-ca", "--out", self.authority])
-        let members = self.nodes.map { "\($0.number)=\($0.peerAddress)" }.joined(separator: ",")
+        try self.launcher.createAuthority()
+        let members = self.nodes.map { "\($0.number)=\($0.peerAddress)" }
         for node in self.nodes {
             node.isEncrypted = isSecured
-            try self.makeCertificate(node)
-            try self.command([
-                "cluster", "init", "--data", node.data, "--certs", node.certificates, "--members", members,
-                "--groups", "\(groups)",
-            ])
+            try self.launcher.certify(node: node.number, hosts: [node.place.peerHost], into: node.certificates)
+            try self.launcher.format(node.data, certificates: node.certificates, members: members, groups: groups)
         }
         for node in self.nodes { try self.start(node) }
         if isSecured { try self.logIn() }
@@ -115,17 +112,8 @@ final class ThalwegCluster {
 
     deinit { self.stop() }
 
-    private var authority: String { "\(self.path)/authority" }
-
-    private func command(_ arguments: [String]) throws {
-        try CommandResult.require([self.executable] + arguments)
-    }
-
-    private func makeCertificate(_ node: Node) throws {
-        try self.command([
-            "certs", "create-node", "--ca", self.authority, "--node", "\(node.number)", "--host", node.place.peerHost,
-            "--out", node.certificates,
-        ])
+    private var launcher: ClusterLauncher {
+        ClusterLauncher(executable: self.executable, authority: "\(self.path)/authority")
     }
 
     /// Creates an administrator, whose token all clients then use.
@@ -133,7 +121,7 @@ final class ThalwegCluster {
         try self.wait(until: { try self.nodes.allSatisfy { try self.isReady($0) } })
         let commands = AdminCommands(executable: self.executable, folder: self.folder)
         let url = "https://\(self.endpoints[0].host):\(self.endpoints[0].port)"
-        let root = try commands.makeAdministrator(url: url, authority: self.authority + "/ca.pem")
+        let root = try commands.makeAdministrator(url: url, authority: self.launcher.authority + "/ca.pem")
         let token = String(try commands.run(["tokens", "create"], root).prefix { !$0.isWhitespace })
         for node in self.nodes { node.token = token }
         // Another node may learn of the token a moment later.
@@ -164,7 +152,7 @@ final class ThalwegCluster {
 
     /// Reaps a node that was sent SIGKILL.
     func bury(_ node: Node) {
-        node.server?.killNow()
+        node.server?.process.kill()
         node.server = nil
     }
 
@@ -187,9 +175,9 @@ final class ThalwegCluster {
     func join(at place: NodePlace) throws -> Node {
         let port = try FreePorts.find(1)[0]
         let node = Node(self.nodes.count + 1, place, peerPort: port, folder: self.path)
-        try self.makeCertificate(node)
+        try self.launcher.certify(node: node.number, hosts: [place.peerHost], into: node.certificates)
         let endpoint = try self.leaderEndpoint()
-        try self.command([
+        try self.launcher.run([
             "cluster", "join", "--data", node.data, "--certs", node.certificates, "--address", node.peerAddress,
             "--server", "http://\(endpoint.host):\(endpoint.port)",
         ])

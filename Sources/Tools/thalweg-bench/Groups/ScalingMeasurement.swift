@@ -1,3 +1,5 @@
+import ProcessKit
+
 /// How throughput scales with more groups or more nodes.
 struct ScalingMeasurement {
     /// Throughput against one group, by the number of groups.

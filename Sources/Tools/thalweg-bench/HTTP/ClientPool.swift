@@ -1,4 +1,5 @@
 import Glibc
+import ProcessKit
 
 /// Many clients driven by one thread with `poll`, each with at most one request in flight. With a few dozen
 /// connections, most of which become readable together when a batch commits, one `poll` costs less than the reads that
@@ -16,7 +17,7 @@ final class ClientPool {
     }
 
     let requests: RequestWriter
-    private let connections: [Connection]
+    private let connections: [HTTPConnection]
     private var sendTimes: [UInt64]
     private var watched: [pollfd]
 
@@ -25,7 +26,7 @@ final class ClientPool {
     /// - Parameter endpoints: at least one; the clients are spread over them in turn.
     init(_ endpoints: [Endpoint], count: Int) throws {
         self.requests = RequestWriter(endpoints[0])
-        self.connections = try (0..<count).map { try Connection(endpoints[$0 % endpoints.count]) }
+        self.connections = try (0..<count).map { try endpoints[$0 % endpoints.count].connect() }
         self.sendTimes = Array(repeating: 0, count: count)
         self.watched = self.connections.map { pollfd(fd: $0.descriptor, events: Int16(POLLIN), revents: 0) }
     }
@@ -33,15 +34,20 @@ final class ClientPool {
     /// Sends a request for a client that has none in flight.
     func send(_ request: [UInt8], on client: Int) throws {
         self.sendTimes[client] = monotonicNanoseconds()
-        guard try !self.connections[client].send(request, isWaiting: false) else { return }
+        guard try !self.connections[client].begin(request, isWaiting: false) else { return }
         self.watched[client].events = Int16(POLLIN | POLLOUT)
     }
 
     /// Ends all connections, and with them the requests that still wait.
     func finish() {
         // All at once: the server takes a second to close one with TLS.
-        for connection in self.connections { connection.endRequests() }
-        for connection in self.connections { connection.waitForClose() }
+        for connection in self.connections { shutdown(connection.descriptor, Int32(SHUT_WR)) }
+        var rest = [UInt8](repeating: 0, count: 4_096)
+        for connection in self.connections {
+            // With TLS the socket is non-blocking.
+            _ = fcntl(connection.descriptor, F_SETFL, 0)
+            while recv(connection.descriptor, &rest, rest.count, 0) > 0 {}
+        }
     }
 
     /// Waits up to the given time for responses and passes each to `handle`, which may send the client's next request.

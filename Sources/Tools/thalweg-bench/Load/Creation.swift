@@ -1,3 +1,5 @@
+import ProcessKit
+
 /// Creates a number of instances as fast as the clients can.
 struct Creation {
     let count: Int

@@ -1,4 +1,5 @@
 import Glibc
+import ProcessKit
 
 /// Creates instances with some clients and completes their jobs with the others, until a time or count is reached; the
 /// workers then finish the open instances.

@@ -1,3 +1,5 @@
+import ProcessKit
+
 /// Clients that publish messages sequentially, each for a waiting instance, and await that instance's end.
 ///
 /// A client has three connections. One publishes. The other two alternate in creating an instance and awaiting its

@@ -1,3 +1,5 @@
+import ProcessKit
+
 /// The progress of each unfinished instance of ``TypicalProcess``, identified by its variable `Order`.
 final class OpenOrders {
     /// What follows a completed task.

@@ -1,3 +1,5 @@
+import ProcessKit
+
 /// Clients that read as fast as the server responds.
 struct ReadLoad {
     let clients: Int

@@ -1,3 +1,5 @@
+import Encodings
+
 /// Date-times of ISO 8601 as RFC 3339 profiles them, to and from milliseconds since 1970, in the proleptic Gregorian
 /// calendar, years 0000 to 9999.
 package enum DateTime {
@@ -8,18 +10,14 @@ package enum DateTime {
     /// `YYYY-MM-DDThh:mm:ss.sssZ`, clamped to four-digit years.
     package static func text(_ milliseconds: Int64) -> String {
         let milliseconds = max(Self.bounds.lowerBound, min(milliseconds, Self.bounds.upperBound))
-        var days = milliseconds / Self.millisecondsOfDay
-        var rest = milliseconds % Self.millisecondsOfDay
-        if rest < 0 {
-            rest += Self.millisecondsOfDay
-            days -= 1
-        }
-        let (year, month, day) = Self.civil(days)
+        let days = CivilDate.floorDivide(milliseconds, Self.millisecondsOfDay)
+        let rest = milliseconds - days * Self.millisecondsOfDay
+        let (year, month, day) = CivilDate.civil(days: days)
         var text: [UInt8] = []
         text.reserveCapacity(24)
         Self.append(year, digits: 4, then: "-", to: &text)
-        Self.append(month, digits: 2, then: "-", to: &text)
-        Self.append(day, digits: 2, then: "T", to: &text)
+        Self.append(Int64(month), digits: 2, then: "-", to: &text)
+        Self.append(Int64(day), digits: 2, then: "T", to: &text)
         Self.append(rest / 3_600_000, digits: 2, then: ":", to: &text)
         Self.append(rest / 60_000 % 60, digits: 2, then: ":", to: &text)
         Self.append(rest / 1000 % 60, digits: 2, then: ".", to: &text)
@@ -45,43 +43,15 @@ package enum DateTime {
             let hour = reader.number(2), reader.take(":"), let minute = reader.number(2), reader.take(":"),
             let second = reader.number(2)
         else { return nil }
-        guard (1...12).contains(month), (1...Self.days(of: month, in: year)).contains(day), hour < 24, minute < 60,
+        guard (1...12).contains(month), (1...CivilDate.dayCount(year: year, month: Int(month))).contains(Int(day)),
+            hour < 24, minute < 60,
             second < 61
         else { return nil }
         guard let fraction = reader.fraction(), let offset = reader.offset(), reader.isAtEnd else { return nil }
         // A leap second counts as second 59, as on most clocks.
         let seconds = (hour * 60 + minute) * 60 + min(second, 59) - offset
-        let days = Self.daysSince1970(year, month, day)
+        let days = CivilDate.days(year: year, month: Int(month), day: Int(day))
         return days * Self.millisecondsOfDay + seconds * 1000 + fraction
-    }
-
-    private static func days(of month: Int64, in year: Int64) -> Int64 {
-        switch month {
-        case 2: year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) ? 29 : 28
-        case 4, 6, 9, 11: 30
-        default: 31
-        }
-    }
-
-    /// Years are counted from March, so that the leap day is the last one; an era has 400 years or 146,097 days.
-    private static func daysSince1970(_ year: Int64, _ month: Int64, _ day: Int64) -> Int64 {
-        let year = month > 2 ? year : year - 1
-        let era = (year >= 0 ? year : year - 399) / 400
-        let yearOfEra = year - era * 400
-        let dayOfYear = (153 * ((month + 9) % 12) + 2) / 5 + day - 1
-        return era * 146_097 + yearOfEra * 365 + yearOfEra / 4 - yearOfEra / 100 + dayOfYear - 719_468
-    }
-
-    static func civil(_ days: Int64) -> (year: Int64, month: Int64, day: Int64) {
-        let shifted = days + 719_468
-        let era = (shifted >= 0 ? shifted : shifted - 146_096) / 146_097
-        let dayOfEra = shifted - era * 146_097
-        let yearOfEra = (dayOfEra - dayOfEra / 1460 + dayOfEra / 36_524 - dayOfEra / 146_096) / 365
-        let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-        let shiftedMonth = (5 * dayOfYear + 2) / 153
-        let day = dayOfYear - (153 * shiftedMonth + 2) / 5 + 1
-        let month = shiftedMonth < 10 ? shiftedMonth + 3 : shiftedMonth - 9
-        return (yearOfEra + era * 400 + (month <= 2 ? 1 : 0), month, day)
     }
 
     private struct Reader {

@@ -1,3 +1,4 @@
+import Encodings
 import Glibc
 import Synchronization
 
@@ -31,11 +32,11 @@ extension DateTime {
     package static func httpText(_ seconds: Int64) -> String {
         let seconds = max(0, min(seconds, 253_402_300_799))
         let (days, rest) = (seconds / 86_400, seconds % 86_400)
-        let (year, month, day) = Self.civil(days)
+        let (year, month, day) = CivilDate.civil(days: days)
         let time = [rest / 3600, rest / 60 % 60, rest % 60].map(Self.twoDigits).joined(separator: ":")
         // The first of January 1970 was a Thursday.
         let weekday = Self.weekdays[Int(days % 7)]
-        return "\(weekday), \(Self.twoDigits(day)) \(Self.months[Int(month) - 1]) \(year) \(time) GMT"
+        return "\(weekday), \(Self.twoDigits(Int64(day))) \(Self.months[month - 1]) \(year) \(time) GMT"
     }
 
     private static func twoDigits(_ number: Int64) -> String { number < 10 ? "0\(number)" : "\(number)" }

@@ -1,4 +1,5 @@
 package import Authentication
+import Encodings
 import NIOCore
 import Synchronization
 

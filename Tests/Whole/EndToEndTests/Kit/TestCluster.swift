@@ -9,14 +9,14 @@ final class TestCluster: Sendable {
     let folder: String
     /// By node, from 1 on.
     private let servers: [TestServer]
-    private let members: String
+    private let members: [String]
     /// Of instances.
     private let groups: Int
 
     private init(_ places: [Int: String], groups: Int, founders: Int, spares: Int) throws {
         self.groups = groups
         folder = try Locations.temporaryFolder()
-        members = try FreePorts.find(founders).enumerated().map { "\($0 + 1)=127.0.0.1:\($1)" }.joined(separator: ",")
+        members = try FreePorts.find(founders).enumerated().map { "\($0 + 1)=127.0.0.1:\($1)" }
         servers = try (1...founders + spares).map { [folder] in
             try TestServer(data: places[$0] ?? "\(folder)/data\($0)")
         }
@@ -38,7 +38,7 @@ final class TestCluster: Sendable {
         let cluster = try TestCluster(places, groups: groups, founders: founders, spares: spares)
         var failure: (any Error)?
         do {
-            try await cluster.command(["certs", "create-ca", "--out", "\(cluster.folder)/ca"])
+            try await onOwnThread { try cluster.launcher.createAuthority() }
             for node in 1...founders {
                 try await cluster.issue(node)
                 try await cluster.format(node)
@@ -60,6 +60,8 @@ final class TestCluster: Sendable {
 
     // MARK: Commands
 
+    private var launcher: ClusterLauncher { ClusterLauncher(executable: Locations.binary, authority: "\(folder)/ca") }
+
     @discardableResult
     func command(_ arguments: [String]) async throws -> CommandResult {
         let result = try await run([Locations.binary] + arguments)
@@ -71,18 +73,21 @@ final class TestCluster: Sendable {
 
     /// Makes the certificate of a node, in `certs<node>`.
     func issue(_ node: Int) async throws {
-        try await command([
-            "certs", "create-node", "--ca", "\(folder)/ca", "--node", "\(node)", "--host", "127.0.0.1", "--out",
-            "\(folder)/certs\(node)",
-        ])
+        try await onOwnThread { [self] in
+            try launcher.certify(node: node, hosts: ["127.0.0.1"], into: "\(folder)/certs\(node)")
+        }
     }
 
     /// Formats a founder's data folder.
     func format(_ node: Int) async throws {
-        try await command([
-            "cluster", "init", "--data", self[node].data, "--certs", "\(folder)/certs\(node)", "--members", members,
-            "--groups", "\(groups)",
-        ])
+        try await onOwnThread { [self] in
+            try launcher.format(
+                self[node].data,
+                certificates: "\(folder)/certs\(node)",
+                members: members,
+                groups: groups
+            )
+        }
     }
 
     /// Asks a node something with the client.

@@ -64,36 +64,11 @@ final class TestServer: Sendable {
 
     /// Starts the process and blocks until it listens.
     func launch(_ options: [String] = [], environment: [String: String] = [:]) throws {
-        let output = "\(self.folder)/output"
-        // What an earlier run said is not this one's.
-        unlink(output)
-        let process = try ChildProcess(
-            self.command(options),
-            output: .file(output),
-            errors: "\(self.folder)/log",
-            environment: environment
-        )
+        let log = "\(self.folder)/log"
+        let process = try ClusterLauncher.launch(self.command(options), log: log, environment: environment)
         self.state.withLock { $0 = State(process: process, port: 0) }
-        let line = waitFor(seconds: 30, every: 0.002) { () -> String?? in
-            let isOver = !process.isRunning
-            let text = Files.text(output) ?? ""
-            if let end = text.firstIndex(of: "\n") { return .some(String(text[..<end])) }
-            return isOver ? .some(nil) : nil
-        }
-        guard case .some(.some(let line)) = line else {
-            let ending = try process.requireEnd(seconds: 5)
-            throw Failure("Expected a listening server, but got \(ending): \(self.log.suffix(2_000))")
-        }
-        guard let port = Self.port(in: line) else {
-            throw Failure("Expected a first line with a URL, but got: \(line)")
-        }
+        let port = try ClusterLauncher.port(of: process, log: log, seconds: 30)
         self.state.withLock { $0.port = port }
-    }
-
-    /// The port of "... listening on http://127.0.0.1:PORT (data in ...)".
-    static func port(in line: String) -> UInt16? {
-        guard let range = line.range(of: "://127.0.0.1:") else { return nil }
-        return UInt16(line[range.upperBound...].prefix { $0.isNumber })
     }
 
     /// Starts the server and waits until it takes commands.

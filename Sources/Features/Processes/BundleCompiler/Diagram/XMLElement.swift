@@ -1,3 +1,5 @@
+import Encodings
+
 /// An element of the model that is being written.
 package struct XMLElement {
     var name: String
@@ -18,23 +20,18 @@ package struct XMLElement {
         self.text = text
     }
 
-    /// Whether XML 1.0 has a way to write a character.
-    static func canHold(_ scalar: Unicode.Scalar) -> Bool {
-        scalar.value >= 0x20 ? scalar.value != 0xFFFE && scalar.value != 0xFFFF : [9, 10, 13].contains(scalar.value)
-    }
-
     package func write(to output: inout [UInt8], depth: Int = 0) {
         let indent = repeatElement(UInt8(ascii: " "), count: depth * 2)
         output += indent
         output += "<\(self.name)".utf8
         for (name, value) in self.attributes {
             output += " \(name)=\"".utf8
-            Self.escape(value, by: Self.attributeEntities, to: &output)
+            Self.escape(value, inAttribute: true, to: &output)
             output.append(UInt8(ascii: "\""))
         }
         if let text = self.text {
             output.append(UInt8(ascii: ">"))
-            Self.escape(text, by: Self.textEntities, to: &output)
+            Self.escape(text, inAttribute: false, to: &output)
         } else if self.children.isEmpty {
             output += " />\n".utf8
             return
@@ -57,15 +54,14 @@ package struct XMLElement {
         return output
     }
 
-    private typealias Entity = (byte: UInt8, text: String)
+    private static let textEntities: [(byte: UInt8, text: String)] = (0..<128).compactMap { byte in
+        XMLText.entity(for: byte, inAttribute: false).map { (byte, $0) }
+    }
 
-    private static let textEntities: [Entity] = [(0x26, "&amp;"), (0x3C, "&lt;"), (0x3E, "&gt;"), (13, "&#13;")]
-    private static let attributeEntities: [Entity] = Self.textEntities + [(0x22, "&quot;"), (10, "&#10;"), (9, "&#9;")]
-
-    private static func escape(_ text: String, by entities: [Entity], to output: inout [UInt8]) {
+    private static func escape(_ text: String, inAttribute: Bool, to output: inout [UInt8]) {
         for byte in text.utf8 {
-            if byte < 0x3F, let entity = entities.first(where: { $0.byte == byte }) {
-                output += entity.text.utf8
+            if let entity = XMLText.entity(for: byte, inAttribute: inAttribute) {
+                output += entity.utf8
             } else {
                 output.append(byte)
             }

@@ -1,5 +1,6 @@
 import BPMNParsing
 import CYaml
+import Encodings
 
 /// Why a file could not be read as YAML. Reading stops at the first one.
 struct YAMLFailure: Error {
@@ -107,7 +108,7 @@ struct YAMLReader {
             let scalar = event.data.scalar
             try self.refuse(tag: text(scalar.tag))
             let value = String(decoding: UnsafeBufferPointer(start: scalar.value, count: scalar.length), as: UTF8.self)
-            guard value.unicodeScalars.allSatisfy(XMLElement.canHold) else {
+            guard value.unicodeScalars.allSatisfy(XMLText.canHold) else {
                 throw self.failure("Expected text, but got a control character.", "Remove its escape sequence.")
             }
             let node = self.node(.scalar(value, isPlain: scalar.style == YAML_PLAIN_SCALAR_STYLE))

@@ -1,22 +1,6 @@
-import Glibc
+import ProcessKit
 
-/// Finds short patterns in responses without parsing them, because the load generator shares its cores with the server.
-enum ByteSearch {
-    /// The position of the first occurrence of `pattern` at or after `start`, or nil.
-    static func first(_ pattern: StaticString, in bytes: UnsafeRawBufferPointer, from start: Int = 0) -> Int? {
-        let length = pattern.utf8CodeUnitCount
-        guard let base = bytes.baseAddress, length > 0 else { return nil }
-        var position = start
-        while position + length <= bytes.count {
-            let range = bytes.count - length - position + 1
-            guard let hit = memchr(base + position, Int32(pattern.utf8Start[0]), range) else { return nil }
-            position = UnsafeRawPointer(hit) - base
-            if memcmp(base + position, pattern.utf8Start, length) == 0 { return position }
-            position += 1
-        }
-        return nil
-    }
-
+extension ByteSearch {
     /// The instance key in a response.
     static func instanceKey(in bytes: UnsafeRawBufferPointer) -> Int64? {
         var key: Int64?

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import thalweg_bench
+@testable import ProcessKit
 
 @Suite
 struct ResponseBufferTests {
@@ -11,7 +11,7 @@ struct ResponseBufferTests {
         while !rest.isEmpty {
             let piece = rest.prefix(step)
             rest = rest.dropFirst(step)
-            _ = try buffer.fill { space in
+            _ = buffer.fill { space in
                 for (position, byte) in piece.enumerated() { space[position] = byte }
                 return piece.count
             }
@@ -69,7 +69,7 @@ struct ResponseBufferTests {
         "SMTP ready and waiting\r\n\r\n",
     ])
     func `what is not one response of a server is refused`(text: String) {
-        #expect(throws: BenchError.self) { try read(text, step: 1000) }
+        #expect(throws: HTTPFailure.self) { try read(text, step: 1000) }
     }
 
     @Test func `a body larger than the first buffer is read`() throws {
@@ -78,16 +78,5 @@ struct ResponseBufferTests {
         let response = try read("HTTP/1.1 200 OK\r\nContent-Length: 200000\r\n\r\n" + body, step: 4096)
 
         #expect(response?.body == body)
-    }
-
-    @Test func `keys are found behind their member's name alone`() {
-        let text = #"{"jobs":[{"jobKey":"12","x":"\"jobKey\":\"7\""},{"jobKey":"4503599627370497"},{"jobKey":""}]}"#
-        var keys: [Int64] = []
-
-        Array(text.utf8).withUnsafeBytes { bytes in
-            ByteSearch.integers(after: "\"jobKey\":\"", in: bytes) { keys.append($0) }
-        }
-
-        #expect(keys == [12, 4_503_599_627_370_497])
     }
 }

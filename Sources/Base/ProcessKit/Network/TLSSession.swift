@@ -1,0 +1,113 @@
+import COpenSSL
+import Glibc
+
+/// The client side of TLS on a connected, non-blocking socket. It writes without `MSG_NOSIGNAL`, so the process must
+/// ignore SIGPIPE.
+package final class TLSSession {
+    /// How the server's certificate is verified. The system's authorities are always trusted.
+    package struct Trust {
+        let host: String
+        let authorityFiles: [String]
+        let authorities: String
+
+        /// - Parameter authorities: certificates in PEM.
+        package init(host: String, authorityFiles: [String], authorities: String) {
+            (self.host, self.authorityFiles, self.authorities) = (host, authorityFiles, authorities)
+        }
+    }
+
+    private let handle: OpaquePointer
+
+    /// - Parameter trust: nil accepts any certificate, which suits only servers that this program has started.
+    package init(descriptor: Int32, trust: Trust?) throws(SystemFailure) {
+        guard let context = SSL_CTX_new(TLS_client_method()) else { throw Self.unusable }
+        defer { SSL_CTX_free(context) }
+        if let trust { try Self.load(trust, into: context) }
+        guard let handle = SSL_new(context) else { throw Self.unusable }
+        self.handle = handle
+        SSL_ctrl(handle, SSL_CTRL_SET_MIN_PROTO_VERSION, Int(TLS1_2_VERSION), nil)
+        SSL_set_read_ahead(handle, 1)
+        guard SSL_set_fd(handle, descriptor) == 1 else { throw Self.unusable }
+        guard let host = trust?.host else { return }
+        SSL_set_verify(handle, SSL_VERIFY_PEER, nil)
+        if X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(handle), host) == 1 { return }
+        var name = Array(host.utf8CString)
+        SSL_ctrl(handle, SSL_CTRL_SET_TLSEXT_HOSTNAME, Int(TLSEXT_NAMETYPE_host_name), &name)
+        guard SSL_set1_host(handle, host) == 1 else { throw Self.unusable }
+    }
+
+    deinit { SSL_free(handle) }
+
+    private static func load(_ trust: Trust, into context: OpaquePointer) throws(SystemFailure) {
+        SSL_CTX_set_default_verify_paths(context)
+        // The container image has the system's certificates, but not OpenSSL's links to them.
+        if access(X509_get_default_cert_dir(), F_OK) != 0 {
+            SSL_CTX_load_verify_locations(context, "/etc/ssl/certs/ca-certificates.crt", nil)
+        }
+        for path in trust.authorityFiles where SSL_CTX_load_verify_locations(context, path, nil) != 1 {
+            throw SystemFailure("cannot read certificates from \(path)")
+        }
+        forEachCertificate(in: trust.authorities) { X509_STORE_add_cert(SSL_CTX_get_cert_store(context), $0) }
+        // Any trusted certificate ends a chain, not only a root.
+        X509_STORE_set_flags(SSL_CTX_get_cert_store(context), UInt(X509_V_FLAG_PARTIAL_CHAIN))
+    }
+
+    private static func forEachCertificate(in text: String, _ body: (OpaquePointer) -> Void) {
+        text.withCString { start in
+            let stream = copenssl_reader(start, Int32(text.utf8.count))
+            defer { BIO_free(stream) }
+            while let certificate = PEM_read_bio_X509(stream, nil, nil, nil) {
+                body(certificate)
+                X509_free(certificate)
+            }
+            ERR_clear_error()
+        }
+    }
+
+    /// Whether a text has a certificate in PEM.
+    package static func hasCertificate(_ text: String) -> Bool {
+        var isFound = false
+        forEachCertificate(in: text) { _ in isFound = true }
+        return isFound
+    }
+
+    private static var unusable: SystemFailure { SystemFailure("cannot set up TLS: \(lastError ?? "no memory")") }
+
+    private static var lastError: String? { ERR_reason_error_string(ERR_peek_last_error()).map { String(cString: $0) } }
+
+    /// Why the last call has failed, if OpenSSL knows.
+    package var failure: String? { Self.lastError }
+
+    // These three return a positive number on success. Otherwise ask `awaitedEvents`.
+
+    package func connect() -> Int {
+        ERR_clear_error()
+        return Int(SSL_connect(handle))
+    }
+
+    /// More may be buffered although the socket is empty, so read before polling.
+    package func read(into space: UnsafeMutableRawBufferPointer) -> Int {
+        ERR_clear_error()
+        return Int(SSL_read(handle, space.baseAddress, Int32(clamping: space.count)))
+    }
+
+    package func write(_ bytes: UnsafeRawBufferPointer) -> Int {
+        ERR_clear_error()
+        return Int(SSL_write(handle, bytes.baseAddress, Int32(clamping: bytes.count)))
+    }
+
+    /// What to poll for before a call is repeated; nil if it has failed.
+    package func awaitedEvents(after result: Int) -> Int32? {
+        switch SSL_get_error(handle, Int32(result)) {
+        case SSL_ERROR_WANT_READ: POLLIN
+        case SSL_ERROR_WANT_WRITE: POLLOUT
+        default: nil
+        }
+    }
+
+    /// Why the server's certificate is not trusted; nil if that did not fail the handshake.
+    package var distrust: String? {
+        let result = SSL_get_verify_result(handle)
+        return result == X509_V_OK ? nil : String(cString: X509_verify_cert_error_string(result))
+    }
+}

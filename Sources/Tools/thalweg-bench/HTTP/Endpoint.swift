@@ -1,0 +1,18 @@
+import ProcessKit
+
+/// Where a server listens.
+struct Endpoint: Hashable {
+    var host = "127.0.0.1"
+    var port: UInt16
+    var isEncrypted = false
+    /// Sent with each request.
+    var token: String?
+
+    var address: HTTPAddress { HTTPAddress(host: self.host, port: self.port) }
+
+    func connect() throws -> HTTPConnection {
+        let connection = HTTPConnection(self.address, timeoutSeconds: 60, isEncrypted: self.isEncrypted)
+        try connection.connect()
+        return connection
+    }
+}
