@@ -1,6 +1,6 @@
 package import Identifiers
 package import RaftCore
-import Records
+package import Records
 package import StateMachine
 
 /// The members of a group as of an applied index, with their addresses. Stored with that index, so that a restarted
@@ -91,7 +91,7 @@ package struct Membership: Hashable, Sendable {
         guard reader.isAtEnd else { throw DecodingFailure("Expected the end of the members, but got more bytes") }
     }
 
-    static func nodes(_ reader: inout ByteReader) throws -> [NodeID] {
+    package static func nodes(_ reader: inout ByteReader) throws -> [NodeID] {
         let count = try count(&reader)
         var nodes: [NodeID] = []
         for _ in 0..<count { nodes.append(NodeID(try reader.unsigned())) }
@@ -116,6 +116,8 @@ package enum MemberChange: Hashable, Sendable {
     case remove(NodeID)
     /// One voter for another in a single step, through a joint configuration.
     case replaceVoter(NodeID, by: NodeID)
+    /// Makes learners voters and voters learners in a single step. Only from feature level 3 on.
+    case exchange(promoted: [NodeID], demoted: [NodeID])
     /// Leaves a joint configuration that does not end by itself.
     case leaveJoint
 
@@ -126,6 +128,8 @@ package enum MemberChange: Hashable, Sendable {
         case .promote(let node): ConfigurationChange([.init(.addVoter, node)])
         case .remove(let node): ConfigurationChange([.init(.remove, node)])
         case .replaceVoter(let old, let new): ConfigurationChange([.init(.addVoter, new), .init(.remove, old)])
+        case .exchange(let promoted, let demoted):
+            ConfigurationChange(promoted.map { .init(.addVoter, $0) } + demoted.map { .init(.addLearner, $0) })
         case .leaveJoint: .leaveJoint
         }
     }

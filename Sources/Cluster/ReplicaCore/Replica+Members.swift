@@ -72,6 +72,8 @@ extension Replica {
         case .promote(let node): members.voters.contains(node)
         case .remove(let node): !members.allMembers.contains(node)
         case .replaceVoter(let old, let new): !members.allMembers.contains(old) && members.voters.contains(new)
+        case .exchange(let promoted, let demoted):
+            promoted.allSatisfy(members.voters.contains) && !demoted.contains(where: members.voters.contains)
         case .leaveJoint: true
         }
     }
@@ -86,19 +88,18 @@ extension Replica {
 
     /// The reason for refusing a change that Raft would allow; nil if there is none.
     private func objection(to change: MemberChange) -> RequestOutcome? {
-        let promoted: NodeID
         switch change {
-        case .promote(let node): promoted = node
-        case .replaceVoter(_, let node): promoted = node
+        case .promote(let node), .replaceVoter(_, let node): return objection(toPromoting: node)
         case .remove(let node):
             guard raft.members.voters.contains(node), node != raft.id else { return nil }
-            let rest = raft.members.voters.filter { $0 != node }
-            let live = rest.filter { isAlive($0) }
-            guard live.count * 2 <= rest.count else { return nil }
-            return .impossible(
-                reason: "without node \(node) only \(live.count) of \(rest.count) voters would be alive, which is no "
-                    + "majority"
-            )
+            return objection(toVoters: raft.members.voters.filter { $0 != node }, without: node)
+        case .exchange(let promoted, let demoted):
+            guard demoted.allSatisfy(raft.members.allMembers.contains), !demoted.contains(raft.id) else {
+                return .tooEarly(reason: "the members of group \(group) have just changed; try again")
+            }
+            if let early = promoted.lazy.compactMap(objection(toPromoting:)).first { return early }
+            let voters = Set(raft.members.voters + promoted).subtracting(demoted).sorted()
+            return demoted.first.flatMap { objection(toVoters: voters, without: $0) }
         case .addLearner(let node, let address):
             guard !address.isEmpty, address.utf8.count <= Membership.addressByteLimit else {
                 return .impossible(
@@ -111,6 +112,18 @@ extension Replica {
             return node.rawValue == 0 ? .impossible(reason: "Expected a node id from 1 on, but got 0") : nil
         case .leaveJoint: return nil
         }
+    }
+
+    private func objection(toVoters rest: [NodeID], without node: NodeID) -> RequestOutcome? {
+        let live = rest.filter { isAlive($0) }
+        guard live.count * 2 <= rest.count else { return nil }
+        return .impossible(
+            reason: "without node \(node) only \(live.count) of \(rest.count) voters would be alive, which is no "
+                + "majority"
+        )
+    }
+
+    private func objection(toPromoting promoted: NodeID) -> RequestOutcome? {
         guard let peer = raft.status.peers.first(where: { $0.id == promoted }) else {
             return .impossible(reason: "node \(promoted) is no learner of this cluster; add it first")
         }

@@ -285,6 +285,9 @@ extension MemberChange {
             writer.write(old.rawValue)
             writer.write(new.rawValue)
         case .leaveJoint: writer.write(UInt8(4))
+        case .exchange(let promoted, let demoted):
+            writer.write(UInt8(5))
+            for nodes in [promoted, demoted] { writer.write(nodes: nodes) }
         }
     }
 
@@ -295,7 +298,8 @@ extension MemberChange {
         case 2: self = .remove(NodeID(try reader.unsigned()))
         case 3: self = .replaceVoter(NodeID(try reader.unsigned()), by: NodeID(try reader.unsigned()))
         case 4: self = .leaveJoint
-        case let other: throw DecodingFailure("Expected a change of members of kind 0 to 4, but got \(other)")
+        case 5: self = .exchange(promoted: try Membership.nodes(&reader), demoted: try Membership.nodes(&reader))
+        case let other: throw DecodingFailure("Expected a change of members of kind 0 to 5, but got \(other)")
         }
     }
 }

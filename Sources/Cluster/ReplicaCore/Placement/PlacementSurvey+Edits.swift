@@ -26,14 +26,18 @@ extension PlacementSurvey {
         }
         let loads = members.filter(takesReplicas).map { node in (table.rows.count { $0.voters.contains(node) }, node) }
         let voters = loads.sorted { $0 < $1 }.prefix(table.replicationFactor).map(\.1)
-        let needed = min(table.replicationFactor, members.count)
+        let needed = min(table.replicationFactor, mainNodes.count)
         guard voters.count >= max(1, needed) else {
             throw PlacementRefusal(
                 "Expected \(needed) nodes that can take a new group, but found \(voters.count); the others are "
                     + "drained or their disks are nearly full"
             )
         }
-        table.rows.append(PlacementTable.Row(voters: voters, founders: voters))
+        var row = PlacementTable.Row(voters: voters, founders: voters)
+        // The standby site follows from the first entry, so that it never knows of a group that it cannot take over.
+        row.learners = filledLearners(of: row, in: table)
+        row.foundingLearners = row.learners
+        table.rows.append(row)
         table.counts.total += 1
     }
 
@@ -51,7 +55,7 @@ extension PlacementSurvey {
                 )
             }
             guard takesReplicas(new) else {
-                throw PlacementRefusal("node \(new) takes no replicas: it is absent, drained or nearly full")
+                throw PlacementRefusal("node \(new) takes no replicas: it is absent, drained, full or a standby")
             }
             guard !movesUnderWay.contains(where: { $0.group == group }) else {
                 throw PlacementRefusal("group \(group) is moving already; see 'thalweg cluster plan'")
@@ -106,8 +110,8 @@ extension PlacementSurvey {
         guard PlacementTable.replicationFactors.contains(factor) else {
             throw PlacementRefusal("Expected 3 or 5 replicas of each group, but got \(factor)")
         }
-        guard factor <= max(table.replicationFactor, members.count) else {
-            throw PlacementRefusal("Expected \(factor) nodes for as many replicas, but found \(members.count)")
+        guard factor <= max(table.replicationFactor, mainNodes.count) else {
+            throw PlacementRefusal("Expected \(factor) nodes for as many replicas, but found \(mainNodes.count)")
         }
         guard PlacementTable.replacementDelays.contains(delay) else {
             throw PlacementRefusal("Expected 1 s to 30 days until a node counts as lost, but got \(delay) ms")
@@ -117,7 +121,7 @@ extension PlacementSurvey {
         for place in table.rows.indices { table.rows[place].isPinned = false }
     }
 
-    private func checkMember(_ node: NodeID) throws(PlacementRefusal) {
+    func checkMember(_ node: NodeID) throws(PlacementRefusal) {
         guard members.contains(node) else {
             throw PlacementRefusal("node \(node) is no member; 'thalweg cluster members' lists them")
         }

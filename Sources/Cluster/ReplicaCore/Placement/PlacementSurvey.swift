@@ -21,7 +21,7 @@ package struct PlacementSurvey: Sendable {
     /// A move is abandoned if its target has been absent for this many milliseconds. A restart takes less.
     private static let targetPatience: Int64 = 30_000
     /// A voter that lacks more entries is catching up.
-    private static let soundLag = 1_000
+    static let soundLag = 1_000
     /// No plan has more steps.
     private static let planLimit = 1_000
 
@@ -31,6 +31,8 @@ package struct PlacementSurvey: Sendable {
     package var directory: GroupDirectory
     /// The site of each node that has one. A group's replicas are spread over the sites.
     package var sites: [NodeID: String] = [:]
+    /// A single server is not expected to replicate its groups.
+    package var isSingleServer = false
     /// Group 0's slot table.
     package var slots: SlotTable
 
@@ -48,18 +50,26 @@ package struct PlacementSurvey: Sendable {
     // MARK: Nodes
 
     package func isLost(_ node: NodeID) -> Bool { directory.absence(of: node) > table.replaceAfter }
-    func isStaying(_ node: NodeID) -> Bool { members.contains(node) && !table.isVacating(node) && !isLost(node) }
+    /// The members outside the standby site.
+    var mainNodes: [NodeID] { members.filter { !table.standby.contains($0) } }
+
+    /// Whether a node keeps its voting replicas.
+    func isStaying(_ node: NodeID) -> Bool {
+        members.contains(node) && !table.standby.contains(node) && !table.isVacating(node) && !isLost(node)
+    }
+
     func takesReplicas(_ node: NodeID) -> Bool { isStaying(node) && directory.report(of: node)?.isFull == false }
     func hasMajority(_ voters: [NodeID]) -> Bool { voters.count(where: directory.isPresent) * 2 > voters.count }
 
     /// Nodes that could take a replica of a group with these voters, if perhaps not now.
     func spares(beside voters: [NodeID]) -> [NodeID] {
-        members.filter { !voters.contains($0) && !table.leaving.contains($0) && !isLost($0) }
+        mainNodes.filter { !voters.contains($0) && !table.leaving.contains($0) && !isLost($0) }
     }
 
     /// Whether a node has to run a replica of a group: it should be a member, or still is.
     package func needs(_ group: GroupID, on node: NodeID) -> Bool {
-        table[group]?.voters.contains(node) ?? false || directory[group]?.members.allMembers.contains(node) ?? false
+        if let row = table[group], row.voters.contains(node) || row.learners.contains(node) { return true }
+        return directory[group]?.members.allMembers.contains(node) ?? false
     }
 
     /// Whether a group no longer needs a node's replica, which has applied up to `applied`. All remaining voters must
@@ -76,7 +86,8 @@ package struct PlacementSurvey: Sendable {
     /// The groups whose members do not match the table yet.
     package var movesUnderWay: [Move] {
         zip(table.groups, table.rows).compactMap { group, row in
-            guard let members = directory[group]?.members, !members.consists(of: row.voters) else { return nil }
+            guard let members = directory[group]?.members, !members.consists(of: row.voters, beside: row.learners)
+            else { return nil }
             return Move(group, before: members.isJoint ? members.votersOutgoing : members.voters, after: row.voters)
         }
     }
@@ -116,6 +127,7 @@ package struct PlacementSurvey: Sendable {
         var next = table
         next.draining.formIntersection(members)
         next.leaving.formIntersection(members)
+        next.standby.formIntersection(members)
         var isCopying = false
         // A group without a leader cannot move, and must not block the others.
         for move in movesUnderWay {
@@ -124,6 +136,7 @@ package struct PlacementSurvey: Sendable {
             if !actual.isJoint, isHopeless(move) { next[move.group]?.voters = actual.voters }
         }
         if !isCopying, !table.isPaused, let (group, voters) = nextMove() { next[group]?.voters = voters }
+        placeStandby(in: &next)
         return next == table ? nil : next
     }
 
@@ -213,7 +226,7 @@ package struct PlacementSurvey: Sendable {
             .map { "group \($0) has no leader" }
         let moves = plannedMoves
         if table.isPaused, !moves.isEmpty { found.append("moves are paused; see 'thalweg cluster resume-moves'") }
-        if moves.isEmpty, table.rows.contains(where: { $0.voters.count < table.replicationFactor }) {
+        if moves.isEmpty, !isSingleServer, table.rows.contains(where: { $0.voters.count < table.replicationFactor }) {
             found.append("some groups have fewer than \(table.replicationFactor) replicas; add a node")
         }
         for node in members {
@@ -228,7 +241,7 @@ package struct PlacementSurvey: Sendable {
                 found.append("new groups wait for node \(node); start it or remove it")
             }
         }
-        return found
+        return found + standbyObstacles
     }
 }
 

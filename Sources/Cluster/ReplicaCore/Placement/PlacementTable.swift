@@ -1,5 +1,5 @@
 package import Identifiers
-import Records
+package import Records
 package import StateMachine
 
 /// The desired placement of the groups of instances (`docs/internals/placement.md`), stored in group 0. Each group's
@@ -10,6 +10,10 @@ package struct PlacementTable: Hashable, Sendable {
         package var voters: [NodeID]
         /// The nodes that an added group began on; empty for one that the cluster was founded with.
         package var founders: [NodeID] = []
+        /// The standby nodes that follow the group without a vote, sorted.
+        package var learners: [NodeID] = []
+        /// The standby nodes that an added group began on.
+        package var foundingLearners: [NodeID] = []
         /// Whether an operator has placed it. It then moves only off nodes that are lost or drained.
         package var isPinned = false
 
@@ -23,6 +27,9 @@ package struct PlacementTable: Hashable, Sendable {
     /// From a second to thirty days, in milliseconds.
     package static let replacementDelays: ClosedRange<Int64> = 1_000...2_592_000_000
     private static let format: UInt8 = 2
+    /// Written only once there is a standby site, which takes this feature level.
+    private static let standbyFormat: UInt8 = 3
+    package static let standbyLevel: FeatureLevel = 3
 
     /// 0 for one that was never stored.
     package var version: Int64 = 0
@@ -38,6 +45,8 @@ package struct PlacementTable: Hashable, Sendable {
     package var draining: Set<NodeID> = []
     /// Nodes that are being removed. They lose their replicas even if no other node can take them.
     package var leaving: Set<NodeID> = []
+    /// The nodes of the standby site. They get no vote until a switch-over or a takeover.
+    package var standby: Set<NodeID> = []
     /// Groups that get no new instances and give up their slots.
     package var drainedGroups: Set<GroupID> = []
     /// Drained groups whose last instance has ended.
@@ -89,7 +98,8 @@ package struct PlacementTable: Hashable, Sendable {
     /// All but the version and the counts, which the engine reads and stores beside it.
     package var content: [UInt8] {
         var writer = ByteWriter()
-        writer.write(Self.format)
+        let hasStandby = !standby.isEmpty || rows.contains { !$0.learners.isEmpty || !$0.foundingLearners.isEmpty }
+        writer.write(hasStandby ? Self.standbyFormat : Self.format)
         writer.write(replicationFactor)
         writer.write(replaceAfter)
         writer.write(isPaused)
@@ -103,6 +113,12 @@ package struct PlacementTable: Hashable, Sendable {
         writer.write(list: drainedGroups.sorted())
         writer.write(list: retiredGroups.sorted())
         writer.write(slotMove) { $1.write(to: &$0) }
+        guard hasStandby else { return writer.bytes }
+        writer.write(nodes: standby.sorted())
+        for row in rows {
+            writer.write(nodes: row.learners)
+            writer.write(nodes: row.foundingLearners)
+        }
         return writer.bytes
     }
 
@@ -110,7 +126,7 @@ package struct PlacementTable: Hashable, Sendable {
     package init(version: Int64, counts: GroupCounts, content: [UInt8]) throws {
         var reader = ByteReader(content)
         let format = try reader.byte()
-        guard format == Self.format else {
+        guard format == Self.format || format == Self.standbyFormat else {
             throw DecodingFailure("Expected a placement of format \(Self.format), but got \(format)")
         }
         self.version = version
@@ -128,6 +144,13 @@ package struct PlacementTable: Hashable, Sendable {
         drainedGroups = Set(try reader.list { try $0.group() })
         retiredGroups = Set(try reader.list { try $0.group() })
         slotMove = try reader.optional { try SlotMove(from: &$0) }
+        if format == Self.standbyFormat {
+            standby = Set(try Membership.nodes(&reader))
+            for place in rows.indices {
+                rows[place].learners = try Membership.nodes(&reader)
+                rows[place].foundingLearners = try Membership.nodes(&reader)
+            }
+        }
         let drainable = Set(GroupCounts.groups(counts.total).dropFirst())
         guard reader.isAtEnd, Self.replicationFactors.contains(replicationFactor),
             drainedGroups.isSubset(of: drainable), retiredGroups.isSubset(of: drainedGroups),
@@ -170,7 +193,7 @@ private struct LeaderAssignment {
 
 extension ByteWriter {
     /// The counterpart of `Membership.nodes`.
-    mutating func write(nodes: [NodeID]) {
+    package mutating func write(nodes: [NodeID]) {
         write(UInt64(nodes.count))
         for node in nodes { write(node.rawValue) }
     }
