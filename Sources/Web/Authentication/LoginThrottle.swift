@@ -46,6 +46,12 @@ struct LoginThrottle {
         known[pair] = (digest, Allowance(burst: Self.guessBurst, perSecond: 1, at: now))
     }
 
+    /// For a password that was right once, and has been changed since.
+    mutating func forget(_ digest: [UInt8], of pair: Pair) { if known[pair]?.digest == digest { known[pair] = nil } }
+
+    /// An attempt that could not be checked does not count either.
+    mutating func excuse(_ source: String) { sources[source]?.giveBack() }
+
     /// Addresses that do not fit into the table share one bucket.
     private mutating func place(of source: String, at now: ContinuousClock.Instant) -> String {
         guard sources.count >= Self.tableLimit, sources[source] == nil else { return source }

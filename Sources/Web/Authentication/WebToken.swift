@@ -45,6 +45,8 @@ package struct ProviderClaims: Sendable {
     /// Of the client or the user.
     package let name: String
     package let isClient: Bool
+    /// Who vouches for a user; it precedes their name in the audit log.
+    package internal(set) var realm = "oidc"
     package private(set) var groups: [String] = []
     package let claims: JSONValue
     /// In seconds since 1970.

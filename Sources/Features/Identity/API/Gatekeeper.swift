@@ -20,6 +20,7 @@ package final class Gatekeeper: Gate {
         package var setupToken: String?
         package var provider: IdentityProvider?
         var signOn: SingleSignOn?
+        var directory: DirectoryLogin?
         /// How many requests a second this node serves for one user or client; nil for no limit.
         package var userRate: Int64?
         /// For the door of the node's own runner, where nobody else is let in.
@@ -32,6 +33,7 @@ package final class Gatekeeper: Gate {
 
     static let cookieName = "thalweg_session"
     static let tokenPrefix = "thw_"
+    private static let wrongPassword = "The user name or password is wrong"
     private static let principalLimit = 10_000
 
     let settings: Settings
@@ -51,6 +53,9 @@ package final class Gatekeeper: Gate {
 
     /// Writes what is left for the audit log. For when the server has answered its last request.
     package func finish() async { await self.audit.finish() }
+
+    /// Why the directory cannot be used; nil if it can, or if there is none.
+    package func directoryProblem() async -> String? { await self.settings.directory?.problem() }
 
     package var hasTenants: Bool { self.settings.hasTenants }
 
@@ -136,6 +141,19 @@ package final class Gatekeeper: Gate {
         // A name that is nobody's may be a password in the wrong field.
         if user != nil { call.note?.set(related: username) }
         let hash = user?.passwordHash ?? []
+        // Local accounts never depend on the directory, and their passwords are never sent to it.
+        if hash.isEmpty, let directory = self.settings.directory {
+            switch await directory.check(password: password, of: username, from: call.peer.network) {
+            // Another spelling must not lead to the tasks of a local user.
+            case .right(let claims) where book[EntityID(.user, claims.name)]?.passwordHash.isEmpty != false:
+                return .provider(claims)
+            case .right, .wrong: throw Problem.unauthorized(Self.wrongPassword)
+            case .throttled: throw Problem.tooManyLogins
+            case .unavailable:
+                let detail = "The directory cannot check passwords now. Try again, or see the server's log"
+                throw Problem(status: 503, title: "UNAVAILABLE", detail: detail)
+            }
+        }
         let verdict = await self.secrets.check(
             password: password,
             of: username,
@@ -143,7 +161,7 @@ package final class Gatekeeper: Gate {
             from: call.peer.network,
             on: call.peer.proof
         )
-        try Self.check(verdict, "The user name or password is wrong")
+        try Self.check(verdict, Self.wrongPassword)
         return .password(username: username, hash: hash)
     }
 
@@ -164,7 +182,10 @@ package final class Gatekeeper: Gate {
         try Self.check(await self.secrets.check(token: token, against: record.secretHash), refusal)
         func scoped(_ proof: Proof) -> Proof { TokenScope(of: token).map { .scoped(proof, $0) } ?? proof }
         guard let stored = record.claims else { return scoped(.token(record)) }
-        guard let claims = self.settings.signOn?.claims(ofSession: stored) else { throw Problem.unauthorized(refusal) }
+        let isOfDirectory = self.settings.directory != nil && record.username.hasPrefix(DirectoryLogin.realm + ":")
+        let claims =
+            isOfDirectory ? DirectoryLogin.claims(ofSession: stored) : self.settings.signOn?.claims(ofSession: stored)
+        guard let claims else { throw Problem.unauthorized(refusal) }
         return scoped(.signOn(record, claims))
     }
 
@@ -172,7 +193,7 @@ package final class Gatekeeper: Gate {
         switch verdict {
         case .right: return
         case .wrong: throw .unauthorized(refusal)
-        case .throttled: throw .tooMany("Too many logins have failed. Retry in a few seconds")
+        case .throttled: throw .tooManyLogins
         }
     }
 
@@ -263,6 +284,8 @@ extension Problem {
     static func unauthorized(_ detail: String) -> Problem {
         Problem(status: 401, title: "UNAUTHORIZED", detail: detail)
     }
+
+    static let tooManyLogins = Problem.tooMany("Too many logins have failed. Retry in a few seconds")
 
     static let identitiesUnsure = Problem(
         status: 503,

@@ -244,13 +244,17 @@ enum LoginRoutes {
         let body = try call.object()
         let (username, password) = (try body.requiredString("username"), try body.requiredString("password"))
         let proof = try await gate.proof(username: username, password: Array(password.utf8), call, call.book())
+        if let claims = proof.claims {
+            let text = String(decoding: claims.claims.serialized(), as: UTF8.self)
+            return try await Self.beginSession(of: claims.subject, claims: text, call)
+        }
         guard case .password(_, let hash) = proof else {
             throw Problem.unauthorized("The user name or password is wrong")
         }
         return try await Self.beginSession(of: username, passwordHash: hash, call)
     }
 
-    /// - Parameter claims: of a user of the identity provider, who has no password here.
+    /// - Parameter claims: of a user of the identity provider or the directory, who has no password here.
     static func beginSession(of username: String, passwordHash: [UInt8] = [], claims: String? = nil, _ call: Call)
         async throws -> Response
     {

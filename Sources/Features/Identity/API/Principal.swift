@@ -14,7 +14,7 @@ enum Proof: Sendable {
     /// A `token` or `signOn` that is good only for some operations.
     indirect case scoped(Proof, TokenScope)
     case provider(ProviderClaims)
-    /// A session from single sign-on. It outlasts the token that its claims came from.
+    /// A session from single sign-on or the directory. It outlasts the token that its claims came from.
     case signOn(TokenRecord, ProviderClaims)
     /// The node's own runner.
     case runner
@@ -69,6 +69,10 @@ enum Proof: Sendable {
     }
 }
 
+extension ProviderClaims {
+    var subject: String { "\(self.isClient ? "client" : self.realm):\(self.name)" }
+}
+
 /// Somebody's rights, as they follow from one book.
 struct Principal: Sendable {
     let access: Access
@@ -85,7 +89,7 @@ struct Principal: Sendable {
         var subject = proof.username ?? ""
         var (roots, userName) = ([EntityID(.user, subject)], proof.username)
         if let claims = proof.claims {
-            subject = (claims.isClient ? "client:" : "oidc:") + claims.name
+            subject = claims.subject
             userName = claims.isClient ? nil : claims.name
             roots = claims.isClient ? [EntityID(.client, claims.name)] : []
             roots += claims.groups.map { EntityID(.group, $0) }

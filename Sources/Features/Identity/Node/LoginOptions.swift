@@ -1,5 +1,5 @@
 import ArgumentParser
-import Authentication
+package import Authentication
 import CommandLineClient
 import Gateway
 import Glibc
@@ -93,7 +93,9 @@ package struct LoginOptions: ParsableArguments {
     /// Nil without `--auth`.
     ///
     /// - Parameter isLocal: whether only users of this machine can reach the server.
-    package func gate(of node: ThalwegNode, isLocal: Bool, _ logger: Logger) throws -> Gatekeeper? {
+    package func gate(of node: ThalwegNode, isLocal: Bool, directory: Directory?, _ logger: Logger) throws
+        -> Gatekeeper?
+    {
         let identities = node.services.required((any IdentityGateway).self)
         guard auth else {
             if identities.lastKnown.isSetUp {
@@ -106,7 +108,12 @@ package struct LoginOptions: ParsableArguments {
         settings.setupToken = isLocal ? nil : SecretHash.randomText(bytes: 32)
         settings.provider = provider(for: oidcAudience).map { IdentityProvider($0, logger: logger) }
         settings.signOn = try signOn(logger)
+        settings.directory = directory.map { DirectoryLogin($0, logger: logger) }
         let gate = Gatekeeper(settings, identities: identities, commands: node.commands, logger: logger)
+        Task {
+            guard let problem = await gate.directoryProblem() else { return }
+            logger.warning("cannot use the directory", metadata: ["error": "\(problem)"])
+        }
         let path = "\(node.folder.path)/\(Self.setupTokenFile)"
         unlink(path)
         guard !identities.lastKnown.isSetUp else { return gate }
@@ -130,11 +137,14 @@ package struct LoginOptions: ParsableArguments {
     }
 
     private func clientSecret() throws -> String? {
-        guard let path = oidcClientSecretFile else { return nil }
+        try oidcClientSecretFile.map { try Self.line(in: $0, "the client's secret") }
+    }
+
+    static func line(in path: String, _ subject: String) throws -> String {
         let bytes = (try? FileContents.read(path, limit: 4_096)) ?? []
         let lines = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline)
         guard lines.count == 1 else {
-            throw ValidationError("Cannot read the client's secret from '\(path)'. Use a readable file of one line.")
+            throw ValidationError("Cannot read \(subject) from '\(path)'. Use a readable file of one line.")
         }
         return String(lines[0])
     }

@@ -60,7 +60,7 @@ enum SubscriptionRequest {
     private static func accountKey(of owner: String, _ call: Call) async throws -> Key? {
         // The group refuses another name from them, so they do not learn which users exist.
         if let access = call.access, !access.isAdministrator { return access.accountKey }
-        guard !owner.hasPrefix("client:"), !owner.hasPrefix("oidc:") else { return nil }
+        guard !owner.hasPrefix("client:"), !EventSubscriptions.isOutsideUser(owner) else { return nil }
         guard let user = try await call.book()[EntityID(.user, owner)] else {
             throw Problem.invalid("There is no user \(Problem.quoted(owner)). Create the owner first")
         }

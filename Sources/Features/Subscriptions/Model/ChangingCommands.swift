@@ -65,7 +65,7 @@ package struct SaveSubscription: SubscriptionCommand {
         if let owner { (row.owner, row.ownerAccountKey) = (owner, ownerAccountKey) }
         row.settings = settings
         row.secret = settings.webhookURL == nil ? nil : keepsSecret ? row.secret ?? secret : secret
-        if settings.webhookURL != nil, row.owner?.hasPrefix("oidc:") == true {
+        if settings.webhookURL != nil, row.owner.map(EventSubscriptions.isOutsideUser) == true {
             throw Rejection(
                 .invalidArgument,
                 "The permissions of '\(row.owner ?? "")' are only known during a login. Have an administrator name a "

@@ -26,4 +26,7 @@ package enum EventSubscriptions {
     package static let limitPerTenant = 1_000
     /// A webhook is paused when it has so many.
     package static let deadLetterLimit: Int64 = 1_000
+
+    /// Whether an owner is a user of the identity provider or the directory, who has no account here.
+    package static func isOutsideUser(_ owner: String) -> Bool { owner.hasPrefix("oidc:") || owner.hasPrefix("ldap:") }
 }

@@ -72,7 +72,7 @@ final class OwnerAccess: Sendable {
     func current() async throws(DeliveryFailure) -> Access? {
         guard let owner = row.owner else { return nil }
         // What an identity provider grants is known only during a request. A webhook does without it.
-        if row.settings.webhookURL == nil, owner.hasPrefix("oidc:") || owner.hasPrefix("client:") {
+        if row.settings.webhookURL == nil, EventSubscriptions.isOutsideUser(owner) || owner.hasPrefix("client:") {
             return row.savedAccess.first
         }
         guard let book = await identities?.inForce(isStrict: true) else {
