@@ -88,6 +88,8 @@ struct PackageFiles {
             try collected.add(Archive(reading: scratch.source()))
         } catch let failure as JobFailure where failure.code == "BAD_CONTENT" {
             throw PluginError("The zip file is damaged: \(failure.text)")
+        } catch let failure as JobFailure where failure.code == "NOT_SUPPORTED" {
+            throw PluginError("Plug-ins cannot be read here. \(failure.text)")
         }
         // Archivers put a folder's content below its name.
         let files = collected.files

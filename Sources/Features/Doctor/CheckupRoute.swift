@@ -1,0 +1,59 @@
+import Authentication
+import ClusterCertificates
+import Gateway
+import HTTPAPI
+import Identifiers
+import IdentityFeature
+import JSON
+import NIOHTTP1
+import StateMachine
+
+/// What a node needs to check itself.
+package struct CheckupSettings: Sendable {
+    let data: String
+    /// Of the port for clients.
+    let certificate: String?
+    let lane = SlowLane("checkup", limit: 4)
+
+    package init(data: String, certificate: String?) { (self.data, self.certificate) = (data, certificate) }
+}
+
+/// The checks that only the server's process can make.
+enum CheckupRoute {
+    static let route = Route(
+        .GET,
+        "/thalweg/v1/checkup",
+        "Have this node check its disk, open files, certificate and directory",
+        needs: .administrator,
+        gives: ["time": .integer, "findings": [["check problem fix": .text]]],
+        note: "`time` is the node's clock, in milliseconds",
+        handler: checkup
+    )
+
+    @Sendable
+    private static func checkup(_ call: Call) async throws -> Response {
+        guard let settings = call.services[CheckupSettings.self] else { throw Problem.unsupported("A checkup") }
+        let local = await settings.lane.run {
+            MachineChecks.disk(settings.data) + MachineChecks.openFiles("The server") + Self.check(settings.certificate)
+        }
+        guard var found = local else { throw Problem.tooMany("Other checkups are running. Retry") }
+        if let problem = await (call.backend.gate as? Gatekeeper)?.directoryProblem() {
+            let fix = "Correct the --ldap options, or start the directory. Until then only local users can log in."
+            found.append(Diagnosis("directory", "The directory cannot be used: \(problem).", fix: fix))
+        }
+        return .json(
+            JSONValue(members: ["time": .int(SystemClock.now.rawValue), "findings": .array(found.map(\.json))])
+        )
+    }
+
+    private static func check(_ certificate: String?) -> [Diagnosis] {
+        guard let certificate else { return [] }
+        let days = (try? CertificateSummary.read(certificate))?.compactMap {
+            $0.daysLeft(now: SystemClock.now.rawValue / 1_000)
+        }.min()
+        guard days ?? 0 <= CertificateSummary.warningDays else { return [] }
+        let state = days.map { $0 < 0 ? "has expired" : "expires in \($0) days" } ?? "cannot be read"
+        let fix = "Renew it, then reload the server (SIGHUP)."
+        return [Diagnosis("certificates", "The certificate '\(certificate)' \(state).", fix: fix)]
+    }
+}

@@ -1,0 +1,119 @@
+import CommandLineClient
+import HTTPAPI
+import Identifiers
+import JSON
+import StateMachine
+
+/// The checks that ask the server. One that cannot be made is a finding too.
+struct ClusterChecks {
+    private static let day: Int64 = 86_400_000
+    /// In milliseconds. The difference to this machine includes the time of a response.
+    private static let clockLimit = (nodes: 500, client: Int64(5_000))
+    /// Alarms that have a check of their own here, or that are about processes rather than the installation.
+    private static let otherAlarms: Set = [
+        "node-down", "node-away", "disk-space", "certificate-expiry", "jobs-unattended", "incidents", "run-failed",
+        "runs-missed", "process", "test",
+    ]
+
+    let connection: ServerConnection
+
+    func all() async -> [Diagnosis] {
+        var found: [Diagnosis]
+        do {
+            found = try await ownNode()
+        } catch {
+            let fix =
+                "Start the server, check --url, and log in as an administrator. --offline checks only this machine."
+            return [Diagnosis("server", "The server cannot be checked: \(Self.text(of: error))", fix: fix)]
+        }
+        let checks = [
+            ("peers", members), ("backups", backups), ("alarms", alarms),
+            ("jobs", JobChecks(connection: connection).all),
+        ]
+        for (name, check) in checks {
+            do {
+                found += try await check()
+            } catch {
+                let problem = "This cannot be checked: \(Self.text(of: error))"
+                found.append(Diagnosis(name, problem, fix: "See 'thalweg status', then run this again."))
+            }
+        }
+        return found
+    }
+
+    private static func text(of error: any Error) -> String { (error as? ClientFailure)?.message ?? "\(error)" }
+
+    private func request(_ path: String) -> APIRequest {
+        APIRequest(method: .get, root: APIRequest.ownRoot, path: path, subject: "the \(path.dropFirst())")
+    }
+
+    private func items(_ path: String) async throws -> [JSONValue] {
+        try await SearchPage(connection.send(request(path))).items
+    }
+
+    private func ownNode() async throws -> [Diagnosis] {
+        let checkup = try await connection.send(request("/checkup"))
+        var found = (checkup.member("findings")?.arrayValue ?? []).map {
+            Diagnosis($0.text("check"), $0.text("problem"), fix: $0.text("fix"))
+        }
+        let offset = abs(SystemClock.now.rawValue - Int64(checkup.member("time")?.integerValue ?? 0))
+        if offset > Self.clockLimit.client { found.append(Self.clock("this machine", by: Int(offset))) }
+        return found
+    }
+
+    private static func clock(_ subject: String, by offset: Int) -> Diagnosis {
+        let fix = "Run a time service on both, and check it with 'chronyc tracking' or 'timedatectl'."
+        return Diagnosis("clock", "The clock of \(subject) differs from the server's by \(offset) ms.", fix: fix)
+    }
+
+    private func members() async throws -> [Diagnosis] {
+        let own = try await connection.send(request("/about")).digits("nodeId")
+        var found: [Diagnosis] = []
+        for member in try await items("/cluster/members") {
+            let node = member.digits("nodeId")
+            let response = try await connection.exchange(request("/nodes/\(node)"))
+            guard response.status == 200 else {
+                let fix = "Start it, or open its port in the firewall. Its log says why it refuses a peer."
+                found.append(Diagnosis("peers", "Node \(node) at \(member.text("address")) is unreachable.", fix: fix))
+                continue
+            }
+            let figures = try response.document()
+            if let offset = member.member("clockOffsetMilliseconds")?.integerValue, abs(offset) > Self.clockLimit.nodes
+            {
+                found.append(Self.clock("node \(node)", by: abs(offset)))
+            }
+            let space = ["diskAvailableBytes", "diskTotalBytes"].compactMap { UInt64(figures.digits($0)) }
+            if node != own, space.count == 2 {
+                found += MachineChecks.freeSpace(space[0], of: space[1], "The disk of node \(node)")
+            }
+            // Times in this form sort as text.
+            let expiry = figures.text("certificatesExpireAt")
+            if !expiry.isEmpty, expiry < DateTime.text(SystemClock.now.rawValue + 30 * Self.day) {
+                let problem = "The certificate of node \(node), or the authority's, is valid only until \(expiry)."
+                found.append(
+                    Diagnosis("certificates", problem, fix: "Run 'thalweg certs renew', then reload the node.")
+                )
+            }
+        }
+        return found
+    }
+
+    private func backups() async throws -> [Diagnosis] {
+        guard try await connection.exchange(request("/backups")).status != 409 else {
+            let fix = "Start the server with --backup-dir and a folder on another disk."
+            return [Diagnosis("backups", "This node takes no backups.", fix: fix)]
+        }
+        let status = try await connection.send(request("/backups"))
+        let fix = "Check that '\(status.text("directory"))' is mounted and has room, then run 'thalweg backup create'."
+        var problems = [status.text("failure"), status.text("archiveFailure")].filter { !$0.isEmpty }
+            .map { "Backing up has failed: \($0)" }
+        if try SearchPage(status).items.isEmpty { problems.append("There is no backup yet.") }
+        return problems.map { Diagnosis("backups", $0, fix: fix) }
+    }
+
+    private func alarms() async throws -> [Diagnosis] {
+        try await items("/alarms").filter {
+            $0.member("present")?.boolValue == true && !Self.otherAlarms.contains($0.text("kind"))
+        }.map { Diagnosis("alarms", $0.text("summary"), fix: $0.text("nextStep")) }
+    }
+}
