@@ -154,6 +154,7 @@ let targets: [Target] = [
 
     .library("Base/BPMNModel", .hot, uses: ["Encodings"]),
     .clang("Base/CCurl"),
+    .clang("Base/CLDAP"),
     .library("Base/Checksum", .hot, uses: ["CProcessor"]),
     .library("Base/Compression", .hot, uses: ["CZlib", "CZstd"]),
     .library("Base/DMN", uses: ["FEEL", "JSON", "XMLReading"]),
@@ -262,7 +263,7 @@ let targets: [Target] = [
             "Alarms", "BPMNModel", "ClusterState", "Comparison", "Connectors", "Identifiers", "Identity", "Inbox",
             "InstalledFeatures", "JSON", "Node", "Objects", "PlainState", "Plugins", "ProcessEngine", "Randomness",
             "Records", "Runners", "Schedules", "SimulatedDisk", "SQLite", "StateMachine", "StateStore", "Subscriptions",
-            "TestCatalogue", "Tiers",
+            "TestCatalogue", "Tiers", "TraceExport",
         ],
         exclude: ["Golden"]
     ),
@@ -271,7 +272,9 @@ let targets: [Target] = [
 
     .library(
         "Web/Authentication",
-        uses: ["COpenSSL", "Encodings", "Hashing", "JSON", "OutboundHTTP", httpClient, logging, nioCore, nioHTTP1]
+        uses: [
+            "CLDAP", "COpenSSL", "Encodings", "Hashing", "JSON", "OutboundHTTP", httpClient, logging, nioCore, nioHTTP1,
+        ]
     ),
     .clang("Web/CConsoleSite"),
     .library("Web/Console", uses: ["CConsoleSite", "Checksum", "Compression"], exclude: ["Site"]),
@@ -370,8 +373,8 @@ let targets: [Target] = [
     .library(
         "Runner/Runner",
         uses: [
-            "BuiltInJobs", "CommandLineClient", "ConnectorKit", "FEEL", "JobKit", "JobSchema", "JSON", "PluginHost",
-            "PluginManifest", "ProcessKit", "Rows", "TimeZones", argumentParser, nioSSL,
+            "BuiltInJobs", "CommandLineClient", "ConnectorKit", "FEEL", "JobKit", "JobSchema", "JSON", "OutboundHTTP",
+            "PluginHost", "PluginManifest", "ProcessKit", "Rows", "TimeZones", argumentParser, nioSSL,
         ]
     ),
     .library("Runner/Templates", uses: ["FEEL", "JobKit", "JobSchema", "JSON", mustache]),
@@ -556,6 +559,16 @@ let targets: [Target] = [
         named: "DecisionsCommands",
         .cold,
         uses: ["CommandLineClient", "JSON", argumentParser]
+    ),
+    .library(
+        "Features/Doctor",
+        named: "DoctorFeature",
+        .cold,
+        uses: [
+            "Authentication", "BuiltInJobs", "ClusterCertificates", "CommandLineClient", "FeatureKit", "Gateway",
+            "HTTPAPI", "Identifiers", "IdentityFeature", "JobSchema", "JSON", "Node", "PluginHost", "ProcessKit",
+            "StateMachine", argumentParser, nioHTTP1,
+        ]
     ),
     .library(
         "Features/Events",
@@ -900,6 +913,15 @@ let targets: [Target] = [
         ]
     ),
     .library(
+        "Features/Tracing",
+        named: "TracingFeature",
+        uses: [
+            "EventReading", "EventStream", "FeatureKit", "Gateway", "Identifiers", "JSON", "Node", "OutboundHTTP",
+            "Outcomes", "StateMachine", "TraceExport", logging,
+        ]
+    ),
+    .library("Features/Tracing/Model", named: "TraceExport", uses: ["Identifiers", "Records", "StateMachine"]),
+    .library(
         "Features/WebDAV",
         named: "WebDAVFeature",
         uses: [
@@ -936,6 +958,7 @@ let targets: [Target] = [
             "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterState", "Connectors",
             "FEEL", "Identifiers", "Identity", "Inbox", "Objects", "Plugins", "ProcessEngine", "Randomness", "Records",
             "Runners", "Schedules", "SQLite", "StateMachine", "StateStore", "Subscriptions", "TestCatalogue", "Tiers",
+            "TraceExport",
         ],
         exclude: ["Golden", "Models"]
     ),
@@ -958,10 +981,11 @@ let targets: [Target] = [
         "Tools/InstalledFeatures",
         uses: [
             "AlarmsFeature", "AuthoringFeature", "BackupFeature", "BundlesFeature", "ChangesFeature",
-            "ClusterAdminFeature", "ConnectorsFeature", "DataTypesFeature", "DecisionsFeature", "EventsFeature",
-            "FeatureKit", "FleetFeature", "Identifiers", "IdentityFeature", "InboxFeature", "InsightFeature",
-            "LakeFeature", "Node", "ObjectsFeature", "PluginsFeature", "ProcessesFeature", "Records", "RunnersFeature",
-            "Schedules", "SchedulesFeature", "ServicesFeature", "StateMachine", "SubscriptionsFeature", "WebDAVFeature",
+            "ClusterAdminFeature", "ConnectorsFeature", "DataTypesFeature", "DecisionsFeature", "DoctorFeature",
+            "EventsFeature", "FeatureKit", "FleetFeature", "Identifiers", "IdentityFeature", "InboxFeature",
+            "InsightFeature", "LakeFeature", "Node", "ObjectsFeature", "PluginsFeature", "ProcessesFeature", "Records",
+            "RunnersFeature", "Schedules", "SchedulesFeature", "ServicesFeature", "StateMachine",
+            "SubscriptionsFeature", "TracingFeature", "WebDAVFeature",
         ]
     ),
     .library(
@@ -976,10 +1000,11 @@ let targets: [Target] = [
         "Tools/thalweg",
         uses: [
             "AlarmsFeature", "Authentication", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient",
-            "ConnectorsFeature", "Drills", "EventsFeature", "FeatureKit", "FleetFeature", "FTPS", "Gateway",
-            "GRPCGateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures", "LakeFeature", "LegacyImport", "Node",
-            "ObjectsFeature", "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature", "SchedulesFeature",
-            "SubscriptionsFeature", argumentParser, lifecycle, logging, nioCore, nioPosix, unixSignals,
+            "ConnectorsFeature", "DoctorFeature", "Drills", "EventsFeature", "FeatureKit", "FleetFeature", "FTPS",
+            "Gateway", "GRPCGateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures", "LakeFeature", "LegacyImport",
+            "Node", "ObjectsFeature", "OutboundHTTP", "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature",
+            "SchedulesFeature", "StateMachine", "SubscriptionsFeature", "TracingFeature", argumentParser, lifecycle,
+            logging, nioCore, nioPosix, unixSignals,
         ]
     ),
     .program(

@@ -17,7 +17,7 @@ package struct DeliveryFailure: Error, Hashable, CustomStringConvertible {
 package struct AddressRules: Sendable {
     /// Where the operator changes the rules, for messages.
     package enum Source: Sendable {
-        case nodeOptions, alarmSettings
+        case nodeOptions, alarmSettings, traceSettings
     }
 
     private static let addressLimit = 4
@@ -31,14 +31,20 @@ package struct AddressRules: Sendable {
         (self.networks, self.authorityFile, self.source) = (networks, authorityFile, source)
     }
 
-    var authoritySetting: String { source == .nodeOptions ? "--webhook-ca-file" : "'caFile'" }
+    var authoritySetting: String {
+        switch source {
+        case .nodeOptions: "--webhook-ca-file"
+        case .alarmSettings: "'caFile'"
+        case .traceSettings: "OTEL_EXPORTER_OTLP_CERTIFICATE"
+        }
+    }
 
     /// Nil if the address is allowed.
     package func refusal(of address: String) -> DeliveryFailure? {
         guard let networks, !Network.permits(text: address, allowing: networks) else { return nil }
         let advice =
             switch source {
-            case .nodeOptions: "Start every node with --webhook-allow-network \(address)"
+            case .nodeOptions, .traceSettings: "Start every node with --webhook-allow-network \(address)"
             case .alarmSettings: "Add it to 'allowedNetworks'"
             }
         return DeliveryFailure("\(address) is not a public address. \(advice)")

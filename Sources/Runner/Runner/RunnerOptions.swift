@@ -4,6 +4,7 @@ import CommandLineClient
 package import FEEL
 import Glibc
 import JSON
+import OutboundHTTP
 import ProcessKit
 
 /// The options of `thalweg runner`, and what it does with them.
@@ -121,6 +122,7 @@ package struct RunnerOptions: ParsableArguments {
         try await self.common.perform { session in
             let (isJSON, kinds) = (session.isJSON, self.settings.kinds.joined(separator: ", "))
             if !isJSON { Console.note("working on \(kinds) at \(session.connection.address.base); end with Ctrl-C") }
+            if let proxies = ProxySettings.current.summary { Console.note("HTTP jobs use a proxy: \(proxies)") }
             let runner = self.runner(session.connection) { report in
                 if !report.isWait { try Console.line(isJSON ? report.document.compactText : report.line) }
             }

@@ -74,6 +74,11 @@ package final class WebClient: JobResource {
         try attempt.check()
         var request = HTTPClientRequest(url: url.absoluteString)
         (request.method, request.headers) = (HTTPMethod(rawValue: method), headers)
+        if !headers.contains(name: "traceparent"),
+            let trace = attempt.environment.first(where: { $0.name == "TRACEPARENT" })
+        {
+            request.headers.add(name: "traceparent", value: trace.value)
+        }
         request.body = content
         request.tlsConfiguration = try security(for: url, attempt.connection)
         do {

@@ -7,6 +7,7 @@ import ClusterAdminFeature
 import ConnectorsFeature
 import DataTypesFeature
 import DecisionsFeature
+import DoctorFeature
 import EventsFeature
 package import FeatureKit
 import FleetFeature
@@ -22,6 +23,7 @@ import Schedules
 import SchedulesFeature
 import ServicesFeature
 import SubscriptionsFeature
+import TracingFeature
 import WebDAVFeature
 
 /// The one list of features. Within a group, their scheduled work runs in this order. Where a feature needs
@@ -50,4 +52,6 @@ package let installedFeatures: [any Feature] = [
     PluginsFeature(),
     BackupFeature(),
     FleetFeature(),
+    TracingFeature(),
+    DoctorFeature(),
 ]

@@ -3,6 +3,7 @@ import ClusterCertificates
 import Glibc
 import HTTPAPI
 import IdentityFeature
+import OutboundHTTP
 
 /// Who may reach the server, and how.
 struct AccessOptions: ParsableArguments {
@@ -45,6 +46,17 @@ struct AccessOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The limit on requests per second from one address to this node.", valueName: "count"))
     var addressRateLimit: Int64?
 
+    @Option(help: ArgumentHelp("Also serve everything below this path, like /flow, for a proxy.", valueName: "path"))
+    var basePath: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The address or network of a reverse proxy whose X-Forwarded-For names the client; repeatable.",
+            valueName: "network"
+        )
+    )
+    var trustedProxy: [String] = []
+
     @Flag(help: "Listen on an address that others can reach, even without TLS or without --auth.")
     var insecure = false
 
@@ -61,6 +73,17 @@ struct AccessOptions: ParsableArguments {
         }
         if let addressRateLimit, addressRateLimit < 1 {
             throw ValidationError("--address-rate-limit must be at least 1.")
+        }
+        if let wrong = trustedProxy.first(where: { Network($0) == nil }) {
+            throw ValidationError("--trusted-proxy must be an address or a range like 10.0.0.0/24, not '\(wrong)'.")
+        }
+        if let basePath {
+            guard basePath.wholeMatch(of: /(\/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)*\/?/) != nil else {
+                throw ValidationError("--base-path must be a path like /flow, of letters, digits and '-._~'.")
+            }
+            if let taken = ["v2", "dav", "assets", "inbound"].first(where: { (basePath + "/").hasPrefix("/\($0)/") }) {
+                throw ValidationError("The server uses /\(taken) itself. Choose another --base-path.")
+            }
         }
         for name in allowHost where name.isEmpty || name.contains(where: { ":/*, ".contains($0) }) {
             throw ValidationError("Expected a name like thalweg.example.com for --allow-host, but got '\(name)'.")
@@ -79,12 +102,16 @@ struct AccessOptions: ParsableArguments {
     }
 
     /// Whether only users of this machine can reach the server. One with further names is behind a proxy.
-    func isLocal(host: String) -> Bool { Self.isLoopback(host) && allowHost.isEmpty && !insecure }
+    func isLocal(host: String) -> Bool {
+        Self.isLoopback(host) && allowHost.isEmpty && trustedProxy.isEmpty && basePath == nil && !insecure
+    }
 
     private static func isLoopback(_ host: String) -> Bool { ["127.0.0.1", "::1", "localhost"].contains(host) }
 
     func configuration(host: String, port: Int) throws -> HTTPAPIConfiguration {
         var configuration = HTTPAPIConfiguration(host: host, port: port, limits: try limits())
+        configuration.basePath = (basePath ?? "").split(separator: "/").map { "/" + $0 }.joined()
+        configuration.trustedProxies = trustedProxy.compactMap { Network($0) }
         var names = allowHost + [host, Self.machineName]
         if let tlsCert, let tlsKey {
             do {

@@ -2,6 +2,7 @@ import AlarmsFeature
 import ArgumentParser
 import ClusterAdminCommands
 import ConnectorsFeature
+import DoctorFeature
 import EventsFeature
 import FTPS
 import FeatureKit
@@ -24,7 +25,9 @@ import Runner
 import RunnersFeature
 import SchedulesFeature
 import ServiceLifecycle
+import StateMachine
 import SubscriptionsFeature
+import TracingFeature
 
 /// Runs a node until it is told to stop.
 struct ServeCommand: AsyncParsableCommand {
@@ -209,6 +212,8 @@ struct ServeCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "Console") var fleet: FleetOptions
 
+    @OptionGroup(title: "Directory") var ldap: DirectoryOptions
+
     @OptionGroup(title: "FTPS") var ftps: FTPSOptions
 
     @OptionGroup(title: "gRPC") var grpc: GRPCOptions
@@ -216,6 +221,8 @@ struct ServeCommand: AsyncParsableCommand {
     @OptionGroup(title: "Lake") var lake: LakeOptions
 
     @OptionGroup(title: "Plug-ins") var plugins: PluginOptions
+
+    @OptionGroup(title: "Proxy") var proxy: ProxyOptions
 
     @OptionGroup(title: "Schedules") var drops: DropFolderOptions
 
@@ -249,7 +256,7 @@ struct ServeCommand: AsyncParsableCommand {
         logger.logLevel = level
         var configuration = nodeConfiguration(retention, ahead, budget, logger)
         configuration.backups = try backups.settings(data: data)
-        configuration.options = featureOptions
+        configuration.options = featureOptions(logger)
         configuration.historyBytes = try historyBytes()
         configuration.hasTenants = login.multiTenancy
         configuration.groupThreads = groupThreads
@@ -264,6 +271,7 @@ struct ServeCommand: AsyncParsableCommand {
         try LegacyFolder.importIfNeeded(data, schema: Installation.installed.schema, retention: retention) { [logger] in
             logger.notice("\($0)")
         }
+        try proxy.apply(data: data, logger: logger)
         let stop = StopRequest(logger: logger)
         try ClusterOpening.complete(folder: data)
         if requireCluster, try ClusterSettings.load(folder: data) == nil {
@@ -289,7 +297,7 @@ struct ServeCommand: AsyncParsableCommand {
     }
 
     /// Each feature finds its own by type.
-    private var featureOptions: Services {
+    private func featureOptions(_ logger: Logger) -> Services {
         var options = Services()
         func add<Options: Sendable>(_ group: Options) { options[Options.self] = group }
         add(alarms)
@@ -301,6 +309,10 @@ struct ServeCommand: AsyncParsableCommand {
         add(lake)
         add(drops)
         add(webhooks)
+        if let tracing = TraceSettings(ProcessInfo.processInfo.environment, logger: logger) {
+            add(tracing)
+            add(TraceSeed(tracing.serviceName))
+        }
         return options
     }
 
@@ -356,8 +368,10 @@ struct ServeCommand: AsyncParsableCommand {
     private func serve(_ configuration: NodeConfiguration, until stop: StopRequest, logger: Logger) async throws {
         let (data, host) = (data, host)
         var api = try apiConfiguration(logger)
+        api.continuesTraces = configuration.options[TraceSeed.self] != nil
         let ftps = try ftps.settings(beside: api)
         try grpc.checkPort(beside: api)
+        let directory = try ldap.directory(hasLogin: login.auth)
         let node: ThalwegNode
         do {
             node = try await ThalwegNode.start(configuration: configuration, logger: logger)
@@ -366,9 +380,10 @@ struct ServeCommand: AsyncParsableCommand {
         }
         api.services.add(node.services)
         SubscriptionsFeature.startDeliveries(with: api.services)
+        TracingFeature.startExport(with: api.services)
         let gate: Gatekeeper?
         do {
-            gate = try login.gate(of: node, isLocal: access.isLocal(host: host), logger)
+            gate = try login.gate(of: node, isLocal: access.isLocal(host: host), directory: directory, logger)
         } catch {
             await node.stop()
             throw ServeFailure("thalweg cannot start: \(error)")
@@ -431,6 +446,7 @@ struct ServeCommand: AsyncParsableCommand {
             logger: logger
         )
         api.services[PluginServices.self] = try plugins.services()
+        api.services[CheckupSettings.self] = CheckupSettings(data: data, certificate: access.tlsCert)
         console.configure(&api)
         api.inheritedSocket = RestartInPlace.takeSocket()
         return api

@@ -13,6 +13,7 @@ import Subscriptions
 @testable import Inbox
 @testable import ProcessEngine
 @testable import StateStore
+@testable import TraceExport
 
 /// What is deployed, and what only a few instances of it have.
 private func fillForModels(_ state: SQLiteState) throws {
@@ -60,6 +61,7 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(DeadLetterRecord.blank)
     try state.insert(SubscriptionsVersionRecord.blank)
     try state.insert(PluginRecord.blank)
+    try state.insert(TraceCursor.blank)
     try state.insert(PluginReportRecord.blank)
     try state.insert(LeaseSecretRecord.blank)
     try state.insert(AddressCheckStart.blank)

@@ -6,6 +6,7 @@ import StateMachine
 @testable import Plugins
 @testable import ProcessEngine
 @testable import Subscriptions
+@testable import TraceExport
 
 extension CodingSamples {
     static let changeEvents: [(name: String, event: any EventKind)] = [
@@ -29,6 +30,7 @@ extension CodingSamples {
         ("eventPublished", EventPublished(id: "1", type: "t", subject: text, data: [0x31])),
         ("eventSubscriptionSaved", EventSubscriptionSaved(EventSubscriptionRecord(key: key, owner: text, cursor: "c"))),
         ("eventSubscriptionAdvanced", EventSubscriptionAdvanced(key: key, cursor: "c", failure: text)),
+        ("traceCursorSaved", TraceCursorSaved(TraceCursor(cursor: "c"))),
         ("eventSubscriptionRemoved", EventSubscriptionRemoved(key)),
         ("deadLetterSaved", DeadLetterSaved(DeadLetterRecord(key: key, subscriptionKey: other, failure: text))),
         ("deadLetterRemoved", DeadLetterRemoved(key)),

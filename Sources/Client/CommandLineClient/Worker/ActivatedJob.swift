@@ -84,7 +84,7 @@ package struct ActivatedJob: Equatable, Sendable {
 
     /// What the command finds in its environment; no value holds a NUL byte, which an environment cannot carry.
     package var environment: [(name: String, value: String)] {
-        let facts = [
+        var facts = [
             ("THALWEG_JOB_KEY", self.key),
             ("THALWEG_JOB_TYPE", self.type),
             ("THALWEG_RETRIES", String(self.retries)),
@@ -93,6 +93,8 @@ package struct ActivatedJob: Equatable, Sendable {
             ("THALWEG_ELEMENT_ID", self.elementID),
             ("THALWEG_JOB_HEADERS", self.customHeaders.compactText),
         ]
+        // OpenTelemetry's name for it.
+        if let trace = self.customHeaders.member("traceparent")?.stringValue { facts.append(("TRACEPARENT", trace)) }
         return facts.map { name, value in
             (name: name, value: String(value.unicodeScalars.filter { $0 != "\0" }.map { Character($0) }))
         }

@@ -38,9 +38,11 @@ package struct TraceParent: Hashable, Sendable {
     package var text: String { "00-\(traceID)-\(spanID ?? Self.noSpan)-\(isSampled ? "01" : "00")" }
 
     /// The span of an instance or element instance. It follows from the key, so nothing has to store it.
-    package func span(of key: Key) -> TraceParent {
+    package func span(of key: Key) -> TraceParent { span(named: key.description) }
+
+    package func span(named name: String) -> TraceParent {
         var span = self
-        span.spanID = Self.digits("\(key) \(traceID)")
+        span.spanID = Self.digits("\(name) \(traceID)")
         return span
     }
 

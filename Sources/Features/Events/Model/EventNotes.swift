@@ -13,6 +13,8 @@ package struct EventNotes {
         static let detail: UInt8 = 8
         static let key: UInt8 = 16
         static let ending: UInt8 = 32
+        /// Follows an owner whose instance is traced, which needs feature level 3.
+        static let trace: UInt8 = 64
     }
 
     /// Who caused the command's events, where its request does not say so.
@@ -74,7 +76,8 @@ package struct EventNotes {
             key: row.key,
             definitionKey: row.definitionKey,
             version: version,
-            businessID: row.businessID
+            businessID: row.businessID,
+            traceParent: row.traceParent
         )
         isOwnerWritten = false
     }
@@ -93,9 +96,12 @@ package struct EventNotes {
         if !detail.isEmpty { flags |= Flag.detail }
         if key != nil { flags |= Flag.key }
         if ending != nil { flags |= Flag.ending }
+        let trace = isOwnerWritten ? nil : owner.instance?.traceParent
+        if trace != nil { flags |= Flag.trace }
         writer.write(UInt64(place - lastPlace))
         writer.write(flags)
         if !isOwnerWritten { owner.write(to: &writer) }
+        if let trace { writer.write(trace) }
         if variant != 0 { writer.write(variant) }
         if !name.isEmpty { writer.write(name) }
         if !detail.isEmpty { writer.write(detail) }
@@ -114,11 +120,14 @@ package struct EventNotes {
         var (place, note) = (0, EventNote())
         while !reader.isAtEnd {
             let (distance, flags) = (try reader.unsigned(), try reader.byte())
-            guard distance < UInt64(count - place), flags < Flag.ending * 2 else {
+            guard distance < UInt64(count - place), flags < Flag.trace * 2 else {
                 throw DecodingFailure("Expected a note on one of \(count) events at byte \(reader.position)")
             }
             place += Int(distance)
             if flags & Flag.owner != 0 { note.owner = try EventOwner(from: &reader) }
+            if flags & Flag.trace != 0, case let trace = try reader.string() {
+                note.owner.instance?.traceParent = trace
+            }
             note.variant = flags & Flag.variant != 0 ? try reader.byte() : 0
             note.name = flags & Flag.name != 0 ? try reader.string() : ""
             note.detail = flags & Flag.detail != 0 ? try reader.string() : ""

@@ -27,6 +27,8 @@ package struct EventOwner: Hashable, Sendable {
         package var definitionKey: Key
         package var version: Int32
         package var businessID: String?
+        /// See `ProcessInstanceRecord.traceParent`.
+        package var traceParent: String?
     }
 
     package init(tenantID: String? = nil, resourceID: String = "") {
@@ -98,6 +100,10 @@ package struct EventSink {
             data.member("processDefinitionId", owner.resourceID)
             data.member("processDefinitionVersion", instance.version)
             data.member("businessId", text: instance.businessID)
+            if let trace = instance.traceParent.flatMap(TraceParent.init(stored:)), trace.isSampled {
+                data.member("traceId", trace.traceID)
+                data.member("traceParentSpanId", text: trace.spanID)
+            }
         }
         members(&data)
         data.endObject()

@@ -20,7 +20,7 @@ final class CallHandler: ChannelInboundHandler {
     }
 
     /// The metadata that routes read.
-    private static let passedHeaders = ["authorization", "idempotency-key"]
+    private static let passedHeaders = ["authorization", "idempotency-key", "traceparent", "x-forwarded-for"]
     /// Those of a timeout, in nanoseconds.
     private static let units: [Character: Double] = ["H": 3_600e9, "M": 60e9, "S": 1e9, "m": 1e6, "u": 1e3, "n": 1]
 

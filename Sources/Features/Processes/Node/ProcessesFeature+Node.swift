@@ -19,6 +19,7 @@ extension ProcessesFeature {
             limits: limits,
             trappingElementIDs: Set(configuration?.options[EngineOptions.self]?.trapElement ?? [])
         )
+        environment[EngineEnvironment.self]?.traceSeed = configuration?.options[TraceSeed.self]?.text
         environment[EngineEnvironment.self]?.leaseSeed = (0..<32).map { _ in UInt8.random(in: .min ... .max) }
     }
 

@@ -130,6 +130,8 @@ package struct EngineEnvironment: Sendable {
     package var observer: (any EngineObserver)?
     /// Random bytes from which a group derives its `LeaseSecretRecord`, once. Without any, lease tokens are unsigned.
     package var leaseSeed: [UInt8] = []
+    /// Nil unless new instances are traced. See `TraceParent`.
+    package var traceSeed: String?
 
     package init(
         modelReader: any ModelReader,

@@ -144,6 +144,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         flows: Int
     ) throws -> ActiveElement {
         try layOut(process)
+        let record = try record.traced(seed: environment.traceSeed, in: transaction)
         try emit(InstanceCreated(record))
         try slots.takeLocks(of: record)
         let isListenedTo = process.model.elements[0].listeners.contains { $0.event == .start }

@@ -122,7 +122,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
             version: definition.version,
             elementID: job.elementID,
             elementInstanceKey: job.elementInstanceKey,
-            customHeaders: job.headers,
+            customHeaders: record.headers(of: job),
             worker: job.worker,
             retries: job.retries,
             deadline: deadline,
