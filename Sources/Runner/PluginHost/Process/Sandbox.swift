@@ -16,18 +16,15 @@ package enum Sandbox {
     private static let networkPaths = ["/etc/resolv.conf", "/etc/hosts", "/etc/nsswitch.conf"]
 
     private static let isolation =
-        ["--unshare-all", "--die-with-parent", "--cap-drop", "ALL", "--proc", "/proc", "--dev", "/dev"]
-        + readOnly(systemPaths)
+        ["--unshare-all", "--die-with-parent", "--cap-drop", "ALL", "--dev", "/dev"] + readOnly(systemPaths)
 
-    /// It is tried once, because containers and hardened services often forbid the namespaces that it needs.
-    private static let bubblewrap: String? = find("bwrap").flatMap { path in
-        let child = try? ChildProcess(
-            [path] + isolation + ["/bin/true"],
-            input: .nothing,
-            output: .file("/dev/null"),
-            errors: "/dev/null"
-        )
-        return child?.waitForEnd(seconds: 60) == .exited(0) ? path : nil
+    /// It is tried once, because containers and hardened services often forbid the namespaces that it needs. Where
+    /// parts of /proc are covered, as under systemd, the kernel mounts no new one, and plug-ins run without.
+    private static let bubblewrap: [String]? = find("bwrap").flatMap { path in
+        [[path] + isolation + ["--proc", "/proc"], [path] + isolation].first { command in
+            let child = try? ChildProcess(command + ["/bin/true"], errors: "/dev/null")
+            return child?.waitForEnd(seconds: 60) == .exited(0)
+        }
     }
 
     /// The first call blocks.
@@ -63,12 +60,12 @@ package enum Sandbox {
         }
         var (words, visibleHome) = ([path] + manifest.command.dropFirst(), home)
         if let bubblewrap {
-            var options = isolation + ["--ro-bind", files, "/plugin", "--bind", home, "/tmp", "--chdir", "/plugin"]
+            var options = ["--ro-bind", files, "/plugin", "--bind", home, "/tmp", "--chdir", "/plugin"]
             if manifest.needs.network { options += ["--share-net"] + readOnly(networkPaths) }
             options += manifest.needs.folders.flatMap { ["--bind", $0, $0] }
             // The root and /dev are in memory, which no limit would count.
             options += ["--remount-ro", "/dev", "--remount-ro", "/", "--"]
-            (words, visibleHome) = ([bubblewrap] + options + words, "/tmp")
+            (words, visibleHome) = (bubblewrap + options + words, "/tmp")
         }
         let environment = [
             "PATH=" + searchPath.joined(separator: ":"), "HOME=\(visibleHome)", "TMPDIR=\(visibleHome)", "LANG=C.UTF-8",
