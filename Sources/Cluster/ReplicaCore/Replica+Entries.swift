@@ -38,17 +38,7 @@ extension Replica {
 
     /// Turns the open batches into orphans. Their effects are still in the state.
     func detachOpenBatches() {
-        for var batch in openBatches {
-            // Parked requests changed nothing, so they can be redirected at once.
-            let parked = Set(batch.outcome.parked.map(\.id))
-            for id in batch.taken where parked.contains(id) {
-                answer(id, .misdirected(reason: "this node no longer leads group \(group)"))
-            }
-            batch.taken.removeAll { parked.contains($0) }
-            batch.events = EventSummary()
-            batch.outgoing = []
-            orphans.append(batch)
-        }
+        for batch in openBatches { actions += orphans.add(batch, group: group) }
         openBatches = []
     }
 
@@ -58,68 +48,28 @@ extension Replica {
         if areQuarantinesDue { try showQuarantines() }
     }
 
-    /// Answers the clients of orphaned batches, whose entries were proposed before leadership was lost. A batch is
-    /// decided once an entry at its index is committed: either its own, or another leader's, in which case it never
-    /// commits. Nor does a later batch of an earlier term.
     func resolveOrphans(by entry: EntryID) {
-        guard !orphans.isEmpty else { return }
-        func isDecided(_ batch: OpenBatch) -> Bool {
-            batch.entry.index <= entry.index || batch.entry.term < entry.term
-        }
-        for batch in orphans where isDecided(batch) {
-            if batch.entry == entry {
-                var waiting = Set(batch.taken)
-                for (id, answer) in batch.outcome.answers {
-                    self.answer(id, answer)
-                    waiting.remove(id)
-                }
-                for (id, answer) in batch.outcome.repeats {
-                    actions.append(.answerAgain(id, answer))
-                    waiting.remove(id)
-                }
-                for case .answer(let id, let answer) in batch.outcome.effects { self.answer(id, .answered(answer)) }
-                let instances = Dictionary(batch.outcome.awaited) { $1 }
-                for id in batch.taken where waiting.contains(id) {
-                    let reason = "leadership was lost before the answer was there"
-                    answer(id, .unknown(reason: reason, instance: instances[id]))
-                }
-            } else {
-                for id in batch.taken {
-                    answer(id, .misdirected(reason: "leadership of group \(group) was lost before the command counted"))
-                }
-            }
-        }
-        orphans.removeAll(where: isDecided)
-    }
-
-    /// Answers the clients of orphaned batches whose outcome will never be known here.
-    func abandonOrphans() {
-        for batch in orphans {
-            for id in batch.taken {
-                answer(id, .unknown(reason: "leadership was lost before the command was committed"))
-            }
-        }
-        orphans = []
+        if !orphans.isEmpty { actions += orphans.resolve(by: entry, group: group) }
     }
 
     /// Applies committed entries: open batches are in the state already, anything else arrives as events.
     func apply(_ entries: [LogEntry]) throws {
         var foreign: [CommittedEntry] = []
-        var checks: [StateCheck] = []
+        var reachedChecks: [StateCheck] = []
         for entry in entries {
             if let batch = openBatches.first, batch.entry == entry.id {
                 openBatches.removeFirst()
                 position = batch.position
                 state.keep()
-                noteUnsaved()
+                saves.noteChange(now: time)
                 try finish(batch)
-                if let check = batch.check { checks.append(check) }
+                if let check = batch.check { reachedChecks.append(check) }
             } else {
                 foreign.append(CommittedEntry(entry: entry, membership: changeMembers(entry)))
             }
         }
         // Only now, because a check may find the state wrong, which ends all open batches.
-        for check in checks where damage == nil { note(check) }
+        for check in reachedChecks where damage == nil { note(check) }
         try showWhatWaited()
         guard !foreign.isEmpty else { return }
         guard damage == nil else { return passOver(foreign) }
@@ -128,7 +78,7 @@ extension Replica {
     }
 
     /// Whether committed entries wait for memory in the state, or their changes wait for disk space.
-    var isStalled: Bool { !waitingEntries.isEmpty || unsaved.isStuck }
+    var isStalled: Bool { !waitingEntries.isEmpty || saves.isStuck }
 
     /// The waiting entries before the first that cannot be applied.
     var appliableEntries: [CommittedEntry] {
@@ -141,8 +91,8 @@ extension Replica {
         let entries = appliableEntries
         guard !entries.isEmpty, time >= retryTime, damage == nil else { return }
         // Save first, since the unsaved rows may be what leaves no space.
-        if unsaved.saveTime != nil { try save() }
-        guard !unsaved.isStuck, damage == nil else { return }
+        if saves.due != nil { try save() }
+        guard !saves.isStuck, damage == nil else { return }
         waitingEntries.removeFirst(entries.count)
         try applyForeign(entries)
         if waitingEntries.isEmpty, damage == nil { try save() }
@@ -161,23 +111,13 @@ extension Replica {
         statistics.rejections += UInt64(batch.outcome.rejections)
         statistics.eventBytes += UInt64(batch.byteCount)
         statistics.count(batch.events)
-        noteDue(batch.events)
-        noteCatchingUp()
+        background.noteDue(batch.events)
+        background.noteCatchingUp(in: state)
         forward(batch.outgoing)
         try release(batch.outcome)
-        try pay(batch.outcome.charges, allowances: batch.outcome.allowances)
+        try background.pay(for: batch.outcome, now: groupTime, in: state, queue: &queue)
         if !batch.events.notices.isEmpty { try take(batch.events.notices) }
         releaseReads()
-    }
-
-    /// Moves the next due time earlier if needed. It is never moved later: a stale time just finds nothing.
-    private func noteDue(_ events: EventSummary) {
-        guard let due = events.due(isAnyWorkResting: budget.isAnyResting) else { return }
-        switch nextDue {
-        case .unknown: break
-        case .never: nextDue = .at(due)
-        case .at(let known): nextDue = .at(min(known, due))
-        }
     }
 
     func countFault() { statistics.faults += 1 }
@@ -185,7 +125,7 @@ extension Replica {
     /// Applies entries. If a comparison wants the state, saves it right after a check entry, so that it shows exactly
     /// the entries up to that one.
     func applyForeign(_ entries: [CommittedEntry]) throws {
-        guard isShowWanted, waitingEntries.isEmpty, let place = entries.firstIndex(where: \.isCheck) else {
+        guard checks.isShowWanted, waitingEntries.isEmpty, let place = entries.firstIndex(where: \.isCheck) else {
             return try applyAll(entries)
         }
         let rest = Array(entries[(place + 1)...])
@@ -212,7 +152,7 @@ extension Replica {
     private func show(at index: LogIndex) throws {
         try save()
         guard state.position.appliedIndex == index, damage == nil else { return }
-        isShowWanted = false
+        checks.isShowWanted = false
         showState(index)
     }
 
@@ -226,10 +166,10 @@ extension Replica {
                 if entries[count].entry.index > position.appliedIndex { try applyForeign(entries[count], &news) }
                 count += 1
                 // Save while catching up, to bound memory.
-                if state.needsSaving, !unsaved.isStuck {
+                if state.needsSaving, !saves.isStuck {
                     // A single server gets here only at start, and waits. Others stop taking entries (`applyQueued`).
                     if isAlone { try endSave() }
-                    if damage == nil, !unsaved.isStuck, !unsaved.isUnderWay { try beginSave() }
+                    if damage == nil, !saves.isStuck, !saves.isUnderWay { try beginSave() }
                 }
                 if damage != nil { break }
             }
@@ -239,8 +179,8 @@ extension Replica {
             failure = error
         }
         isMachineStale = true
-        nextDue = .unknown
-        if count > 0 { noteUnsaved() }
+        background.rescan()
+        if count > 0 { saves.noteChange(now: time) }
         if let failure { try wait(Array(entries[count...]), for: failure) }
         coverDamage(entries)
         // With a damaged state the remaining entries are skipped, but still count as applied.

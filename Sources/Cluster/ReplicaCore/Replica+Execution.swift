@@ -22,7 +22,7 @@ extension Replica {
         var hasBegun = false
         do {
             try refreshMachine()
-            if isUpkeepDue { try upkeep() }
+            if upkeep.takeIfDue() { try doUpkeep() }
             try queuePoisons()
             guard !queue.isEmpty || isSomethingDue(now: now) else { return false }
             hasBegun = true
@@ -43,10 +43,19 @@ extension Replica {
         }
     }
 
+    private func isSomethingDue(now: GroupTime) -> Bool { background.isDue(now: now) && !queue.isHeld }
+
+    private func queueDue(now: GroupTime) throws {
+        guard isSomethingDue(now: now) else { return }
+        // Continuations leave the remaining memory to clients, who would otherwise wait for the save too.
+        if saves.isUnderWay, state.needsSavingSoon { saves.holdContinuations() }
+        try background.queueDue(now: now, in: state, to: &queue, holdsContinuations: saves.holdsContinuations)
+    }
+
     /// Whether commands may be executed now: only by a leader that has applied its whole log.
     var mayExecute: Bool {
         guard raft.role == .leader, !isExecutionHeld, time >= retryTime, damage == nil, block == nil,
-            !unsaved.isStuck, !isSaveBehind, applyQueue.isEmpty, reached.appliedTerm == raft.term
+            !saves.isStuck, !isSaveBehind, applyQueue.isEmpty, reached.appliedTerm == raft.term
         else { return false }
         let last = reached.appliedIndex
         return withRaft { !$0.hasReady && last == $0.lastIndex && $0.proposalRejection == nil } && mayOpenBatch
@@ -200,14 +209,15 @@ extension Replica {
 
     private func execute(_ command: InternalCommand, into batch: inout BatchInProgress) throws {
         do {
-            _ = try process(.scheduled(try resting(command, now: batch.position.time)), into: &batch)
+            let next = try background.throttled(command, now: batch.position.time, in: state)
+            _ = try process(.scheduled(next), into: &batch)
         } catch let rejection as Rejection {
             batch.work += Int64(machine.lastWork)
             if let last = command.content.refused(because: rejection.reason) {
                 return queue.appendUrgent(.scheduled(last))
             }
             // Its instance may not run now. It is retried when that changes.
-            suspend(command)
+            background.suspend(command)
             if command.content.mayBeRejected { return }
             note(
                 ExecutionFault(
@@ -309,19 +319,8 @@ extension Replica {
         }
     }
 
-    func noteTick() {
-        for peer in withRaft({ $0.status.peers }) {
-            silentTicks[peer.id] = peer.isRecentlyActive ? 0 : (silentTicks[peer.id] ?? 0) + 1
-        }
-        ticksSinceUpkeep += 1
-        guard ticksSinceUpkeep >= 20 else { return }
-        ticksSinceUpkeep = 0
-        isUpkeepDue = true
-    }
-
     /// A leader's periodic housekeeping, between batches.
-    private func upkeep() throws {
-        isUpkeepDue = false
+    private func doUpkeep() throws {
         try sendToGroups()
         for command in gateways.closeAll() { queue.appendUrgent(.scheduled(command)) }
         for lane in [RequestLane.client, .results] { try forgetRequests(lane, after: limits.rememberedMilliseconds) }

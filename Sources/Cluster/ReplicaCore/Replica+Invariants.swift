@@ -25,11 +25,10 @@ extension Replica {
         expect(saved.time <= position.time, "group time went back")
         expect(saved.keyCounter <= position.keyCounter, "keys are given twice")
         expect(applied <= raft.commitIndex, "\(applied) is applied and not committed")
-        let isSeenTo = unsaved.saveTime != nil || unsaved.isUnderWay
-        expect(saved == position || isSeenTo || damage != nil, "nobody saves what was applied")
-        expect(!unsaved.isStuck || isSeenTo, "nobody tries again to save")
+        expect(saved == position || saves.isPending || damage != nil, "nobody saves what was applied")
+        expect(!saves.isStuck || saves.isPending, "nobody tries again to save")
         if damage != nil {
-            expect(waitingReads.isEmpty, "somebody waits to read a damaged state")
+            expect(reads.count == 0, "somebody waits to read a damaged state")
             expect(block == nil, "a damaged state waits for an entry to be voided")
         }
         expect(damage == nil && block == nil || lookahead != nil, "nobody reads on in the log")
@@ -50,9 +49,7 @@ extension Replica {
             expect(!areQuarantinesDue || damage != nil, "something waits for batches, and none is open")
         }
         expect(openBatches.count <= limits.openBatches, "\(openBatches.count) batches are open")
-        for (earlier, later) in zip(orphans, orphans.dropFirst()) {
-            expect(earlier.entry.index <= later.entry.index, "batches of lost leaderships are out of order")
-        }
+        expect(orphans.areInOrder, "batches of lost leaderships are out of order")
     }
 
     private func checkWaiting(_ expect: (Bool, @autoclosure () -> String) -> Void) {
@@ -61,8 +58,9 @@ extension Replica {
         }
         expect(queue.clientCount <= limits.queuedCommands, "\(queue.clientCount) commands wait")
         expect(parked.count <= limits.parkedRequests, "\(parked.count) requests wait empty-handed")
-        expect(waitingReads.count <= limits.waitingReads, "\(waitingReads.count) reads wait")
-        expect(waitingChanges.count <= limits.waitingChanges, "\(waitingChanges.count) changes of members wait")
+        expect(reads.count <= limits.waitingReads, "\(reads.count) reads wait")
+        let changes = memberChanges.waitingCount
+        expect(changes <= limits.waitingChanges, "\(changes) changes of members wait")
         expect(wasLeader || parked.count == 0, "requests wait empty-handed at a replica that does not lead")
         expect(wasLeader || queue.clientCount == 0, "commands wait at a replica that does not lead")
     }

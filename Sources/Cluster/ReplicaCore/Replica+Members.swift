@@ -22,19 +22,18 @@ extension Replica {
             answer(id, .misdirected(reason: "this node does not lead group \(group)"))
             return
         }
-        guard waitingChanges.count < limits.waitingChanges else {
-            answer(id, .refused(reason: "\(waitingChanges.count) changes of members are waiting already"))
+        guard memberChanges.waitingCount < limits.waitingChanges else {
+            answer(id, .refused(reason: "\(memberChanges.waitingCount) changes of members are waiting already"))
             return
         }
-        waitingChanges.append((id, change))
+        memberChanges.append(change, id: id)
     }
 
     /// Proposes the next change that waits.
     ///
     /// - Returns: whether something was proposed.
     func proposeChange() -> Bool {
-        while openChange == nil, !waitingChanges.isEmpty {
-            let (id, change) = waitingChanges.removeFirst()
+        while let (id, change) = memberChanges.next() {
             let naming = firstAddress(in: change)
             if naming == nil, isDone(change) {
                 answer(id, .done)
@@ -46,7 +45,7 @@ extension Replica {
             }
             do {
                 let entry = try raft.proposeConfigurationChange(naming ?? change.configurationChange)
-                openChange = (id, entry, false)
+                memberChanges.noteProposal(of: id, as: entry)
                 return true
             } catch {
                 answer(id, .impossible(reason: "the members cannot be changed like this: \(error)"))
@@ -82,7 +81,7 @@ extension Replica {
     /// enough.
     private func isAlive(_ node: NodeID) -> Bool {
         if node == raft.id { return true }
-        if let ticks = silentTicks[node] { return ticks < raft.configuration.electionTicks }
+        if let ticks = silence.ticks(of: node) { return ticks < raft.configuration.electionTicks }
         return raft.status.peers.contains { $0.id == node && $0.isRecentlyActive }
     }
 
@@ -155,35 +154,8 @@ extension Replica {
     /// Notifies the host of new members, and answers the operator, once the entry is applied.
     func noteChange(_ committed: CommittedEntry) {
         if let membership = committed.membership { actions.append(.membersChanged(membership)) }
-        guard var change = openChange else { return }
-        let entry = committed.entry
-        if change.entry == entry.id {
-            guard committed.membership != nil else {
-                openChange = nil
-                answer(change.id, .impossible(reason: "the members cannot be changed like this any more"))
-                return
-            }
-            change.isApplied = true
-            openChange = change
-        } else if entry.index >= change.entry.index, !change.isApplied {
-            openChange = nil
-            answer(change.id, .misdirected(reason: "leadership of group \(group) was lost before the change counted"))
-            return
-        }
-        // A joint change is done when its second half is.
-        if change.isApplied, !raft.members.isJoint {
-            openChange = nil
-            answer(change.id, .done)
-        }
-    }
-
-    func dropChanges() {
-        for (id, _) in waitingChanges { answer(id, .misdirected(reason: "this node no longer leads group \(group)")) }
-        waitingChanges = []
-        if let change = openChange {
-            openChange = nil
-            answer(change.id, .unknown(reason: "leadership was lost while the members were being changed"))
-        }
+        guard memberChanges.isOpen else { return }
+        actions += memberChanges.noteApplied(committed, isJoint: raft.members.isJoint, group: group)
     }
 
     // MARK: Leadership
@@ -223,9 +195,7 @@ extension Replica {
         raft.forgetLeader()
         // Let healthier members campaign first.
         guard damage == nil, !isHeldUpBySave else { return }
-        campaignDelay = electionTurn(without: node, random: random)
-        campaignTime = time + campaignDelay
-        campaignsLeft = 4
+        campaign.schedule(after: electionTurn(without: node, random: random), now: time)
     }
 
     /// The delay before campaigning, in milliseconds. All survivors notice at the same moment, so they are staggered:
@@ -237,21 +207,18 @@ extension Replica {
     }
 
     func campaignIfDue() {
-        guard let due = campaignTime else { return }
+        guard campaign.time != nil else { return }
         if raft.leader != nil || raft.role == .leader {
-            campaignTime = nil
-        } else if time >= due {
+            campaign.cancel()
+        } else if campaign.takeAttempt(now: time) {
             raft.campaign()
-            campaignsLeft -= 1
-            // After a split vote, retry long before the time-out. The nodes' delays differ, so it is not split again.
-            campaignTime = campaignsLeft > 0 ? time + 4 * campaignDelay : nil
         }
     }
 
     // MARK: Reads
 
     func read(_ id: ReadRequestID) {
-        guard waitingReads.count < limits.waitingReads, damage == nil || has(.damagedStateServes) else {
+        guard reads.count < limits.waitingReads, damage == nil || has(.damagedStateServes) else {
             actions.append(.readFailed(id))
             return
         }
@@ -262,30 +229,21 @@ extension Replica {
         }
     }
 
-    func note(reads: [ReadState], failed: [ReadRequestID]) {
+    func note(reads ready: [ReadState], failed: [ReadRequestID]) {
         for id in failed { actions.append(.readFailed(id)) }
-        guard !reads.isEmpty else { return }
+        guard !ready.isEmpty else { return }
         if damage != nil {
-            actions += reads.map { has(.damagedStateServes) ? .readReady($0.request) : .readFailed($0.request) }
+            actions += ready.map { has(.damagedStateServes) ? .readReady($0.request) : .readFailed($0.request) }
             return
         }
-        waitingReads += reads
+        reads.add(ready)
         releaseReads()
     }
 
-    /// Whether a read waits for nothing but a save.
-    var hasReadToRelease: Bool {
-        waitingReads.contains { ReadSource(of: $0.request) == .saved && $0.index <= position.appliedIndex }
-    }
+    var hasReadToRelease: Bool { reads.waitsOnlyForSave(applied: position.appliedIndex) }
 
-    /// Releases the reads whose index has been reached, by the database or by the rows in memory.
     func releaseReads() {
-        guard !waitingReads.isEmpty else { return }
-        let (applied, saved) = (position.appliedIndex, state.position.appliedIndex)
-        func isReady(_ read: ReadState) -> Bool {
-            read.index <= (ReadSource(of: read.request) == .saved ? saved : applied)
-        }
-        for read in waitingReads where isReady(read) { actions.append(.readReady(read.request)) }
-        waitingReads.removeAll(where: isReady)
+        guard reads.count > 0 else { return }
+        actions += reads.release(applied: position.appliedIndex, saved: state.position.appliedIndex)
     }
 }

@@ -27,13 +27,13 @@ extension Replica {
     /// Whether something waits until no batch is open.
     private var isPauseDue: Bool {
         isSplit || areQuarantinesDue || isSaveWanted || isCheckDue && !mayCheckBetweenBatches
-            || openChange == nil && !waitingChanges.isEmpty || poisons.contains { !$0.isQueued }
+            || memberChanges.hasNext || poisons.hasUnqueued
     }
 
     /// A state to be compared is saved right after the check entry, so no batch may be open there. And the driver
     /// publishes group 0's state only while no batch is open, which its checks guarantee under load.
     private var mayCheckBetweenBatches: Bool {
-        !isShowWanted && !isCheckWanted && group != GroupMachine.clusterGroup
+        !checks.isShowWanted && !checks.isRequested && group != GroupMachine.clusterGroup
     }
 
     /// Compares the states without stalling the pipeline: the check entry is open like a batch without events. The

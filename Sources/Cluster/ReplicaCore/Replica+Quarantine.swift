@@ -5,38 +5,29 @@ import StateMachine
 extension Replica {
     /// Queues the quarantine of items that crashed a process, ahead of everything else.
     func queuePoisons() throws {
-        guard poisons.contains(where: { !$0.isQueued }) else { return }
-        var settled: [ExecutionMark] = []
-        for position in poisons.indices where !poisons[position].isQueued {
-            let poison = poisons[position]
+        guard poisons.hasUnqueued else { return }
+        let settled = try poisons.queueAll { mark, reason in
             // No command means that the item is gone or already quarantined.
-            guard let command = try machine.quarantine(poison.mark, reason: poison.reason, in: state) else {
-                settled.append(poison.mark)
-                continue
-            }
-            poisons[position].isQueued = true
+            guard let command = try machine.quarantine(mark, reason: reason, in: state) else { return false }
             queue.putBack(.scheduled(command))
+            return true
         }
         for mark in settled { settle(mark) }
     }
 
     private func settle(_ mark: ExecutionMark) {
         guard mark.kind != .none else { return }
-        poisons.removeAll { $0.mark == mark }
+        poisons.remove(mark)
         actions.append(.settled(mark))
     }
 
     /// Quarantines a command that cannot be executed. Its instance shows an incident.
     func quarantine(_ command: InternalCommand, _ fault: ExecutionFault) throws {
         note(fault)
-        suspend(command)
+        background.suspend(command)
         if let last = try machine.quarantine(command.content.mark, reason: fault.description, in: state) {
             queue.appendUrgent(.scheduled(last))
         }
-    }
-
-    func suspend(_ command: InternalCommand) {
-        if let suspended = command.content.suspended { self.suspended.insert(suspended) }
     }
 
     /// Handles committed changes to quarantines and to the feature level: retries suspended commands and clears crash
@@ -51,8 +42,7 @@ extension Replica {
                 if raft.role == .leader { actions.append(.report(.quarantined(record))) }
             case .lifted(let subject):
                 isChanged = true
-                suspended.removeAll()
-                if let payer = machine.payer(ofSubject: subject) { budget.forget(payer) }
+                background.noteLifted(subject)
             case .featureLevel(let level): featureLevel = max(featureLevel, level)
             }
         }

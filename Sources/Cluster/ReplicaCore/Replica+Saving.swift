@@ -3,69 +3,28 @@ import Outcomes
 import RaftCore
 package import StateMachine
 
-/// Tracks the state's changes that are only in memory.
-struct Unsaved {
-    /// When to save them; nil if there are none.
-    var saveTime: WallTime?
-    /// The time of the oldest unsaved change.
-    var since = WallTime.min
-    /// When the last save began.
-    var lastSave = WallTime.min
-    /// Whether the last attempt found no space.
-    var isStuck = false
-    /// How many archived instances leave with the save in progress; nil if there is none.
-    var leaving: Int?
-    /// Whether continuations wait for that save.
-    var holdsChains = false
-    /// Since when the group has been blocked by that save, because the second layer of changes is full too.
-    var behindSince: WallTime?
-    /// The factor for the interval between saves.
-    var stretch: Int64 = 1
-
-    var isUnderWay: Bool { leaving != nil }
-}
-
 /// Decides when the state is saved. The log is the source of truth: it is durable first, and supplies what the state
 /// lacks after a crash. So changes stay in memory for many batches (`docs/internals/storage.md`). Short-lived rows are
 /// never written, and no command waits for a save; only readers of the database do (`releaseReads`). Another thread
 /// writes the save, and execution stops only if as many changes accumulate again before it ends.
 extension Replica {
-    /// Schedules a save, unless one is scheduled.
-    func noteUnsaved() {
-        guard unsaved.saveTime == nil else { return }
-        unsaved.since = time
-        unsaved.saveTime = time + limits.saveMilliseconds * unsaved.stretch
-    }
-
-    /// Stretches the interval between saves (`WritePace`). A scheduled save is never postponed.
-    package func stretchSaves(by factor: Int64) {
-        if factor < unsaved.stretch, let due = unsaved.saveTime {
-            unsaved.saveTime = min(due, unsaved.since + limits.saveMilliseconds * factor)
-        }
-        unsaved.stretch = factor
-    }
-
-    /// Brings the next save forward, so that stale reads lag by about a second at most.
-    func hurryForReaders() {
-        guard let due = unsaved.saveTime else { return }
-        unsaved.saveTime = min(due, unsaved.since + limits.shownMilliseconds)
-    }
+    /// Stretches the interval between saves (`WritePace`).
+    package func stretchSaves(by factor: Int64) { saves.setStretch(factor) }
 
     /// Removes archived instances from the state: at once if they were never saved, and otherwise with a save. Many of
     /// them bring the next save forward.
     func noteArchived(_ keys: [Key]) throws {
         let saved = try forgetEnded(keys)
         guard !saved.isEmpty else { return }
-        archived += saved
-        archivedInAll += saved.count
-        noteUnsaved()
+        archived.add(saved)
+        saves.noteChange(now: time)
         hurryArchiving()
     }
 
     /// Saves soon, because the history archives no more until these instances are gone.
     private func hurryArchiving() {
-        guard archived.count >= limits.archivedPerSave / 2, let due = unsaved.saveTime else { return }
-        unsaved.saveTime = min(due, time + limits.archivingMilliseconds)
+        guard archived.count >= limits.archivedPerSave / 2 else { return }
+        saves.hurry(to: time + limits.archivingMilliseconds)
     }
 
     /// Whether to save now. Never while a batch is open, since its uncommitted effects are in the state.
@@ -73,24 +32,21 @@ extension Replica {
 
     /// Whether the state is to be saved as soon as no batch is open.
     var isSaveWanted: Bool {
-        guard damage == nil, !unsaved.isUnderWay, time >= retryTime, let due = unsaved.saveTime else { return false }
-        return time >= due || state.needsSaving || hasReadToRelease && time >= nextSaveForReaders
+        guard damage == nil, !saves.isUnderWay, time >= retryTime, let due = saves.due else { return false }
+        return time >= due || state.needsSaving || hasReadToRelease && time >= saves.earliestForReaders
     }
-
-    /// Readers share a save, because instances that end before it need not be saved at all.
-    private var nextSaveForReaders: WallTime { unsaved.lastSave + limits.readMilliseconds }
 
     /// When a save is due by time.
     var nextSave: WallTime? {
-        guard !hasOpenBatch, damage == nil, !unsaved.isUnderWay, let due = unsaved.saveTime else { return nil }
-        return max(hasReadToRelease ? min(due, nextSaveForReaders) : due, retryTime)
+        guard !hasOpenBatch, damage == nil, !saves.isUnderWay, let due = saves.due else { return nil }
+        return max(hasReadToRelease ? min(due, saves.earliestForReaders) : due, retryTime)
     }
 
     /// Whether saving cannot keep up with what changes.
-    var isSaveBehind: Bool { unsaved.isUnderWay && state.needsSaving }
+    var isSaveBehind: Bool { saves.isUnderWay && state.needsSaving }
 
     /// Whether a save has blocked the group for so long that commands are refused.
-    var isHeldUpBySave: Bool { unsaved.behindSince.map { time >= $0 + limits.holdUpMilliseconds } ?? false }
+    var isHeldUpBySave: Bool { saves.isHoldingUp(now: time) }
 
     /// The message for callers and operators; nil unless a save is blocking the group.
     package var holdUpReason: String? {
@@ -102,7 +58,7 @@ extension Replica {
     /// Refuses waiting commands once a save has blocked them for too long. Called after each step; ticks continue
     /// during a save.
     func reviewHoldUp() {
-        unsaved.behindSince = isSaveBehind ? unsaved.behindSince ?? time : nil
+        saves.note(isBehind: isSaveBehind, now: time)
         if let reason = holdUpReason {
             for request in queue.removeClients() { answer(request.request.id, .refused(reason: reason)) }
         }
@@ -120,27 +76,23 @@ extension Replica {
     /// - Returns: whether it succeeded.
     private func freeze() throws -> Bool {
         try noteTrouble {
-            let leaving = Array(archived.prefix(limits.archivedPerSave))
+            let leaving = archived.oldest(limits.archivedPerSave)
             if !leaving.isEmpty { try removeArchived(leaving) }
             try state.beginSaving(position)
-            unsaved.saveTime = nil
-            unsaved.lastSave = time
-            unsaved.leaving = leaving.count
+            saves.begin(now: time, leaving: leaving.count)
         }
     }
 
     /// Finishes the save in progress, waiting for it if necessary.
     func endSave() throws {
-        guard let leaving = unsaved.leaving else { return }
-        if exchange(&unsaved.holdsChains, with: false) { nextDue = .unknown }
-        unsaved.leaving = nil
-        unsaved.behindSince = nil
+        guard let (leaving, heldContinuations) = saves.end() else { return }
+        if heldContinuations { background.rescan() }
         let hasSucceeded = try noteTrouble { try state.endSaving() }
         guard hasSucceeded else { return }
-        unsaved.isStuck = false
-        archived.removeFirst(leaving)
-        if !archived.isEmpty {
-            noteUnsaved()
+        saves.noteSuccess()
+        archived.removeOldest(leaving)
+        if archived.count > 0 {
+            saves.noteChange(now: time)
             hurryArchiving()
         }
         releaseReads()
@@ -149,7 +101,7 @@ extension Replica {
     /// Saves the current state synchronously.
     func save() throws {
         try endSave()
-        guard damage == nil, !unsaved.isStuck || time >= retryTime else { return }
+        guard damage == nil, !saves.isStuck || time >= retryTime else { return }
         if try freeze() { try endSave() }
     }
 
@@ -168,10 +120,9 @@ extension Replica {
 
     /// Handles a save that found no disk space. The changes stay in memory and in the log until there is space.
     private func noteStuck(_ failure: any StorageFailure) {
-        noteUnsaved()
-        stall(failure, isNews: !unsaved.isStuck)
-        unsaved.isStuck = true
-        unsaved.saveTime = retryTime
+        saves.noteChange(now: time)
+        stall(failure, isNews: !saves.isStuck)
+        saves.noteNoSpace(retryAt: retryTime)
         refuseAllForSpace()
     }
 
@@ -184,14 +135,14 @@ extension Replica {
     func undoUncommitted() throws {
         try state.rollback(to: openBatches.count)
         isMachineStale = true
-        nextDue = .unknown
+        background.rescan()
     }
 
     /// Saves before the replica stops. This only shortens the next start.
     package func saveAtTheEnd() throws {
         guard damage == nil else { return }
         try dropOpenBatches()
-        if unsaved.saveTime != nil || unsaved.isUnderWay { try save() }
+        if saves.isPending { try save() }
     }
 
     /// Replaces the state with that of a snapshot. The host closes the old files.
@@ -199,7 +150,7 @@ extension Replica {
     /// - Throws: `UnsupportedFeatureLevel` if this binary does not support its level, and storage errors.
     package func install(_ installed: any TransactionalState) throws {
         detachOpenBatches()
-        abandonOrphans()
+        actions += orphans.abandon()
         waitingEntries = []
         // The snapshot holds what these would have changed.
         for work in applyQueue { raft.applied(work.acknowledgement) }
@@ -217,13 +168,13 @@ extension Replica {
     func adopt(_ installed: any TransactionalState) throws {
         featureLevel = try machine.featureLevel(of: installed)
         state = installed
-        checkedDigest = nil
-        archived = []
+        checks.forgetDigest()
+        archived.removeAll()
         areQuarantinesDue = false
-        unsaved = Unsaved()
+        saves = SaveSchedule(limits)
         position = state.position
         isMachineStale = true
-        nextDue = .unknown
+        background.rescan()
         endDamage()
         actions.append(.quarantinesChanged(try installed.quarantines(limit: limits.shownQuarantines)))
     }

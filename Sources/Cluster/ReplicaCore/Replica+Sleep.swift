@@ -43,8 +43,8 @@ extension Replica {
 
     /// Whether a leader has nothing to do until an input comes or something is due.
     private var isIdle: Bool {
-        guard maySleep, isReady, !isExecutionHeld, time >= retryTime, queue.isEmpty, !hasOpenBatch, openChange == nil,
-            waitingChanges.isEmpty, !sleep.hasOutgoing, !isCheckWanted
+        guard maySleep, isReady, !isExecutionHeld, time >= retryTime, queue.isEmpty, !hasOpenBatch,
+            memberChanges.isIdle, !sleep.hasOutgoing, !checks.isRequested
         else { return false }
         if let wanted = wantedLevel, min(wanted, supportedLevel) > featureLevel { return false }
         return areStatesCompared && withRaft { $0.canSleep }
@@ -52,7 +52,7 @@ extension Replica {
 
     private var areStatesCompared: Bool {
         limits.checkMilliseconds == 0 || raft.members.allMembers.count == 1
-            || position.appliedIndex <= checkedIndex && !vote.isOpen
+            || position.appliedIndex <= checks.lastIndex && !vote.isOpen
     }
 
     /// Called before an input is processed. Other inputs wake the replica through their effects (`reviewSleep`).
@@ -100,7 +100,7 @@ extension Replica {
         guard let end = sleep.end, time >= end else { return }
         sleep.end = nil
         guard raft.role == .leader else { return raft.wake() }
-        isUpkeepDue = true
+        upkeep.request()
         raft.renewSleep()
     }
 
@@ -119,7 +119,7 @@ extension Replica {
 
     func noteSilence(of node: NodeID, ticks: Int) {
         // No ticks count the silence during sleep, and the node must not be chosen as successor.
-        if isAsleep { silentTicks[node] = raft.configuration.electionTicks }
+        if isAsleep { silence.note(ticks: raft.configuration.electionTicks, of: node) }
         raft.reportSilent(node, ticks: ticks)
     }
 }

@@ -85,18 +85,17 @@ extension Replica {
     // MARK: Comparing
 
     /// Whether the states are to be compared before the next batch.
-    var isCheckDue: Bool { time >= nextCheck || isCheckWanted }
+    var isCheckDue: Bool { checks.isDue(now: time) }
 
     /// Periodically proposes a check entry, if anything was applied since the last one or that one is unsettled.
     ///
     /// - Returns: the entry, if one was proposed.
     func proposeCheck() -> EntryID? {
         guard isCheckDue, damage == nil else { return nil }
-        let isWanted = isCheckWanted
-        isCheckWanted = false
-        if nextCheck < .max { nextCheck = time + limits.checkMilliseconds }
+        let isWanted = checks.takeRequest()
+        checks.beginPeriod(now: time)
         guard raft.members.allMembers.count > 1 else { return nil }
-        guard isWanted || reachedIndex > checkedIndex || vote.isOpen || isSplit else { return nil }
+        guard isWanted || reachedIndex > checks.lastIndex || vote.isOpen || isSplit else { return nil }
         return try? raft.propose(MarkerEntry.check(digestVersion: StateDigest.currentVersion).encoded())
     }
 
@@ -125,14 +124,14 @@ extension Replica {
 
     /// Whether this replica has skipped an entry as void, saved or not.
     private func isVoided(_ index: LogIndex) -> Bool {
-        position.voidedIndex >= index || voidedEntries.contains(index)
+        position.voidedIndex >= index || voids.hasSkipped(index)
     }
 
     func note(_ check: StateCheck) {
         if let chosen = check.chosen { return noteChoice(chosen, check) }
         if let index = check.voided {
             vote.voided(index)
-            voidedEntries.removeAll { $0 <= index }
+            voids.noteMarker(for: index)
             if check.didVoid { return }
             let others = check.members.allVoters.filter { $0 != raft.id }
             return noteDamage(
@@ -141,7 +140,7 @@ extension Replica {
                 floor: check.index
             )
         }
-        (checkedIndex, checkedDigest) = (check.index, check.digest)
+        checks.note(check)
         actions.append(.tell(StateReport(index: check.index, finding: .digest(check.digest))))
         follow(vote.reached(check.index, members: check.members, digest: check.digest))
     }
@@ -150,7 +149,7 @@ extension Replica {
     func take(_ report: StateReport, from node: NodeID) {
         let latest = latestMembership.configuration
         guard raft.members.allMembers.contains(node) || latest.allMembers.contains(node) else { return }
-        if case .supports(let level) = report.finding { return levels.note(level, of: node, tick: levelTick) }
+        if case .supports(let level) = report.finding { return levels.note(level, of: node) }
         let applied = position.appliedIndex
         follow(vote.received(report, from: node, members: raft.members, latest: latest, applied: applied))
         believe(report, from: node)
@@ -213,10 +212,7 @@ extension Replica {
 
     /// Repeats the report of a blocking entry, which may have been lost. Called with every tick.
     func repeatReport() {
-        guard let block, !block.isUnknown, damage == nil else { return }
-        ticksSinceReport += 1
-        guard ticksSinceReport >= 4 else { return }
-        ticksSinceReport = 0
+        guard let block, !block.isUnknown, damage == nil, voids.tickWhileBlocked() else { return }
         actions.append(.tell(StateReport(index: block.index, finding: .inapplicable)))
         follow(vote.blocked(at: block.index, members: raft.members, latest: latestMembership.configuration))
     }
@@ -224,25 +220,25 @@ extension Replica {
     /// A blocked leader executes nothing, so it would propose no checks. This proposes them anyway: if only the leader
     /// is blocked, the others outvote it and elect another. Called with every tick.
     func askWhileStuck() {
-        guard raft.role == .leader, let block, !block.isUnknown, damage == nil, time >= nextCheck,
+        guard raft.role == .leader, let block, !block.isUnknown, damage == nil, checks.isPeriodOver(now: time),
             raft.members.allMembers.count > 1
         else { return }
-        nextCheck = time + limits.checkMilliseconds
+        checks.beginPeriod(now: time)
         _ = try? raft.propose(MarkerEntry.check(digestVersion: StateDigest.currentVersion).encoded())
     }
 
     /// Proposes that all members skip an entry that a majority cannot apply.
     private func proposeVoid(_ index: LogIndex) {
         guard raft.role == .leader, let block, block.index == index else { return }
-        if let proposed = proposedVoid, proposed.term == raft.term, proposed.void == index { return }
+        if voids.hasProposed(index, in: raft.term) { return }
         guard (try? raft.propose(MarkerEntry.void(index).encoded())) != nil else { return }
-        proposedVoid = (raft.term, index)
+        voids.noteProposed(index, in: raft.term)
     }
 
     func leaveOut(_ index: LogIndex) {
         block = nil
         lookahead = nil
-        voidedEntries.append(index)
+        voids.noteSkipped(index)
         for position in waitingEntries.indices where waitingEntries[position].entry.index == index {
             waitingEntries[position].isVoid = true
         }
@@ -262,8 +258,7 @@ extension Replica {
         block = nil
         if lookahead == nil { lookahead = Lookahead(membership: membership, scanned: position.appliedIndex) }
         actions.append(.report(.stateDamaged(reason)))
-        for read in waitingReads { actions.append(.readFailed(read.request)) }
-        waitingReads = []
+        actions += reads.failAll()
         settleRightToLead()
         detachOpenBatches()
         // These are committed but will not be applied here. Resolve their orphans now, or later entries would decide
@@ -271,7 +266,7 @@ extension Replica {
         for work in applyQueue { for entry in work.entries { resolveOrphans(by: entry.id) } }
         // The replacement includes the unsaved changes.
         try? state.rollback()
-        unsaved = Unsaved()
+        saves = SaveSchedule(limits)
         actions.append(.repair(StateRepair(atLeast: needed, sources: sources)))
     }
 
@@ -279,7 +274,7 @@ extension Replica {
         damage = nil
         block = nil
         lookahead = nil
-        voidedEntries = []
+        voids.forgetSkipped()
         vote.replaced(at: has(.repairedStateNotCompared) ? .max : state.position.appliedIndex)
         settleRightToLead()
     }
@@ -324,7 +319,7 @@ extension Replica {
         guard batch.items.count == 1, let item = batch.items.first else {
             isolatedUntil = time + 1_000
             // The scan for due items hit the damage. Postpone it, so that clients are still served.
-            if batch.items.isEmpty { nextDue = .at(GroupTime(by: time + 1_000)) }
+            if batch.items.isEmpty { background.postpone(until: GroupTime(by: time + 1_000)) }
             for item in batch.items.reversed() { queue.putBack(item) }
             return
         }
@@ -334,7 +329,7 @@ extension Replica {
                 request.request.id,
                 .failed(reason: "what this command needs is damaged on disk; restore a backup: \(failure)")
             )
-        case .scheduled(let command): suspend(command)
+        case .scheduled(let command): background.suspend(command)
         }
     }
 

@@ -17,79 +17,68 @@ package final class Replica {
     let limits: ReplicaLimits
     let compressor = Compressor()
     let decompressor = Decompressor()
+    /// The time given with the last inputs.
+    var time: WallTime = 0
+    var actions: [ReplicaAction] = []
+    package internal(set) var statistics = ReplicaStatistics()
+    private var interruptions = StepInterruptions()
+    var sleep = Sleep()
+
+    // MARK: Executing
+
     var queue = CommandQueue()
     var parked = ParkedRequests()
     var hints = HintOrder()
-    /// Batches whose entries are not committed yet, oldest first.
-    var openBatches: [OpenBatch] = []
-    /// Whether to publish the quarantines once no batch is open. Until then they could show uncommitted changes.
-    var areQuarantinesDue = false
-    /// The state's position, saved or not, excluding open batches.
-    package internal(set) var position: StatePosition
-    var unsaved = Unsaved()
-    var notices = CommitNotices()
-    /// Whether the machine's caches must be reloaded from the state.
-    var isMachineStale = false
-    var actions: [ReplicaAction] = []
-    /// Archived instances that wait to be removed from the state.
-    var archived: [Key] = []
-    /// The total number ever added to `archived`.
-    package internal(set) var archivedInAll = 0
-    /// Scheduled commands that cannot be executed now.
-    var suspended: Set<InternalCommand> = []
-    /// The recent background work of each payer.
-    var budget: WorkBudget
-    /// Where the last round-robin scan of continuations ended.
-    var continuationCursor = Key(0)
-    /// The next turn of continuations that are ahead of their workers.
-    var nextTurnAhead: GroupTime = 0
-    /// The first such continuations that the last scan skipped.
-    var heldBack: [Continuation] = []
-    /// When the next timer or continuation is due.
-    var nextDue: NextDue = .unknown
-    /// The time given with the last inputs.
-    var time: WallTime = 0
-    /// Committed entries that wait for space in the state.
-    var waitingEntries: [CommittedEntry] = []
-    /// Committed entries that are to be applied.
-    var applyQueue: [StorageApply] = []
-    /// Whether the last step ended early so that its actions are performed first, and how many consecutive steps did.
-    /// Limited, so that a slow disk cannot keep a follower from applying.
-    private var isInterrupted = false
-    private var interruptions = 0
-    private static var interruptionLimit: Int { 3 }
-    /// Batches proposed here before leadership was lost: whether they are committed is not known yet.
-    var orphans: [OpenBatch] = []
-    /// The members as of the last entry that Raft has delivered.
-    package internal(set) var membership: Membership
-    /// Changes of members that wait to be proposed, and the one that was.
-    var waitingChanges: [(id: RequestID, change: MemberChange)] = []
-    var openChange: (id: RequestID, entry: EntryID, isApplied: Bool)?
-    /// Reads that wait for an applied index.
-    var waitingReads: [ReadState] = []
-    /// When to stand for election because the leader's process is gone.
-    var campaignTime: WallTime?
-    /// This node's staggered delay before campaigning, and its remaining attempts.
-    var campaignDelay: Int64 = 0
-    var campaignsLeft = 0
-    /// Until when expired leases of clients are not ended.
-    var graceEnd: GroupTime = .min
-    /// Inputs that crashed a process, until they are quarantined. Each leader handles each once.
-    var poisons: [Poison] = []
-    /// Whether housekeeping is due before the next batch.
-    var isUpkeepDue = false
+    var background: BackgroundWork
+    var poisons = PoisonedInputs()
+    var upkeep = UpkeepTimer()
     /// Which requests gateways have ended, while this replica leads.
     var gateways = GatewayProgress()
+    /// Batches whose entries are not committed yet, oldest first.
+    var openBatches: [OpenBatch] = []
+    var orphans = OrphanedBatches()
+    /// Whether to publish the quarantines once no batch is open. Until then they could show uncommitted changes.
+    var areQuarantinesDue = false
+    /// Whether the machine's caches must be reloaded from the state.
+    var isMachineStale = false
     /// Nothing is executed before this time.
     var retryTime: WallTime = .min
     /// The reason given to callers while there is no space.
     var refusal = "committed entries wait to be applied"
-    var wasLeader = false
+    /// Until when each command gets its own batch, to find the one that hits damage.
+    var isolatedUntil: WallTime = .min
+
+    // MARK: Applying and saving
+
+    /// The state's position, saved or not, excluding open batches.
+    package internal(set) var position: StatePosition
+    /// Committed entries that are to be applied.
+    var applyQueue: [StorageApply] = []
+    /// Committed entries that wait for space in the state.
+    var waitingEntries: [CommittedEntry] = []
+    var saves: SaveSchedule
     var wasHeldUp = false
-    var ticksSinceUpkeep = 0
-    var sleep = Sleep()
-    /// For how many ticks the leader has not heard from each member. Reset with every new leadership.
-    var silentTicks: [NodeID: Int] = [:]
+    var archived = ArchivedInstances()
+    var reads = WaitingReads()
+
+    // MARK: Members and leadership
+
+    /// The members as of the last entry that Raft has delivered.
+    package internal(set) var membership: Membership
+    var memberChanges = MemberChangeQueue()
+    var silence = PeerSilence()
+    var campaign = EarlyCampaign()
+    var notices = CommitNotices()
+    private(set) var wasLeader = false
+    /// The feature level stored in the state, which all members support.
+    package internal(set) var featureLevel: FeatureLevel
+    var levels = LevelReports()
+    /// The level to raise to: the members' common level in group 0, and group 0's level in other groups.
+    var wantedLevel: FeatureLevel?
+
+    // MARK: Comparing and repairing states
+
+    var checks = CheckSchedule()
     /// Decides whose state is right.
     var vote: StateVote
     /// Why this replica serves nothing until its state is replaced; nil for a healthy one.
@@ -100,50 +89,25 @@ package final class Replica {
     package internal(set) var isSplit = false
     /// The last check at which this state was the majority's.
     package internal(set) var confirmedIndex: LogIndex = .zero
-    /// When the leader proposes the next check, and the last entry that was checked.
-    var nextCheck: WallTime = .max
-    var checkedIndex: LogIndex = .zero
-    /// The digest at `checkedIndex`; nil if the state has been replaced since.
-    var checkedDigest: StateDigest?
-    /// Entries that were skipped, and whose void marker is not applied yet.
-    var voidedEntries: [LogIndex] = []
+    var voids = VoidedEntries()
     /// What the log contains beyond the applied entries, while none can be applied.
     var lookahead: Lookahead?
-    /// The entry that this replica has proposed to void, and its term as leader.
-    var proposedVoid: (term: Term, void: LogIndex)?
-    var ticksSinceReport = 0
     var ticksOfDamagedLeader = 0
-    /// The feature level stored in the state, which all members support.
-    package internal(set) var featureLevel: FeatureLevel
-    /// The levels that members have reported, and the tick count that expires them.
-    var levels = LevelReports()
-    var levelTick = 0
-    /// The level to raise to: the members' common level in group 0, and group 0's level in other groups.
-    var wantedLevel: FeatureLevel?
-    /// Until when each command gets its own batch, to find the one that hits damage.
-    var isolatedUntil: WallTime = .min
+
+    // MARK: Set by the host
+
     /// Whether the host lets this node lead.
-    var hostLetsLead = true
-    /// Set by the host to keep any batch from starting.
+    private(set) var hostLetsLead = true
+    /// Keeps any batch from starting.
     package var isExecutionHeld = false
-    /// Set by the host where the group may be passed over: then a new leader waits for the input `briefed`.
+    /// Set where the group may be passed over: then a new leader waits for the input `briefed`.
     package var needsBriefing = false
-    package internal(set) var statistics = ReplicaStatistics()
-    /// Whether a comparison wants the state at the next check entry, and whether to propose one now.
-    var isShowWanted = false
-    var isCheckWanted = false
     /// Called when the state is saved as it is right after a check entry, if `showState` asked for it; set by the host.
     package var showState: (LogIndex) -> Void = { _ in }
     /// Drops archived instances that were never saved, and returns the others; set by a host with a history.
     package var forgetEnded: ([Key]) throws -> [Key] = { $0 }
     /// Removes archived instances with the next save; set by a host with a history.
     package var removeArchived: ([Key]) throws -> Void = { _ in }
-
-    enum NextDue {
-        case unknown
-        case never
-        case at(GroupTime)
-    }
 
     /// A batch that was executed and waits for its entry to be committed.
     struct OpenBatch {
@@ -161,13 +125,6 @@ package final class Replica {
         var outgoing: [(command: InternalCommand, to: GroupID)] = []
         /// The digest, if this is a check entry between batches. It then has no events.
         var check: StateCheck?
-    }
-
-    /// An input that crashed a process.
-    struct Poison {
-        var mark: ExecutionMark
-        var reason: String
-        var isQueued = false
     }
 
     /// What is released when a batch is committed.
@@ -212,13 +169,8 @@ package final class Replica {
         self.machine = machine
         self.marker = marker
         self.limits = limits
-        budget = WorkBudget(
-            WorkBudget.Limits(
-                burst: limits.instanceBurst,
-                perSecond: limits.instanceWorkPerSecond,
-                total: limits.instanceWorkInAll
-            )
-        )
+        background = BackgroundWork(machine: machine, limits: limits)
+        saves = SaveSchedule(limits)
         position = state.position
         vote = StateVote(own: raft.id, plantedDefects: limits.plantedDefects)
         membership = try Membership(decoding: state.membership)
@@ -239,11 +191,13 @@ package final class Replica {
     package var leader: NodeID? { raft.leader }
     package var appliedIndex: LogIndex { position.appliedIndex }
     /// The last entry that reads can see. Lags behind the applied index while the disk accepts no writes.
-    package var readableIndex: LogIndex { unsaved.isStuck ? state.position.appliedIndex : position.appliedIndex }
+    package var readableIndex: LogIndex { saves.isStuck ? state.position.appliedIndex : position.appliedIndex }
     package var fault: String? { withRaft { $0.fault }.map { "\($0)" } }
     package var queuedCommands: Int { queue.clientCount }
     package var parkedRequests: Int { parked.count }
     package var archivedPending: Int { archived.count }
+    /// How many archived instances have ever waited to be removed.
+    package var archivedInAll: Int { archived.total }
     /// The members of the group.
     package var configuration: ClusterConfiguration { raft.members }
     /// Whether a batch waits for its entry to be committed.
@@ -251,7 +205,7 @@ package final class Replica {
     /// Whether the state has effects of entries that are not saved.
     package var hasUnsaved: Bool { hasOpenBatch || state.position != position }
     /// Whether `step` should be called again once the actions of the last one are performed.
-    package var hasWorkLeft: Bool { isInterrupted }
+    package var hasWorkLeft: Bool { interruptions.isInterrupted }
     /// Whether this replica is the whole group.
     package var isAlone: Bool {
         withRaft { $0.members.voters.count == 1 && $0.members.voters.first == $0.id && !$0.members.isJoint }
@@ -265,8 +219,8 @@ package final class Replica {
     /// times, so only digests of the same entry can be compared.
     package var knownDigest: (index: LogIndex, digest: StateDigest) {
         let saved = state.position.appliedIndex
-        guard let checkedDigest, checkedIndex > saved else { return (saved, state.savedDigest) }
-        return (checkedIndex, checkedDigest)
+        guard let digest = checks.lastDigest, checks.lastIndex > saved else { return (saved, state.savedDigest) }
+        return (checks.lastIndex, digest)
     }
     /// The quarantined items, up to `shownQuarantines`.
     package var quarantines: [QuarantineRecord] {
@@ -303,10 +257,10 @@ package final class Replica {
     /// When `step` should be called again without an input; nil when only an input can change anything.
     package var wakeTime: WallTime? {
         // A replica with a wrong state has no background work.
-        guard damage == nil else { return [campaignTime, notices.departure].compactMap { $0 }.min() }
+        guard damage == nil else { return [campaign.time, notices.departure].compactMap { $0 }.min() }
         if !appliableEntries.isEmpty { return max(retryTime, time) }
         let own = raft.role == .leader ? nextExecution : nil
-        return [campaignTime, nextSave, notices.departure, own].compactMap { $0 }.min()
+        return [campaign.time, nextSave, notices.departure, own].compactMap { $0 }.min()
     }
 
     /// When a leader next has background work.
@@ -315,7 +269,7 @@ package final class Replica {
         let waiting = [parked.nextDeadline, nextBatchTime].compactMap { $0 }.min()
         // Only an input can make execution possible again.
         guard mayExecute, !isSplit, !queue.isHeld else { return waiting }
-        switch nextDue {
+        switch background.nextDue {
         case .unknown: return queue.isEmpty ? time : nil
         case .never: return waiting
         case .at(let due):
@@ -330,7 +284,10 @@ package final class Replica {
         case .tick where isAsleep: tickAsleep()
         case .tick:
             raft.tick()
-            if raft.role == .leader { noteTick() }
+            if raft.role == .leader {
+                silence.tick(withRaft { $0.status.peers })
+                upkeep.tick()
+            }
             repeatReport()
             askWhileStuck()
             insistOnSteppingDown()
@@ -351,10 +308,8 @@ package final class Replica {
             }
         case .received(let message): raft.step(message)
         case .persisted(let work): send(raft.persisted(work))
-        case .archived(let keys):
-            try noteArchived(keys)
-        case .poisoned(let mark, let reason):
-            if !poisons.contains(where: { $0.mark == mark }) { poisons.append(Poison(mark: mark, reason: reason)) }
+        case .archived(let keys): try noteArchived(keys)
+        case .poisoned(let mark, let reason): poisons.add(mark, reason: reason)
         case .changeMembers(let id, let change): accept(change, id)
         case .transferLeadership(let node): transferLeadership(to: node)
         case .read(let id): read(id)
@@ -373,12 +328,12 @@ package final class Replica {
             // A single server has no peer to fetch a replacement from.
             if !isAlone { noteDamage(reason, sources: [], floor: position.appliedIndex) }
         case .chooseState(let id, let node): chooseState(of: node, id)
-        case .showState: isShowWanted = true
-        case .checkStates: if raft.role == .leader { isCheckWanted = true }
+        case .showState: checks.isShowWanted = true
+        case .checkStates: if raft.role == .leader { checks.request() }
         case .clusterLevel(let level): wantedLevel = level
         case .briefed(let term, let isUpToDate):
             if raft.role == .leader, term == raft.term { queue.isHeld = !isUpToDate }
-        case .savedWasRead: hurryForReaders()
+        case .savedWasRead: saves.hurryForReaders()
         case .saved: try endSave()
         }
     }
@@ -416,31 +371,27 @@ package final class Replica {
 
     /// Works until only an input can change anything.
     private func proceed() throws {
-        isInterrupted = false
-        let mayInterrupt = interruptions < Self.interruptionLimit
+        let mayInterrupt = interruptions.beginStep()
         var appliedBytes = 0
         repeat {
             campaignIfDue()
-            sendNoticesIfDue()
+            if let departure = notices.departure, time >= departure { actions.append(.send(notices.takeAll())) }
             while hasReady { try handle(raft.ready()) }
             try lookAhead()
             try retryStalled()
             try noteRole()
             expireParked()
             // Return first if there are messages, log writes or responses: others are waiting for them.
-            if mayInterrupt, hasUrgentActions, !applyQueue.isEmpty || isSaveDue || mayExecute { return interrupt() }
+            if mayInterrupt, hasUrgentActions, !applyQueue.isEmpty || isSaveDue || mayExecute {
+                return interruptions.interrupt()
+            }
             appliedBytes += try applyQueued()
             // A replica that catches up must still answer heartbeats, and yield its thread to other groups.
-            if appliedBytes >= limits.appliedBytesPerStep, hasReady { return interrupt() }
-            if mayInterrupt, hasUrgentActions, isSaveDue || mayExecute { return interrupt() }
+            if appliedBytes >= limits.appliedBytesPerStep, hasReady { return interruptions.interrupt() }
+            if mayInterrupt, hasUrgentActions, isSaveDue || mayExecute { return interruptions.interrupt() }
             if isSaveDue { try beginSave() }
         } while try hasReady || executeBatch()
-        interruptions = 0
-    }
-
-    private func interrupt() {
-        isInterrupted = true
-        interruptions += 1
+        interruptions.finishStep()
     }
 
     /// Whether there are actions that should not wait for further work in this step.
@@ -485,30 +436,38 @@ package final class Replica {
         }
     }
 
+    private func send(_ messages: [RaftMessage]) {
+        var leaving = messages
+        if limits.commitNoticeMilliseconds > 0, raft.role == .leader {
+            let (last, departure) = (withRaft { $0.lastIndex }, time + limits.commitNoticeMilliseconds)
+            leaving = notices.holdBack(from: messages, lastIndex: last, until: departure)
+        } else if notices.departure != nil {
+            actions.append(.send(notices.takeAll()))
+        }
+        if !leaving.isEmpty { actions.append(.send(leaving)) }
+    }
+
     /// A deposed leader rolls back its uncommitted batches. The new leader's log decides whether they count.
     private func noteRole() throws {
         let isLeader = raft.role == .leader
         guard isLeader != wasLeader else { return }
         wasLeader = isLeader
         gateways.forget()
-        isCheckWanted = false
+        checks.takeRequest()
         queue.isHeld = isLeader && needsBriefing
         if isLeader {
-            nextDue = .unknown
-            suspended.removeAll()
-            budget.removeAll()
-            for position in poisons.indices { poisons[position].isQueued = false }
-            isUpkeepDue = true
-            graceEnd = GroupTime(by: time + limits.leaseGraceMilliseconds)
-            silentTicks = [:]
-            nextCheck = limits.checkMilliseconds > 0 ? time + limits.checkMilliseconds : .max
+            background.beginLeadership(now: time)
+            poisons.beginLeadership()
+            upkeep.request()
+            silence = PeerSilence()
+            checks.start(now: time, interval: limits.checkMilliseconds)
             if group != GroupMachine.clusterGroup { queueWantedLevel() }
             actions.append(.becameLeader(raft.term))
             return
         }
         actions.append(.lostLeadership)
         try dropOpenBatches()
-        dropChanges()
+        actions += memberChanges.dropAll(group: group)
         for request in queue.removeAllClients() {
             answer(request.request.id, .misdirected(reason: "this node no longer leads group \(group)"))
         }
