@@ -631,8 +631,7 @@ let targets: [Target] = [
         uses: [
             "Authentication", "CIdentityConsole", "ClusterTransport", "CommandLineClient", "Console", "Encodings",
             "FeatureKit", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "Identity", "IdentityCommands", "JSON",
-            "Node", "Objects", "Outcomes", "RaftCore", "Records", "ReplicaCore", "Runners", "StateMachine",
-            argumentParser, logging, nioHTTP1,
+            "Node", "Outcomes", "RaftCore", "Records", "ReplicaCore", "StateMachine", argumentParser, logging, nioHTTP1,
         ]
     ),
     .library(

@@ -68,6 +68,20 @@ import Testing
         }
     }
 
+    @Test func `feature folders do not import each other, directly or through others`() throws {
+        let targets = try Self.sourceTargets().filter { $0.layer == "Features" }
+        let folderOf = Dictionary(uniqueKeysWithValues: targets.map { ($0.name, $0.folder.split(separator: "/")[2]) })
+        var imports: [Substring: Set<Substring>] = [:]
+        for target in targets {
+            let own = try #require(folderOf[target.name])
+            imports[own, default: []].formUnion(target.uses.compactMap { folderOf[$0] }.filter { $0 != own })
+        }
+        #expect(imports["Services"]?.contains("Processes") == true)
+        // Folders that import no remaining one are in no cycle.
+        while let leaf = imports.first(where: { $0.value.isDisjoint(with: imports.keys) })?.key { imports[leaf] = nil }
+        #expect(imports.isEmpty, "these folders are in a cycle, or import one: \(imports.keys.sorted())")
+    }
+
     @Test func `pure targets import only pure targets`() throws {
         let pure = Set(try Self.sourceTargets().filter(Self.isPure).map(\.name))
         #expect(pure.isSuperset(of: Self.pureCores))

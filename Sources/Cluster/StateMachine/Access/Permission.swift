@@ -42,6 +42,14 @@ package struct Permission: Hashable, Sendable, CustomStringConvertible {
     package static let readResource = Permission("RESOURCE", "READ")
     package static let deleteProcess = Permission("RESOURCE", "DELETE_PROCESS")
     package static let deleteResource = Permission("RESOURCE", "DELETE_RESOURCE")
+    /// All three are granted by the name of a collection; for file shares also by `COLLECTION/FOLDER`.
+    package static let createObject = Permission("DOCUMENT", "CREATE")
+    package static let readObject = Permission("DOCUMENT", "READ")
+    package static let deleteObject = Permission("DOCUMENT", "DELETE")
+    /// Never granted: it stands for any of them on a folder, in the needs of the file shares' routes.
+    package static let useFolder = Permission("DOCUMENT", "USE_FOLDER")
+    /// Granted by the name of a connection.
+    package static let useConnection = Permission("SECRET", "REVEAL")
     package static let createBatch = Permission("BATCH", "CREATE")
     package static let readBatch = Permission("BATCH", "READ")
     package static let updateBatch = Permission("BATCH", "UPDATE")
@@ -49,4 +57,18 @@ package struct Permission: Hashable, Sendable, CustomStringConvertible {
     package static let updateSystem = Permission("SYSTEM", "UPDATE")
     /// Granted by category.
     package static let readAudit = Permission("AUDIT_LOG", "READ")
+}
+
+extension Access {
+    /// The grants, with those on folders as `useFolder`, so that they satisfy the need of no route but the shares'.
+    package var grantsWithFoldersApart: [Permission: [String]] {
+        var all = grants
+        for permission in [Permission.createObject, .readObject, .deleteObject] {
+            let folders = grants[permission, default: []].filter { $0.utf8.contains(UInt8(ascii: "/")) }
+            guard !folders.isEmpty else { continue }
+            all[permission]?.removeAll(where: folders.contains)
+            all[.useFolder, default: []] += folders
+        }
+        return all
+    }
 }

@@ -2,8 +2,6 @@ import Authentication
 import HTTPAPI
 import Identifiers
 import Identity
-import Objects
-import Runners
 import StateMachine
 
 /// How somebody has shown who they are.

@@ -1,15 +1,6 @@
 import Records
 package import StateMachine
 
-extension Permission {
-    /// All three are granted by the name of a collection; for file shares also by `COLLECTION/FOLDER`.
-    package static let createObject = Permission("DOCUMENT", "CREATE")
-    package static let readObject = Permission("DOCUMENT", "READ")
-    package static let deleteObject = Permission("DOCUMENT", "DELETE")
-    /// Never granted: it stands for any of them on a folder, in the needs of the file shares' routes.
-    package static let useFolder = Permission("DOCUMENT", "USE_FOLDER")
-}
-
 /// Collections of the default tenant that only nodes change.
 package enum SystemCollections {
     package static let pluginPackages = "thalweg-plugins"
@@ -29,18 +20,6 @@ package enum SystemCollections {
 }
 
 extension Access {
-    /// The grants, with those on folders as `useFolder`, so that they satisfy the need of no route but the shares'.
-    package var grantsWithFoldersApart: [Permission: [String]] {
-        var all = grants
-        for permission in [Permission.createObject, .readObject, .deleteObject] {
-            let folders = grants[permission, default: []].filter { $0.utf8.contains(UInt8(ascii: "/")) }
-            guard !folders.isEmpty else { continue }
-            all[permission]?.removeAll(where: folders.contains)
-            all[.useFolder, default: []] += folders
-        }
-        return all
-    }
-
     /// For the REST API, where grants on folders do not count.
     package func require(_ permission: Permission, inCollection collection: String, tenantID: String) throws {
         try require(tenant: tenantID)

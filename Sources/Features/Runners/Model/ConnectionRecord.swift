@@ -36,7 +36,6 @@ package struct ConnectionRecord: Hashable, Sendable {
 extension Permission {
     /// Granted by the name of a connection.
     package static let listConnection = Permission("SECRET", "READ")
-    package static let useConnection = Permission("SECRET", "REVEAL")
 }
 
 extension ConnectionRecord: Record {
