@@ -22,7 +22,7 @@ CONSTANTS = {
     "JSON nesting depth": "HTTPAPIConfiguration.jsonDepth",
     "Size of the headers": "HTTPAPIConfiguration.headerBytes",
     "Number of headers in HTTP/1.1": "HTTPAPIConfiguration.headerCount",
-    "Size of a page of search results": "PartedPage.pageBytes",
+    "Size of a page of search results": "ChunkedPage.pageBytes",
     "Time to send a body": "HTTPAPIConfiguration.bodyTimeout",
     "Time for a command": "HTTPAPIConfiguration.commandTimeout",
     "Time for a membership change": "HTTPAPIConfiguration.administrationTimeout",

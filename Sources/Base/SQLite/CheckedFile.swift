@@ -127,7 +127,7 @@ extension CheckedFile.Guard {
             if code == SQLITE_OK, offset == 0 { self.notePageBytes(output) }
             return code
         }
-        if PageSum.isPageSize(count), offset % Int64(count) == 0, self.pageBytes == 0 || count == self.pageBytes {
+        if PageChecksum.isPageSize(count), offset % Int64(count) == 0, self.pageBytes == 0 || count == self.pageBytes {
             let code = self.readBase(output, count, at: offset)
             guard code == SQLITE_OK else { return self.missing(code, count, at: offset) }
             self.pageBytes = count
@@ -152,15 +152,15 @@ extension CheckedFile.Guard {
     private func notePageBytes(_ head: UnsafeMutableRawPointer) {
         let stored = Int(UInt16(bigEndian: head.load(fromByteOffset: 16, as: UInt16.self)))
         let count = stored == 1 ? 65_536 : stored
-        if PageSum.isPageSize(count) { self.pageBytes = count }
+        if PageChecksum.isPageSize(count) { self.pageBytes = count }
     }
 
     private func check(_ page: UnsafeMutableRawPointer, _ count: Int, at offset: Int64) -> Int32 {
         // Byte 20 of the file header is the number of reserved bytes per page.
-        if offset == 0, page.load(fromByteOffset: 20, as: UInt8.self) != PageSum.byteCount { return SQLITE_NOTADB }
+        if offset == 0, page.load(fromByteOffset: 20, as: UInt8.self) != PageChecksum.byteCount { return SQLITE_NOTADB }
         let number = UInt64(offset / Int64(count)) + 1
         guard self.areSumsChecked else { return SQLITE_OK }
-        if PageSum.isSound(page, count: count, number: number) { return SQLITE_OK }
+        if PageChecksum.isSound(page, count: count, number: number) { return SQLITE_OK }
         return self.report(.page(number))
     }
 
@@ -198,13 +198,13 @@ extension CheckedFile.Guard {
 
     private func writeBase(_ input: UnsafeRawPointer, _ count: Int, at offset: Int64) -> Int32 {
         let write = self.base.pointee.pMethods.pointee.xWrite
-        guard !self.isWriteAhead, PageSum.isPageSize(count), offset % Int64(count) == 0 else {
+        guard !self.isWriteAhead, PageChecksum.isPageSize(count), offset % Int64(count) == 0 else {
             return write?(self.base, input, Int32(count), offset) ?? SQLITE_IOERR
         }
         // SQLite's buffer must not be modified.
         let page = self.memory(count)
         page.copyMemory(from: input, byteCount: count)
-        PageSum.store(in: page, count: count, number: UInt64(offset / Int64(count)) + 1)
+        PageChecksum.store(in: page, count: count, number: UInt64(offset / Int64(count)) + 1)
         return write?(self.base, page, Int32(count), offset) ?? SQLITE_IOERR
     }
 }
@@ -232,9 +232,9 @@ extension CheckedFile.Guard {
         let sumsBefore = number == 0 ? 24 : start - frameBytes + 16
         var code = self.readBase(frame, 8, at: sumsBefore)
         guard code == SQLITE_OK else { return code }
-        var sums = WriteAheadSums(
-            first: WriteAheadSums.stored(frame, at: 0),
-            second: WriteAheadSums.stored(frame, at: 4)
+        var sums = WriteAheadChecksums(
+            first: WriteAheadChecksums.stored(frame, at: 0),
+            second: WriteAheadChecksums.stored(frame, at: 4)
         )
         code = self.readBase(frame, Int(frameBytes), at: start)
         guard code == SQLITE_OK else { return code }
@@ -243,7 +243,8 @@ extension CheckedFile.Guard {
             UnsafeRawBufferPointer(start: frame + Int(Self.frameHeaderBytes), count: self.pageBytes),
             isBigEndian: self.isBigEndian
         )
-        guard sums.first == WriteAheadSums.stored(frame, at: 16), sums.second == WriteAheadSums.stored(frame, at: 20)
+        guard sums.first == WriteAheadChecksums.stored(frame, at: 16),
+            sums.second == WriteAheadChecksums.stored(frame, at: 20)
         else { return self.report(.frame(UInt64(number) + 1)) }
         output.copyMemory(from: frame + Int(Self.frameHeaderBytes), byteCount: count)
         return SQLITE_OK
@@ -252,9 +253,9 @@ extension CheckedFile.Guard {
     private func readWriteAheadHeader() {
         let header = self.memory(Int(Self.walHeaderBytes))
         guard self.readBase(header, Int(Self.walHeaderBytes), at: 0) == SQLITE_OK else { return }
-        let magic = WriteAheadSums.stored(header, at: 0)
-        let count = Int(WriteAheadSums.stored(header, at: 8))
-        guard magic & ~1 == 0x377F_0682, PageSum.isPageSize(count) else { return }
+        let magic = WriteAheadChecksums.stored(header, at: 0)
+        let count = Int(WriteAheadChecksums.stored(header, at: 8))
+        guard magic & ~1 == 0x377F_0682, PageChecksum.isPageSize(count) else { return }
         self.isBigEndian = magic & 1 == 1
         self.pageBytes = count
     }

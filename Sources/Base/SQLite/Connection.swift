@@ -48,7 +48,7 @@ final class Connection: @unchecked Sendable {
         self.marks = UnsafeMutablePointer<ColumnMarks>.allocate(capacity: 1)
         self.marks.initialize(to: ColumnMarks())
         // Applies only to a new file.
-        var sumBytes = Int32(PageSum.byteCount)
+        var sumBytes = Int32(PageChecksum.byteCount)
         sqlite3_file_control(handle, "main", SQLITE_FCNTL_RESERVE_BYTES, &sumBytes)
     }
 

@@ -56,7 +56,7 @@ package struct PageInspection {
     /// A page of zeros was allocated by SQLite but never written.
     static func isSound(_ page: UnsafeRawBufferPointer, _ number: UInt64) -> Bool {
         guard let start = page.baseAddress else { return false }
-        return PageSum.isSound(start, count: page.count, number: number) || page.allSatisfy { $0 == 0 }
+        return PageChecksum.isSound(start, count: page.count, number: number) || page.allSatisfy { $0 == 0 }
     }
 
     private static func isSoundLater(
@@ -80,6 +80,6 @@ package struct PageInspection {
         try head.withUnsafeMutableBytes { try file.read(into: $0, at: 0) }
         let stored = Int(head[16]) << 8 | Int(head[17])
         let count = stored == 1 ? 65_536 : stored
-        return PageSum.isPageSize(count) && size >= count ? count : nil
+        return PageChecksum.isPageSize(count) && size >= count ? count : nil
     }
 }

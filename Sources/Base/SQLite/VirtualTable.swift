@@ -4,12 +4,12 @@ package protocol VirtualTable: AnyObject {
     var columnList: String { get }
 
     /// Chooses how a statement reads the table. Called while it is compiled.
-    func plan(_ question: TableQuestion) -> TableAnswer
+    func plan(_ question: TableConstraints) -> TableAnswer
     func makeCursor() -> any TableCursor
 }
 
 /// The constraints and ordering that a statement applies to a virtual table.
-package struct TableQuestion {
+package struct TableConstraints {
     package enum Comparison: Sendable {
         case equal, less, lessOrEqual, greater, greaterOrEqual
         /// Any comparison that cannot be used.

@@ -147,7 +147,7 @@ private func disconnectTable(_ handle: TableHandle?) -> Int32 {
     return SQLITE_OK
 }
 
-private func comparison(_ code: UInt8) -> TableQuestion.Comparison {
+private func comparison(_ code: UInt8) -> TableConstraints.Comparison {
     switch Int32(code) {
     case SQLITE_INDEX_CONSTRAINT_EQ: .equal
     case SQLITE_INDEX_CONSTRAINT_LT: .less
@@ -160,10 +160,10 @@ private func comparison(_ code: UInt8) -> TableQuestion.Comparison {
 
 private func planReading(_ handle: TableHandle?, _ info: UnsafeMutablePointer<sqlite3_index_info>?) -> Int32 {
     guard let info else { return SQLITE_MISUSE }
-    let conditions = (0..<Int(info.pointee.nConstraint)).map { place -> TableQuestion.Condition? in
+    let conditions = (0..<Int(info.pointee.nConstraint)).map { place -> TableConstraints.Condition? in
         let constraint = info.pointee.aConstraint[place]
         guard constraint.usable != 0 else { return nil }
-        return TableQuestion.Condition(
+        return TableConstraints.Condition(
             column: Int(constraint.iColumn),
             comparison: comparison(constraint.op),
             isOneOfMany: sqlite3_vtab_in(info, Int32(place), -1) != 0
@@ -173,7 +173,7 @@ private func planReading(_ handle: TableHandle?, _ info: UnsafeMutablePointer<sq
         let part = info.pointee.aOrderBy[place]
         return (column: Int(part.iColumn), isDescending: part.desc != 0)
     }
-    let answer = table(handle).table.plan(TableQuestion(conditions: conditions, order: order))
+    let answer = table(handle).table.plan(TableConstraints(conditions: conditions, order: order))
     for (place, condition) in answer.wanted.enumerated() {
         info.pointee.aConstraintUsage[condition].argvIndex = Int32(place + 1)
     }

@@ -4,7 +4,7 @@ struct WriteAheadChain {
     let pageBytes: Int
     private let salts: [UInt8]
     private let isBigEndian: Bool
-    private var sums = WriteAheadSums()
+    private var sums = WriteAheadChecksums()
 
     var frameBytes: Int { self.pageBytes + WriteAheadInspection.frameHeaderBytes }
 

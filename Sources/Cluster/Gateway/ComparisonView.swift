@@ -2,7 +2,7 @@ package import Comparison
 package import Identifiers
 
 /// An operator's request to compare states.
-package struct ComparisonWish: Hashable, Sendable {
+package struct ComparisonRequest: Hashable, Sendable {
     package var id: UInt64
     /// The nodes to compare; empty for all voters of each group.
     package var nodes: [UInt64]

@@ -17,9 +17,11 @@ final class DiskSpaceMonitor: Sendable {
         self.logger = logger
     }
 
-    func look() {
+    func inspect() {
         guard let (available, total) = folder.space() else { return }
-        let (verdict, isPaused) = limit.withLock { ($0.look(available: available, total: total), $0.pausesReplication) }
+        let (verdict, isPaused) = limit.withLock {
+            ($0.update(available: available, total: total), $0.pausesReplication)
+        }
         for runner in runners { runner.vitals.isReplicationPaused.store(isPaused, ordering: .relaxed) }
         guard let verdict else { return }
         right.set(.space, isRaised: verdict.isNearlyFull)

@@ -108,7 +108,7 @@ final class FileScan: Sendable {
             }
         }
         guard sources()[group]?.generation == source.generation else { return }
-        tell(found, about: .state(group: group))
+        notify(found, about: .state(group: group))
         guard let history = source.history else { return }
         found = history.damages.map(\.reason)
         let damaged = Set(history.damages.map(\.partition))
@@ -116,13 +116,13 @@ final class FileScan: Sendable {
             found += try findings(in: history.path(of: partition.start), vfs: nil)
         }
         guard sources()[group]?.generation == source.generation else { return }
-        tell(found, about: .history(group: group))
+        notify(found, about: .history(group: group))
     }
 
     /// A damaged log is repaired in place (`docs/internals/snapshots.md`).
     private func scanLog() throws {
         let findings = try log.inspect(pause: pause)
-        tell(findings, about: .log)
+        notify(findings, about: .log)
         guard !findings.isEmpty else { return }
         for _ in 0..<FileScan.repairSeconds {
             let isSound = try log.repair { try wait(seconds: 0.005) }
@@ -131,7 +131,7 @@ final class FileScan: Sendable {
         }
     }
 
-    private func tell(_ findings: [String], about subject: DamageMonitor.Subject) {
+    private func notify(_ findings: [String], about subject: DamageMonitor.Subject) {
         if findings.isEmpty { return damages.foundSound(subject) }
         for finding in findings { damages.note(subject, finding) }
     }

@@ -18,7 +18,7 @@ struct GroupConnections: Sendable {
     /// Clears a crash mark.
     var settled: @Sendable (_ group: GroupID, ExecutionMark) -> Void
     /// Sends a report on this node's state to the group's other members.
-    var tell: @Sendable (_ group: GroupID, _ members: [NodeID], StateReport) -> Void
+    var notify: @Sendable (_ group: GroupID, _ members: [NodeID], StateReport) -> Void
     /// Fetches another state for a group.
     var repair: @Sendable (GroupRunner, StateRepair) -> Void
     /// The cluster's feature level, as this node's replica of group 0 has it.

@@ -38,7 +38,7 @@ final class GroupFiles: Sendable {
     func installed(_ source: SnapshotExchange.Source, group: GroupID) {
         damages.replaced(group: group)
         state.withLock { $0.readers[group] }?(source)
-        tellDamages(of: group)
+        reportDamage(of: group)
     }
 
     /// Registers a group's readers for changes of its files.
@@ -59,7 +59,7 @@ final class GroupFiles: Sendable {
     }
 
     /// Reports the damage that was found when the history was opened.
-    func tellDamages(of group: GroupID) {
+    func reportDamage(of group: GroupID) {
         for damage in self[group]?.history?.damages ?? [] { damages.note(damage, group: group) }
     }
 }

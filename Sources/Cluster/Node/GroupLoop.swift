@@ -79,7 +79,7 @@ final class GroupLoop: @unchecked Sendable {
     private var leavingStep: Int64?
     private var hasFailed = false
     private let tickPhase: Int64
-    private var pace: WritePace
+    private var pace: WriteSchedule
     /// The total number of ended instances queued for the history.
     private var given = 0
     /// The saved index at which the state last released its caches.
@@ -107,13 +107,13 @@ final class GroupLoop: @unchecked Sendable {
         self.logger = logger
         self.tickPhase = tickPhase
         observers = connections.observers(runner.group)
-        pace = WritePace(now: clock.now)
+        pace = WriteSchedule(now: clock.now)
         host = GroupHost(replica: replica, timing: HostTiming(), time: clock.now)
         files.serve(replica, runner)
     }
 
     func begin() throws {
-        seeToBriefing()
+        updateLeaderCatchUp()
         // This terminates: nothing is appended to the log meanwhile.
         try host.begin { repeat { try takeTurnAlone() } while host.hasWorkLeft }
         let quarantines = try replica.quarantines
@@ -173,7 +173,7 @@ final class GroupLoop: @unchecked Sendable {
         let arrived = mailbox.takeArrived(beginsTurn: !isInTurn)
         var inputs = wanted(arrived)
         guard !isInTurn else { return inputs }
-        leavingStep = try addNews(to: &inputs)
+        leavingStep = try addPendingInputs(to: &inputs)
         isInTurn = true
         return inputs
     }
@@ -206,7 +206,7 @@ final class GroupLoop: @unchecked Sendable {
         pace.note(ended: given - givenBefore, groups: connections.placement.visibleCount, now: clock.now)
         replica.stretchSaves(by: pace.saveStretch)
         publish()
-        tellHistory()
+        wakeHistory()
         if replica.isAsleep { releaseMemory() }
         guard !mailbox.hasNews else { return .goesOn }
         return .rests(until: hasEnded ? min(host.wakeTime, nextGiving) : host.wakeTime)
@@ -220,7 +220,7 @@ final class GroupLoop: @unchecked Sendable {
     }
 
     /// Wakes the history only when there may be work for it.
-    private func tellHistory() {
+    private func wakeHistory() {
         let mark = HistoryMark(
             applied: replica.appliedIndex,
             saved: files.state.position.appliedIndex,
@@ -266,7 +266,7 @@ final class GroupLoop: @unchecked Sendable {
     /// Adds the inputs that other threads have left outside the mailbox.
     ///
     /// - Returns: the history step whose instances are to leave the state.
-    private func addNews(to inputs: inout [HostInput]) throws -> Int64? {
+    private func addPendingInputs(to inputs: inout [HostInput]) throws -> Int64? {
         if archivedGeneration != files.generation {
             archivedGeneration = files.generation
             (leavingSteps, archivedStep) = ([], 0)
@@ -287,7 +287,7 @@ final class GroupLoop: @unchecked Sendable {
         }
         let step = archived.keys.isEmpty ? nil : archived.step
         guard clock.now >= host.nextTick else { return step }
-        seeToBriefing()
+        updateLeaderCatchUp()
         host.timing.sleep = connections.placement.letsGroupsSleep ? SleepTiming() : nil
         if !host.isSnapshotWaiting { connections.installer?.turned(group: runner.group) }
         let level = runner.group == GroupMachine.clusterGroup ? nil : connections.clusterLevel()
@@ -296,7 +296,7 @@ final class GroupLoop: @unchecked Sendable {
     }
 
     /// Only one of several groups in a cluster can be passed over, and a cluster may get more groups at any time.
-    private func seeToBriefing() {
+    private func updateLeaderCatchUp() {
         guard !replica.needsBriefing, runner.group != .cluster, connections.briefing != nil else { return }
         replica.needsBriefing = connections.placement.isInUse
     }
@@ -343,7 +343,7 @@ final class GroupLoop: @unchecked Sendable {
             results.append(.surveyed(try files.survey(history: needed.history, held: needed.held)))
         case .commitDurably: files.state.requestDurableCommit()
         case .cutLog(let index): try files.cutLog(through: index, members: replica.configuration)
-        case .leadershipEnded: runner.requests.tell(.leadershipEnded)
+        case .leadershipEnded: runner.requests.notify(.leadershipEnded)
         case .installState: results.append(try files.installFetched())
         case .dropState: files.fetched = nil
         case .stateChanged: try files.finishInstalling()
@@ -356,9 +356,9 @@ final class GroupLoop: @unchecked Sendable {
         case .persist: preconditionFailure("the host brings the work for the log in order")
         case .save: files.save { [mailbox = runner.mailbox] in mailbox.post(.saved) }
         case .send(let messages): connections.send(messages)
-        case .answer(let id, let outcome): runner.requests.tell(.answered(id, outcome))
-        case .answerAgain(let id, let answer): runner.requests.tell(.answeredAgain(id, answer))
-        case .awaits(let id, let instance): runner.requests.tell(.awaits(id, instance: instance))
+        case .answer(let id, let outcome): runner.requests.notify(.answered(id, outcome))
+        case .answerAgain(let id, let answer): runner.requests.notify(.answeredAgain(id, answer))
+        case .awaits(let id, let instance): runner.requests.notify(.awaits(id, instance: instance))
         case .forward(let command, let group): connections.route(group, command)
         case .becameLeader(let term):
             logger.info("leads its group", metadata: ["group": "\(runner.group)", "raft.term": "\(term)"])
@@ -370,13 +370,13 @@ final class GroupLoop: @unchecked Sendable {
                 runner.vitals.lastReadIndex.withLock { [applied = replica.appliedIndex] in $0 = applied }
                 notifyObservers()
             }
-            runner.requests.tell(.readAnswered(id, isReady: true))
-        case .readFailed(let id): runner.requests.tell(.readAnswered(id, isReady: false))
+            runner.requests.notify(.readAnswered(id, isReady: true))
+        case .readFailed(let id): runner.requests.notify(.readAnswered(id, isReady: false))
         case .membersChanged(let membership): connections.membersChanged(runner.group, membership)
         case .quarantinesChanged(let records): runner.view.withLock { $0.quarantines = records }
         case .settled(let mark): connections.settled(runner.group, mark)
         case .tell(let report):
-            connections.tell(runner.group, replica.latestMembership.configuration.allMembers, report)
+            connections.notify(runner.group, replica.latestMembership.configuration.allMembers, report)
         case .repair(let repair):
             files.fetched = nil
             runner.dropFetchedState()
@@ -433,11 +433,11 @@ final class GroupLoop: @unchecked Sendable {
                 runner.vitals.leaderChanges.wrappingAdd(1, ordering: .relaxed)
             }
             lastLeader = leader ?? lastLeader
-            runner.see(own: GroupTopology(leader: leader, members: members))
+            runner.update(own: GroupTopology(leader: leader, members: members))
         }
         if wasAsleep != replica.isGroupAsleep {
             wasAsleep = replica.isGroupAsleep
-            runner.requests.tell(.asleep(replica.isGroupAsleep))
+            runner.requests.notify(.asleep(replica.isGroupAsleep))
         }
         let phase = slotMovePhase
         runner.view.withLock { snapshot in

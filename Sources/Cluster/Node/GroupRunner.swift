@@ -59,7 +59,7 @@ package final class GroupRunner: Sendable {
     package var isHosted: Bool { isStarted.load(ordering: .relaxed) }
     /// Whether requests are routed by other nodes' reports, and queries are forwarded.
     package var isElsewhere: Bool { sights.withLock { $0.elsewhere != nil } }
-    package var sight: GroupTopology { sights.withLock { $0.elsewhere ?? $0.own } }
+    package var topology: GroupTopology { sights.withLock { $0.elsewhere ?? $0.own } }
 
     /// Nil without a replica, and for a group without instances.
     var history: HistoryRunner? { readers.withLock { $0?.history } }
@@ -70,15 +70,15 @@ package final class GroupRunner: Sendable {
     /// Reads this node's saved state and history. Nil without a replica, and for a group without instances.
     package var readerPool: ReaderPool? { readers.withLock { $0?.pool } }
 
-    func see(own sight: GroupTopology) { see { $0.own = sight } }
-    func see(elsewhere sight: GroupTopology?) { see { $0.elsewhere = sight } }
+    func update(own topology: GroupTopology) { update { $0.own = topology } }
+    func update(elsewhere topology: GroupTopology?) { update { $0.elsewhere = topology } }
 
-    private func see(_ change: (inout (own: GroupTopology, elsewhere: GroupTopology?)) -> Void) {
+    private func update(_ change: (inout (own: GroupTopology, elsewhere: GroupTopology?)) -> Void) {
         sights.withLock { sights in
             let before = sights.elsewhere ?? sights.own
             change(&sights)
             let after = sights.elsewhere ?? sights.own
-            if after != before { requests.tell(.seen(leader: after.leader, after.members)) }
+            if after != before { requests.notify(.seen(leader: after.leader, after.members)) }
         }
     }
 
@@ -88,10 +88,10 @@ package final class GroupRunner: Sendable {
     /// Called every tick by a thread that never waits for a disk.
     func tickRequests() {
         if let link {
-            requests.tell(.connected(link.reach.connected))
-            requests.tell(.conflict(link.conflict.reason))
+            requests.notify(.connected(link.reach.connected))
+            requests.notify(.conflict(link.conflict.reason))
         }
-        requests.tell(.tick)
+        requests.notify(.tick)
         comparison.expire(now: clock.now)
         glances.expire()
     }
@@ -132,7 +132,7 @@ package final class GroupRunner: Sendable {
     /// Sets whether commands are refused, and why.
     func setTrouble(_ reason: String?) {
         view.withLock { $0.trouble = reason }
-        requests.tell(.trouble(reason))
+        requests.notify(.trouble(reason))
     }
 
     /// Creates the replica and replays its log on a thread of its own. Afterwards `threads` steps it.
@@ -192,9 +192,9 @@ package final class GroupRunner: Sendable {
         view.withLock { $0 = GroupView(trouble: $0.trouble) }
         dropFetchedState()
         _ = ended.take(generation: .max)
-        see(own: GroupTopology())
-        requests.tell(.asleep(false))
-        requests.tell(.leadershipEnded)
+        update(own: GroupTopology())
+        requests.notify(.asleep(false))
+        requests.notify(.leadershipEnded)
     }
 
     /// Takes the replica from its thread and saves it on the caller's.
@@ -210,6 +210,6 @@ package final class GroupRunner: Sendable {
     func stop() {
         endLoop()
         glances.close()
-        requests.tell(.stopped)
+        requests.notify(.stopped)
     }
 }

@@ -35,7 +35,7 @@ struct GroupStarter {
     private static let otherFiles = 128
 
     /// - Throws: `NodeFailure` unless the process may open the files of so many groups.
-    static func checkFileLimit(groups: Int, limit: Int = ProcessFigures.fileLimit) throws {
+    static func checkFileLimit(groups: Int, limit: Int = ProcessUsage.fileLimit) throws {
         let needed = otherFiles + groups * filesPerGroup
         guard limit < needed else { return }
         throw NodeFailure(

@@ -149,23 +149,23 @@ final class GroupStorage {
 
     // MARK: The state
 
-    /// Saves the state on another thread, and then calls `tell`.
-    func save(then tell: @escaping @Sendable () -> Void) {
+    /// Saves the state on another thread, and then calls `notify`.
+    func save(then notify: @escaping @Sendable () -> Void) {
         let saving = state.saving
         saver.async {
             saving?.run()
-            tell()
+            notify()
         }
     }
 
     /// Checkpoints the state's write-ahead file on the saving thread.
-    func beginCheckpoint(then tell: @escaping @Sendable () -> Void) {
+    func beginCheckpoint(then notify: @escaping @Sendable () -> Void) {
         isCheckpointing = true
         state.beginCheckpoint()
         let checkpointing = state.checkpointing
         saver.async {
             checkpointing?.run()
-            tell()
+            notify()
         }
     }
 

@@ -41,7 +41,7 @@ final class GroupThread: GroupWaker {
     func add(_ loop: GroupLoop, log: any DurableLog, send: @escaping @Sendable ([RaftMessage]) -> Void) {
         let isFirst = groupCount.add(1, ordering: .sequentiallyConsistent).oldValue == 0
         loop.mailbox.attach(self)
-        tell { $0.arriving.append(loop) }
+        notify { $0.arriving.append(loop) }
         guard isFirst else { return }
         Self.start(name) { [self] in run(GroupRounds(log: log, clock: clock, send: send)) }
     }
@@ -49,13 +49,13 @@ final class GroupThread: GroupWaker {
     /// Removes a group between two of its steps. Blocks.
     func remove(_ group: GroupID) {
         let isDone = DispatchSemaphore(value: 0)
-        tell { $0.leaving.append((group, isDone)) }
+        notify { $0.leaving.append((group, isDone)) }
         isDone.wait()
     }
 
-    func wake(_ groups: [GroupID]) { tell { $0.woken += groups } }
+    func wake(_ groups: [GroupID]) { notify { $0.woken += groups } }
 
-    private func tell(_ change: (inout ThreadInbox) -> Void) {
+    private func notify(_ change: (inout ThreadInbox) -> Void) {
         condition.lock()
         news.withLock { change(&$0) }
         condition.unlock()
@@ -66,7 +66,7 @@ final class GroupThread: GroupWaker {
     private func run(_ rounds: GroupRounds) {
         var leaving: [Departure] = []
         while true {
-            leaving += takeNews(for: rounds)
+            leaving += takeNotifications(for: rounds)
             // A group in a slow step leaves when it returns.
             while let place = leaving.firstIndex(where: { rounds.has($0.group) }) {
                 let departure = leaving.remove(at: place)
@@ -78,7 +78,7 @@ final class GroupThread: GroupWaker {
             for loop in rounds.run() {
                 Self.start("group-aside") { [self] in
                     loop.finishSlowStep()
-                    tell { $0.arriving.append(loop) }
+                    notify { $0.arriving.append(loop) }
                 }
             }
         }
@@ -87,7 +87,7 @@ final class GroupThread: GroupWaker {
     /// Waits for work, and passes the notifications to `rounds`.
     ///
     /// - Returns: the groups that are to leave.
-    private func takeNews(for rounds: GroupRounds) -> [Departure] {
+    private func takeNotifications(for rounds: GroupRounds) -> [Departure] {
         condition.lock()
         let deadline = rounds.wakeTime
         while news.withLock({ $0.isEmpty }) {

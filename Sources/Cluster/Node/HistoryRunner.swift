@@ -90,7 +90,7 @@ final class HistoryRunner: Sendable {
         work.withLock { $0 = opened }
         // A partition created after one check does not expire before the next.
         let interval = isFrugal ? 10_000 : min(max(retention.milliseconds, 10_000), 60_000)
-        later(1_000) { $0.look(every: interval, isFrugal: isFrugal) }
+        later(1_000) { $0.inspect(every: interval, isFrugal: isFrugal) }
     }
 
     /// Waits for the current round, and closes the files.
@@ -107,7 +107,7 @@ final class HistoryRunner: Sendable {
 
     /// Schedules a round after a pause, so that work can accumulate.
     ///
-    /// - Parameter stretch: see `WritePace`.
+    /// - Parameter stretch: see `WriteSchedule`.
     func wake(stretch: Int64 = 1) {
         let wasDue = state.withLock { state -> Bool in
             defer { state.isRoundDue = true }
@@ -123,7 +123,7 @@ final class HistoryRunner: Sendable {
     }
 
     /// The periodic check: expires partitions and closes idle files.
-    private func look(every interval: Int64, isFrugal: Bool) {
+    private func inspect(every interval: Int64, isFrugal: Bool) {
         let wait = work.withLock { work -> Int64? in
             guard let work else { return nil }
             if isFrugal, !work.wasBusy {
@@ -137,7 +137,7 @@ final class HistoryRunner: Sendable {
         guard let wait else { return }
         if wait <= 0 { wake() }
         later(wait <= 0 ? Self.failureMilliseconds : min(wait, interval)) {
-            $0.look(every: interval, isFrugal: isFrugal)
+            $0.inspect(every: interval, isFrugal: isFrugal)
         }
     }
 

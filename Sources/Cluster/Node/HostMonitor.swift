@@ -40,8 +40,8 @@ final class HostMonitor: Sendable {
                 return
             }
             if round.isMultiple(of: Self.slowRounds) {
-                space.look()
-                time.look()
+                space.inspect()
+                time.inspect()
             }
             round += 1
         } while signal.rest(seconds: Self.pauseSeconds)

@@ -45,7 +45,7 @@ struct NodeBase: Sendable {
             node: node,
             link: link,
             coordinator: configuration.installation.coordinator,
-            threadCount: configuration.groupThreads ?? max(1, ProcessFigures.processorCount / 2),
+            threadCount: configuration.groupThreads ?? max(1, ProcessUsage.processorCount / 2),
             clock: clock,
             logger: logger
         )

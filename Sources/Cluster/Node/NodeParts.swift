@@ -131,7 +131,7 @@ struct NodeParts: Sendable {
             keepOwner(cluster.settings)
             try cluster.connect(base)
         }
-        for runner in base.groups.instances { files.tellDamages(of: runner.group) }
+        for runner in base.groups.instances { files.reportDamage(of: runner.group) }
         scan.start()
         if let placement { Task { await placement.run() } }
         for service in services { service.start() }
@@ -173,9 +173,9 @@ struct NodeParts: Sendable {
             },
             installer: cluster?.snapshots,
             heldIndex: { cluster?.snapshots.heldIndex($0) ?? .max },
-            route: { base.groups[$0]?.requests.tell(.brought($1)) },
+            route: { base.groups[$0]?.requests.notify(.brought($1)) },
             settled: { base.blame.settle($1, group: $0) },
-            tell: { cluster?.link.tell($2, of: $0, to: $1) },
+            notify: { cluster?.link.notify($2, of: $0, to: $1) },
             repair: { cluster?.repairer.begin($1, for: $0) },
             clusterLevel: { base.groups.clusterLevel },
             noteLevel: { try FolderLevel($0, version: base.configuration.version).note(in: base.folder.path) },

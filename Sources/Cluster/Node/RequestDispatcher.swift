@@ -24,7 +24,7 @@ package final class RequestDispatcher: Sendable {
         case forward(Caller, journey: UInt64, to: NodeID, ForwardedLeaderRequest, RequestTicket)
         case withdraw(RequestTicket)
         /// Sent without waiting for a response.
-        case tell(ForwardedRequest, to: NodeID)
+        case notify(ForwardedRequest, to: NodeID)
     }
 
     private struct State {
@@ -113,7 +113,7 @@ package final class RequestDispatcher: Sendable {
 
     // MARK: Other inputs
 
-    func tell(_ input: RequestsInput) { take(input) }
+    func notify(_ input: RequestsInput) { take(input) }
 
     private func take(_ input: RequestsInput, from newcomer: (caller: Caller, waiter: Waiter)? = nil) {
         var deliveries: [Delivery] = []
@@ -137,10 +137,10 @@ package final class RequestDispatcher: Sendable {
             case .abandon(let id): mailbox.post(.abandoned(id))
             case .transferLeadership(let node): mailbox.post(.transferLeadership(to: node))
             case .takeBack(let command), .schedule(let command): mailbox.post(.scheduled(command))
-            case .pass(let command, let node): deliveries.append(.tell(.schedule(group: group, command), to: node))
-            case .dismiss(let id, let node): deliveries.append(.tell(.dismiss(group: group, id), to: node))
+            case .pass(let command, let node): deliveries.append(.notify(.schedule(group: group, command), to: node))
+            case .dismiss(let id, let node): deliveries.append(.notify(.dismiss(group: group, id), to: node))
             case .wake(let node) where node == link?.node: mailbox.post(.wake)
-            case .wake(let node): deliveries.append(.tell(.wake(group: group), to: node))
+            case .wake(let node): deliveries.append(.notify(.wake(group: group), to: node))
             case .ask(let id): mailbox.post(.read(id))
             case .forward(let caller, let journey, let node, let errand):
                 let ticket = RequestTicket()
@@ -168,7 +168,7 @@ package final class RequestDispatcher: Sendable {
         case .forward(let caller, let journey, let node, let errand, let ticket):
             forward(errand, to: node, as: ticket) { [self] in take(.returned(caller, journey: journey, $0)) }
         case .withdraw(let ticket): link?.cancel(ticket)
-        case .tell(let request, let node):
+        case .notify(let request, let node):
             link?.ask(request.encoded(), of: node, timeout: .seconds(5), as: RequestTicket()) { _ in }
         }
     }

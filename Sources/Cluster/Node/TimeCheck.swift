@@ -28,7 +28,7 @@ final class TimeCheck: Sendable {
     }
 
     /// Compares the clocks, and logs what has changed.
-    func look() {
+    func inspect() {
         var worst = State()
         for runner in runners where runner.isHosted {
             let time = runner.view.withLock { $0.groupTime }

@@ -80,7 +80,7 @@ extension RaftNode {
         self.stopSleeping()
         guard self.fault == nil else { return }
         guard self.role != .leader else { return self.broadcastHeartbeat() }
-        for member in self.tracker.configuration.allMembers where member != self.id { self.sayAwake(to: member) }
+        for member in self.tracker.configuration.allMembers where member != self.id { self.announceAwake(to: member) }
     }
 
     /// Any message that is not about falling asleep wakes a sleeping member. For voting, a follower then counts as
@@ -108,7 +108,9 @@ extension RaftNode {
     }
 
     /// An unsolicited heartbeat response. It confirms no read.
-    private mutating func sayAwake(to member: NodeID) { self.send(.heartbeatResponse(HeartbeatResponse()), to: member) }
+    private mutating func announceAwake(to member: NodeID) {
+        self.send(.heartbeatResponse(HeartbeatResponse()), to: member)
+    }
 
     // MARK: Other nodes
 
@@ -123,7 +125,7 @@ extension RaftNode {
         self.sleepState = .awake
         self.electionElapsed = min(max(0, ticks), self.configuration.electionTicks)
         // The other followers notice by themselves; waking them would restart their timers.
-        self.sayAwake(to: node)
+        self.announceAwake(to: node)
     }
 
     /// Reports that the host hears from a node again.

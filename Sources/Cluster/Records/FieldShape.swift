@@ -31,11 +31,11 @@ public struct NewestField {
 
     public init() {}
 
-    public mutating func look(at type: any BinaryCodable.Type) {
+    public mutating func inspect(at type: any BinaryCodable.Type) {
         guard seen.insert(ObjectIdentifier(type)).inserted else { return }
         for field in type.shape ?? [] {
             level = max(level, field.since)
-            if let inner = field.type { look(at: inner) }
+            if let inner = field.type { inspect(at: inner) }
         }
     }
 }

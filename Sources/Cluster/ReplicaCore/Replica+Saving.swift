@@ -8,7 +8,7 @@ package import StateMachine
 /// never written, and no command waits for a save; only readers of the database do (`releaseReads`). Another thread
 /// writes the save, and execution stops only if as many changes accumulate again before it ends.
 extension Replica {
-    /// Stretches the interval between saves (`WritePace`).
+    /// Stretches the interval between saves (`WriteSchedule`).
     package func stretchSaves(by factor: Int64) { saves.setStretch(factor) }
 
     /// Removes archived instances from the state: at once if they were never saved, and otherwise with a save. Many of

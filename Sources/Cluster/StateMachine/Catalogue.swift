@@ -48,11 +48,11 @@ package final class Catalogue: Sendable {
             levels += module.records.map { FeatureLevel($0.table.since) }
             levels += module.events.map { $0.since }
             levels += module.commands.map { $0.since }
-            for type in module.records { fields.look(at: type) }
-            for type in module.events { fields.look(at: type) }
-            for type in module.commands { fields.look(at: type) }
-            for type in module.internalCommands { fields.look(at: type) }
-            for type in module.answers { fields.look(at: type) }
+            for type in module.records { fields.inspect(at: type) }
+            for type in module.events { fields.inspect(at: type) }
+            for type in module.commands { fields.inspect(at: type) }
+            for type in module.internalCommands { fields.inspect(at: type) }
+            for type in module.answers { fields.inspect(at: type) }
         }
         return levels.reduce(FeatureLevel(fields.level), max)
     }

@@ -128,14 +128,14 @@ package final class ComparedState {
                 var parts =
                     ranges.removeValue(forKey: table.name)
                     ?? Array(repeating: PartChecksum(), count: Int(ComparedState.rangeCount))
-                isAtEnd = try look(statement) { statement in
+                isAtEnd = try readRows(statement) { statement in
                     let place = Int(ComparedState.range(statement, table))
                     parts[place].rows += 1
                     parts[place].sum = parts[place].sum.adding(statement.rowHash(table.layout))
                 }
                 ranges[table.name] = parts
             case .endedRows(let table):
-                isAtEnd = try look(statement) { ended = ended + $0.rowHash(table.layout) }
+                isAtEnd = try readRows(statement) { ended = ended + $0.rowHash(table.layout) }
             }
             if isAtEnd {
                 statement.reset()
@@ -162,7 +162,7 @@ package final class ComparedState {
     /// Reads some rows.
     ///
     /// - Returns: whether there are no more.
-    private func look(_ statement: Statement, _ body: (Statement) throws -> Void) throws -> Bool {
+    private func readRows(_ statement: Statement, _ body: (Statement) throws -> Void) throws -> Bool {
         for _ in 0..<ComparedState.rowsPerLook {
             guard try statement.step() else { return true }
             try body(statement)
@@ -209,7 +209,7 @@ package final class ComparedState {
         guard var listing else { return .failed("it has nothing to list") }
         defer { self.listing = listing }
         while !listing.isFinished {
-            let isAtEnd = try look(listing.statement) { statement in
+            let isAtEnd = try readRows(listing.statement) { statement in
                 guard wanted.contains(ComparedState.range(statement, table)) else { return }
                 guard listing.rows.count < listing.limit else {
                     listing.isComplete = false

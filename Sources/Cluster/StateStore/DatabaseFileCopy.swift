@@ -6,7 +6,7 @@ import Synchronization
 
 /// Copies the file of a live database byte by byte, which is faster than SQLite's backup API.
 struct DatabaseFileCopy {
-    private let database: StillDatabase
+    private let database: FrozenDatabase
     private let source: StoredFile
 
     /// A connection that sees what the copy will contain.
@@ -16,7 +16,7 @@ struct DatabaseFileCopy {
     /// - Throws: `SQLiteError`.
     init?(path: String) throws {
         do {
-            guard let database = try StillDatabase(path: path, wait: { usleep(50_000) }) else { return nil }
+            guard let database = try FrozenDatabase(path: path, wait: { usleep(50_000) }) else { return nil }
             // Open it through SQLite: closing any other descriptor of the file would drop all of the process's locks on
             // it.
             guard let source = try StoredFile(database: path, vfs: nil) else { return nil }
@@ -46,7 +46,7 @@ struct DatabaseFileCopy {
             let filled = UnsafeMutableRawBufferPointer(rebasing: memory[..<min(Self.pieceBytes, size - offset)])
             try source.read(into: filled, at: Int64(offset))
             let piece = UnsafeRawBufferPointer(filled)
-            guard StillDatabase.isSound(piece, at: UInt64(offset), pageBytes: pageBytes) else {
+            guard FrozenDatabase.isSound(piece, at: UInt64(offset), pageBytes: pageBytes) else {
                 try Folder.remove(target)
                 return nil
             }

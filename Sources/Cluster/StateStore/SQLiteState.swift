@@ -105,7 +105,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     /// - Throws: `StateStoreError` for the database of another version or program, `SQLiteError` otherwise.
     package convenience init(folder: String, schema: Schema, options: StateOptions = StateOptions()) throws {
         let file = StateFile(path: "\(folder)/\(StateFile.name)", schema: schema, vfs: options.vfs)
-        let found = try WriteAheadSettling.committedFrames(ofDatabase: file.path, vfs: options.vfs)
+        let found = try WriteAheadRecovery.committedFrames(ofDatabase: file.path, vfs: options.vfs)
         let database = try Database(
             path: file.path,
             options: DatabaseOptions(

@@ -17,7 +17,7 @@ package struct StateOptions: Sendable {
     package var unsavedBytes: Int
     package var unsavedLimit: Int
     /// How an earlier process's writes are treated at opening. Anything but `.rewrites` only serves to test the tests.
-    package var settling: WriteAheadSettling
+    package var settling: WriteAheadRecovery
     /// The name of a registered SQLite file system, nil for the operating system's.
     package var vfs: String?
     package var progress: UpgradeProgress?
@@ -30,7 +30,7 @@ package struct StateOptions: Sendable {
         durableCommitBytes: Int = 64 << 20,
         unsavedBytes: Int = 32 << 20,
         unsavedLimit: Int = 256 << 20,
-        settling: WriteAheadSettling = .rewrites,
+        settling: WriteAheadRecovery = .rewrites,
         vfs: String? = nil
     ) {
         self.pageBytes = pageBytes

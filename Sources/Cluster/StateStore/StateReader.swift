@@ -120,7 +120,7 @@ final class StateReader: @unchecked Sendable {
         }
         let file = try HistorySchema.openReader(history.path(of: source.partition), vfs: history.vfs)
         let packs = source.isPacked ? PackStorage(file, partition: source.partition, cache: self.packs) : nil
-        try packs?.layOverTables(of: file, history.schema)
+        try packs?.overlayTables(of: file, history.schema)
         let database = try SearchDatabase(
             file,
             tables: history.schema.tables(of: .history),

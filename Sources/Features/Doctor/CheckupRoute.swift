@@ -13,7 +13,7 @@ package struct CheckupSettings: Sendable {
     let data: String
     /// Of the port for clients.
     let certificate: String?
-    let lane = SlowLane("checkup", limit: 4)
+    let lane = SlowWorkQueue("checkup", limit: 4)
 
     package init(data: String, certificate: String?) { (self.data, self.certificate) = (data, certificate) }
 }

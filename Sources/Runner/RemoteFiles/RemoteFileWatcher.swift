@@ -8,7 +8,7 @@ import Synchronization
 /// and then moved to `moveTo`, if there is one. The cursor has a mark of each delivered file that was seen lately.
 package struct RemoteFileWatcher: TriggerWatcher {
     /// What the polls have shown of a file. Times are by the runner's clock, since the server's may differ.
-    private struct Sighting {
+    private struct FileObservation {
         var listed: RemoteFile
         var listedSince: Int64
         var file: RemoteFile
@@ -35,7 +35,7 @@ package struct RemoteFileWatcher: TriggerWatcher {
     private let pattern: String
     private let collection: String
     private let stableMilliseconds: Int64
-    private var sightings: [String: Sighting] = [:]
+    private var observations: [String: FileObservation] = [:]
     private var marks: Set<String>
     /// Since when the files of marks have been missing.
     private var absences: [String: Int64] = [:]
@@ -74,8 +74,8 @@ package struct RemoteFileWatcher: TriggerWatcher {
     private mutating func poll() async throws -> Bool {
         let now = Attempt.now
         let unusable: RemoteFile?
-        (sightings, unusable) = try await onOwnThread { [self] in try look() }
-        let present = sightings.values.map { (sighting: $0, mark: Self.mark($0.file)) }
+        (observations, unusable) = try await onOwnThread { [self] in try listFiles() }
+        let present = observations.values.map { (sighting: $0, mark: Self.mark($0.file)) }
         forgetMarks(otherThan: present.map(\.mark), now: now)
         let waiting = present.filter { moveTo != nil || !marks.contains($0.mark) }.map(\.sighting)
         let stable = waiting.filter { stableMilliseconds == 0 || now - $0.stableSince >= stableMilliseconds }
@@ -84,7 +84,7 @@ package struct RemoteFileWatcher: TriggerWatcher {
             do {
                 try await take(file)
             } catch let own as JobFailure where own.code == "CHANGED" {
-                sightings[file.name] = nil
+                observations[file.name] = nil
             } catch let own as JobFailure where Self.fileFailures.contains(own.code) {
                 failure = failure ?? own
             }
@@ -115,7 +115,7 @@ package struct RemoteFileWatcher: TriggerWatcher {
     /// Blocks.
     ///
     /// - Returns: the matching files by name, and one that cannot be fetched because of its name.
-    private func look() throws -> ([String: Sighting], RemoteFile?) {
+    private func listFiles() throws -> ([String: FileObservation], RemoteFile?) {
         let matching = try client.list(folder).filter { file in
             file.matches(pattern) && !file.name.hasPrefix(".")
                 && !Self.unfinished.contains(where: file.name.lowercased().hasSuffix)
@@ -126,16 +126,17 @@ package struct RemoteFileWatcher: TriggerWatcher {
                 "More than \(Self.fileLimit) files in \(quoted(folder.text)) match. Remove old ones, or set 'moveTo'"
             )
         }
-        var found: [String: Sighting] = [:]
+        var found: [String: FileObservation] = [:]
         for listed in files.sorted(by: { $0.name < $1.name }).prefix(Self.fileLimit) {
-            let old = sightings[listed.name].flatMap { $0.listed == listed ? $0 : nil }
+            let old = observations[listed.name].flatMap { $0.listed == listed ? $0 : nil }
             if let old, old.isListingEnough {
                 found[listed.name] = old
                 continue
             }
             let asked = Attempt.now
             guard let file = try client.completing(listed, in: folder) else { continue }
-            var sighting = old ?? Sighting(listed: listed, listedSince: asked, file: file, stableSince: Attempt.now)
+            var sighting =
+                old ?? FileObservation(listed: listed, listedSince: asked, file: file, stableSince: Attempt.now)
             if sighting.file != file { (sighting.file, sighting.stableSince) = (file, Attempt.now) }
             // Some listings show only the minute of a change.
             sighting.isListingEnough = asked - sighting.listedSince > 61_000
@@ -164,7 +165,7 @@ package struct RemoteFileWatcher: TriggerWatcher {
             try client.replace(moveTo.child(file.name), with: path, attempt)
         }
         marks.remove(mark)
-        sightings[file.name] = nil
+        observations[file.name] = nil
     }
 
     private func deliver(_ file: RemoteFile, at path: RemotePath, mark: String) async throws {

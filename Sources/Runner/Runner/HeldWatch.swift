@@ -47,7 +47,7 @@ final class HeldWatch: WatchChannel {
         self.state.withLock { $0.healthySince }.map { Attempt.now - $0 >= Self.provingMilliseconds } ?? false
     }
 
-    func start(_ plugins: PluginKeeper) {
+    func start(_ plugins: PluginSupervisor) {
         let task = Task {
             async let _: Void = self.stopWhenLeaseEnds()
             var failure = JobFailure("FAILED", "the watcher has ended by itself")
@@ -84,7 +84,7 @@ final class HeldWatch: WatchChannel {
         self.stop()
     }
 
-    private func watch(_ plugins: PluginKeeper) async throws {
+    private func watch(_ plugins: PluginSupervisor) async throws {
         let type = self.workType.prefix { $0 != "@" }
         let kind = String(type.dropFirst(RunnerSettings.watchType(of: "").count))
         let grant = try await self.send("watch", JSONFields())

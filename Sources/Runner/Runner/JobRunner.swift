@@ -21,7 +21,7 @@ struct JobRunner: Sendable {
 
     /// - Throws: why no job could be had, if the server refuses every type.
     func run(zones: any TimeZoneRules, interrupts: AsyncStream<Int32>) async throws {
-        let (isEnding, notes, figures) = (Latch(), SharedNotes(), RunnerFigures(self.settings.kinds))
+        let (isEnding, notes, figures) = (Latch(), SharedNotes(), RunnerStatistics(self.settings.kinds))
         let types = self.settings.kinds.flatMap { kind in
             self.settings.jobTypes(of: kind).map {
                 (kind: kind, type: $0, stop: AsyncStream.makeStream(of: Int32.self))
@@ -47,12 +47,12 @@ struct JobRunner: Sendable {
         }
         try await BuiltInJobs.with(self.settings.allowances, zones: zones) { jobs in
             let (settings, connection) = (self.settings, self.connection)
-            let plugins = PluginKeeper(settings, connection: connection, name: self.name, jobs: jobs)
+            let plugins = PluginSupervisor(settings, connection: connection, name: self.name, jobs: jobs)
             let stops = types.map(\.stop.continuation) + [pluginStop.continuation]
             async let _: Void = self.end(after: interrupts, workers: stops, isEnding)
             async let _: Void = heartbeat.run()
             async let _: Void = figures.publish(to: self.onMetrics)
-            async let _: Void = WatchKeeper.run(settings, connection: connection, name: self.name, plugins: plugins)
+            async let _: Void = WatchSupervisor.run(settings, connection: connection, name: self.name, plugins: plugins)
             async let pluginsEnded: Void = plugins.run({ try? await serve($0, $1, $2) }, interrupts: pluginStop.stream)
             let refusals = try await withThrowingTaskGroup(of: ClientFailure?.self) { group in
                 for (kind, type, stop) in types {

@@ -42,7 +42,7 @@ struct LeasedWork: JobWork {
     let allowances: Allowances
     /// Set when the runner does not wait for its jobs any longer.
     let isEnding: Latch
-    let figures: RunnerFigures
+    let figures: RunnerStatistics
 
     func outcome(of job: ActivatedJob) async -> JobOutcome {
         await self.figures.counting(self.work.kind) { await self.attempt(job) }

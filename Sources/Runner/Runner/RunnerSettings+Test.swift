@@ -35,7 +35,7 @@ extension RunnerSettings {
             errors: "/dev/null",
             environment: ["SWIFT_BACKTRACE": "enable=no"]
         )
-        child.tell(String(decoding: connection, as: UTF8.self))
+        child.writeLine(String(decoding: connection, as: UTF8.self))
         guard let ending = child.waitForEnd(seconds: Double(Self.testSeconds)) else {
             return (false, "no answer within \(Self.testSeconds) seconds")
         }

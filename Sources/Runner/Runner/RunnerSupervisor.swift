@@ -33,8 +33,8 @@ package final class RunnerSupervisor: Sendable {
     /// The runner's last reported metrics, and whether it is running.
     package var metricsText: String {
         let (starts, text) = self.figures.withLock { $0 }
-        return RunnerFigures.metric("up", "Whether the node's runner is at work.", [text.isEmpty ? " 0" : " 1"])
-            + RunnerFigures.metric("starts_total", "How often the node has started it.", [" \(starts)"]) + text
+        return RunnerStatistics.metric("up", "Whether the node's runner is at work.", [text.isEmpty ? " 0" : " 1"])
+            + RunnerStatistics.metric("starts_total", "How often the node has started it.", [" \(starts)"]) + text
     }
 
     private func take(_ line: String) {
@@ -91,7 +91,7 @@ package final class RunnerSupervisor: Sendable {
             output: .descriptor(ends[1]),
             errors: "/dev/null"
         )
-        process.tell(self.token)
+        process.writeLine(self.token)
         self.figures.withLock { $0.starts += 1 }
         defer { self.figures.withLock { $0.text = "" } }
         var (lines, buffer) = (LineSplitter(), [UInt8](repeating: 0, count: Self.lineBytes))

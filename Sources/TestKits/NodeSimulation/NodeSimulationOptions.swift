@@ -150,7 +150,7 @@ struct NodeSimulationOptions: Sendable {
     static let instanceWorkInAll: Int64 = 900
 
     /// How nodes treat unsynced data that they find on their disks.
-    var settling: WriteAheadSettling {
+    var settling: WriteAheadRecovery {
         self.has(.cacheTrustedAtOpen) ? .nothing : self.has(.givenUpPagesTrusted) ? .syncs : .rewrites
     }
 

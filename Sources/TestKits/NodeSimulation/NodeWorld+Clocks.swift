@@ -28,13 +28,13 @@ extension NodeWorld {
     }
 
     func watchSpace(of host: SimulatedHost) {
-        self.lookAtSpace(of: host)
+        self.checkSpace(of: host)
         self.plan(on: host, after: Self.spaceTime) { [unowned self] in self.watchSpace(of: host) }
     }
 
-    func lookAtSpace(of host: SimulatedHost) {
+    func checkSpace(of host: SimulatedHost) {
         let (available, total) = host.space
-        guard host.isUp, let verdict = host.spaceLimit.look(available: available, total: total) else { return }
+        guard host.isUp, let verdict = host.spaceLimit.update(available: available, total: total) else { return }
         self.object(.space, isRaised: verdict.isNearlyFull, to: host)
         for group in host.groups { self.gateway.take(.trouble(verdict.trouble), at: host, group) }
     }

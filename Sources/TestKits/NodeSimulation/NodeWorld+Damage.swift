@@ -28,7 +28,7 @@ extension NodeWorld {
 
     // MARK: Reports
 
-    func tell(_ report: StateReport, _ group: HostedGroup, of host: SimulatedHost) {
+    func notify(_ report: StateReport, _ group: HostedGroup, of host: SimulatedHost) {
         let number = group.number
         if group.isRotten { self.lastWrongReport = self.now }
         // Reports may be duplicated, since the sender may not know that they arrived. This matters most for a corrupted
@@ -235,7 +235,7 @@ extension NodeWorld {
                 return self.failReplacement(of: group)
             }
             group.fetched = item
-            self.tell(host, group, .stateFetched(item.manifest.position.appliedIndex, from: node))
+            self.notify(host, group, .stateFetched(item.manifest.position.appliedIndex, from: node))
         }
     }
 

@@ -151,7 +151,7 @@ extension NodeWorld {
             group.state.requestDurableCommit()
             let tail = group.core.timing.logTail
             group.core.timing.logTail = 0
-            self.tell(host, group, .surveyDue)
+            self.notify(host, group, .surveyDue)
             group.core.timing.logTail = tail
         }
     }
@@ -181,7 +181,7 @@ extension NodeWorld {
             host.stalledUntil = 0
             self.endHang(host)
             host.isCrowded = false
-            self.lookAtSpace(of: host)
+            self.checkSpace(of: host)
         }
     }
 }

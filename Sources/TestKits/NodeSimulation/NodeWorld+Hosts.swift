@@ -185,10 +185,10 @@ extension NodeWorld {
     }
 
     /// Like `step`, for inputs to the replica's host.
-    func tell(_ host: SimulatedHost, _ group: HostedGroup, _ input: HostInput) {
+    func notify(_ host: SimulatedHost, _ group: HostedGroup, _ input: HostInput) {
         guard self.isHeldUp(group) else { return self.attempt(on: host) { try self.takeTurn(host, group, [input]) } }
         self.plan(on: host, after: group.heldUpUntil - self.now) { [unowned self, unowned group] in
-            self.tell(host, group, input)
+            self.notify(host, group, input)
         }
     }
 
@@ -220,14 +220,14 @@ extension NodeWorld {
             goesOn = group.core.finishStep(results, isCheckpointDue: group.state.isCheckpointDue, time: time)
             inputs = goesOn ? group.takeWaiting().map { .replica($0) } : []
         }
-        self.tellOfLeader(host, group)
-        self.tellOfSleep(host, group)
+        self.reportLeader(host, group)
+        self.reportSleep(host, group)
         if self.options.hasAlarms { self.health.readAlarms(of: group) }
         self.planWake(host, group)
     }
 
     /// Tells waiting requests about a change of leader or membership.
-    private func tellOfLeader(_ host: SimulatedHost, _ group: HostedGroup) {
+    private func reportLeader(_ host: SimulatedHost, _ group: HostedGroup) {
         let now = (leader: group.replica.leader, members: group.replica.latestMembership.configuration)
         guard now != group.seen else { return }
         group.seen = now
@@ -291,7 +291,7 @@ extension NodeWorld {
         case .forward(let command, let target): self.gateway.journeys.route(command, to: target, from: host)
         case .readReady(let id): self.gateway.take(.readAnswered(id, isReady: true), at: host, group)
         case .readFailed(let id): self.gateway.take(.readAnswered(id, isReady: false), at: host, group)
-        case .tell(let report): self.tell(report, group, of: host)
+        case .tell(let report): self.notify(report, group, of: host)
         case .repair(let repair): self.beginReplacement(repair, group)
         case .settled(let mark): host.settle(mark, in: group.number)
         case .becameLeader, .lostLeadership, .membersChanged, .quarantinesChanged: break

@@ -11,7 +11,7 @@ extension NodeWorld {
         // Its connections are new. Across a cut link, only its silence is noticed.
         for other in self.hosts where other !== host && other.isUp && !self.isCut(host.id, other.id) {
             self.plan(on: other, after: 0) { [unowned self] in
-                self.tellGroups(other.presence?.disconnected(host.id) ?? [], of: other)
+                self.notifyGroups(other.presence?.disconnected(host.id) ?? [], of: other)
             }
         }
         self.tickPresence(host)
@@ -23,7 +23,7 @@ extension NodeWorld {
             let others = self.hosts.filter { $0 !== host }
             guard let outcome = host.presence?.tick(others: others.map(\.id), now: self.trueTime) else { return }
             for other in others where outcome.isSignDue && other.isUp { self.sendSign(from: host.id, to: other) }
-            self.tellGroups(outcome.news, of: host)
+            self.notifyGroups(outcome.news, of: host)
         }
     }
 
@@ -31,7 +31,7 @@ extension NodeWorld {
 
     private func sendSign(from node: NodeID, to target: SimulatedHost) {
         self.bring(from: node, to: target) { [unowned self] in
-            self.tellGroups(target.presence?.heard(node, now: self.trueTime) ?? [], of: target)
+            self.notifyGroups(target.presence?.heard(node, now: self.trueTime) ?? [], of: target)
         }
     }
 
@@ -48,13 +48,13 @@ extension NodeWorld {
         self.carry(from: node, to: target.id) { [unowned self] in self.plan(on: target, after: 0, body) }
     }
 
-    private func tellGroups(_ news: [ReplicaInput], of host: SimulatedHost) {
+    private func notifyGroups(_ news: [ReplicaInput], of host: SimulatedHost) {
         guard !news.isEmpty else { return }
         for group in host.groups where group.number != .cluster { self.step(host, group, news) }
     }
 
     /// Called after each turn of a group.
-    func tellOfSleep(_ host: SimulatedHost, _ group: HostedGroup) {
+    func reportSleep(_ host: SimulatedHost, _ group: HostedGroup) {
         guard group.replica.isGroupAsleep != group.wasAsleep else { return }
         group.wasAsleep.toggle()
         if group.wasAsleep, !group.isLeader { self.count(.sleep) }

@@ -256,9 +256,9 @@ final class SimulatedGateway {
         case .withdraw(let caller): self.journeys.withdraw(caller)
         case .answer(let caller, let outcome):
             switch self.waiters.removeValue(forKey: caller) {
-            case .client(let client): self.tell(client, outcome)
+            case .client(let client): self.notify(client, outcome)
             case .peer(let journey): self.journeys.bringBack(journey, outcome)
-            case .wish(let host, let deadline): self.tellOperator(of: host, deadline, outcome)
+            case .wish(let host, let deadline): self.notifyOperator(of: host, deadline, outcome)
             case .reader, nil: break
             }
         case .letRead(let caller, let may):
@@ -297,7 +297,7 @@ final class SimulatedGateway {
         self.world.violation("deadlines hold while a disk hangs: a client of \(host.id) is told \(late) ms late")
     }
 
-    private func tellOperator(of host: SimulatedHost, _ deadline: Int, _ outcome: RequestOutcome) {
+    private func notifyOperator(of host: SimulatedHost, _ deadline: Int, _ outcome: RequestOutcome) {
         self.checkInTime(host, deadline)
         switch outcome {
         case .answered, .refused, .impossible: break
@@ -306,7 +306,7 @@ final class SimulatedGateway {
         }
     }
 
-    private func tell(_ client: Client, _ result: RequestOutcome) {
+    private func notify(_ client: Client, _ result: RequestOutcome) {
         let outcome = self.plants.spoiled(result, self.world.options)
         self.checkInTime(client.host, client.deadline)
         let learned: CallOutcome

@@ -16,7 +16,7 @@ final class SimulatedHealth {
         let host: SimulatedHost
         let life: Int
         var monitor: HealthMonitor
-        var book = AlarmBook()
+        var book = AlarmRegistry()
         var bookRead: (index: LogIndex, generation: UInt64) = (.zero, 0)
         /// The last term in which it led and had applied everything committed earlier.
         var ledTerm: Term?
@@ -77,7 +77,7 @@ final class SimulatedHealth {
             !replica.hasOpenBatch, replica.damage == nil
         else { return }
         if watch.bookRead != (replica.appliedIndex, group.generation) {
-            guard let book = try? AlarmBook(reading: group.state) else { return }
+            guard let book = try? AlarmRegistry(reading: group.state) else { return }
             (watch.book, watch.bookRead) = (book, (replica.appliedIndex, group.generation))
         }
         if replica.isReady { watch.ledTerm = replica.term }
@@ -206,7 +206,9 @@ final class SimulatedHealth {
     }
 
     /// The alarms according to the leader of group 0.
-    private var book: AlarmBook? { self.world.newestLeader(of: .cluster).flatMap { self.watches[$0.host.id]?.book } }
+    private var book: AlarmRegistry? {
+        self.world.newestLeader(of: .cluster).flatMap { self.watches[$0.host.id]?.book }
+    }
 
     private func awaitRest() -> Bool {
         self.await("all alarms clear, and whoever heard of one hears of its end", within: Self.restTime) {

@@ -29,12 +29,12 @@ final class SimulatedPlacement {
 
     func begin() {
         guard self.isInUse else { return }
-        for number in self.world.groupNumbers.dropFirst() { self.look(at: number) }
+        for number in self.world.groupNumbers.dropFirst() { self.reconcile(at: number) }
     }
 
-    private func look(at number: GroupID) {
+    private func reconcile(at number: GroupID) {
         var rest = self.world.draw(100...400)
-        defer { self.world.plan(after: rest) { [unowned self] in self.look(at: number) } }
+        defer { self.world.plan(after: rest) { [unowned self] in self.reconcile(at: number) } }
         guard let wanted = self.wanted, let group = self.world.newestLeader(of: number), group.replica.isReady,
             group.host.pausedUntil <= self.world.now
         else { return }

@@ -66,7 +66,7 @@ final class SimulatedSlots {
         guard self.world.placement.isInUse else { return }
         let time = self.world.options.faultyTime
         self.drain = (self.groups[self.world.draw(1...(self.groups.count - 1))], self.world.draw((time / 3)...time))
-        self.look()
+        self.reconcile()
     }
 
     // MARK: Moves
@@ -96,8 +96,8 @@ final class SimulatedSlots {
         )
     }
 
-    private func look() {
-        self.world.plan(after: self.world.draw(100...300)) { [unowned self] in self.look() }
+    private func reconcile() {
+        self.world.plan(after: self.world.draw(100...300)) { [unowned self] in self.reconcile() }
         let survey = self.survey
         // A node whose replica of group 0 is behind goes on routing by what it knew.
         let newest = self.world.checkers[EngineGroups.cluster]?.highestApplied

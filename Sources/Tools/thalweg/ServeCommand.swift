@@ -407,7 +407,7 @@ struct ServeCommand: AsyncParsableCommand {
                 stop.serverListens()
             }
         )
-        let opening = node.isSingle ? OpeningWatch(node: node, data: data, stop: stop, logger: logger) : nil
+        let opening = node.isSingle ? ClusterOpenMonitor(node: node, data: data, stop: stop, logger: logger) : nil
         // Services end in reverse order: leadership is handed over while clients are still served.
         var services: [(any Service)?] = [
             LastAuditEntries(gate: gate), server, grpc.service(beside: server, logger: logger),

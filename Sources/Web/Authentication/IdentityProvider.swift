@@ -43,7 +43,7 @@ package final class IdentityProvider: Sendable {
 
     private let settings: Settings
     private let logger: Logger
-    private let lane = SlowLane("signatures", limit: 1_024)
+    private let lane = SlowWorkQueue("signatures", limit: 1_024)
     private let state = Mutex(State())
 
     package init(_ settings: Settings, logger: Logger) {

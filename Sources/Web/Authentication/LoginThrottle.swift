@@ -22,8 +22,8 @@ struct LoginThrottle {
 
     /// Verified passwords. Comparing with them is fast, so these guesses are limited too. Otherwise an attacker at the
     /// same address could try passwords at full speed and look for the one that is not throttled.
-    private var known: [Pair: (digest: [UInt8], guesses: Allowance)] = [:]
-    private var sources: [String: Allowance] = [:]
+    private var known: [Pair: (digest: [UInt8], guesses: TokenBucket)] = [:]
+    private var sources: [String: TokenBucket] = [:]
     private var lastSweep: ContinuousClock.Instant?
 
     mutating func decide(_ digest: [UInt8], of pair: Pair, at now: ContinuousClock.Instant) -> Decision {
@@ -33,7 +33,7 @@ struct LoginThrottle {
             _ = known[pair]?.guesses.take(at: now)
         }
         let source = place(of: pair.source, at: now)
-        var allowance = sources[source] ?? Allowance(burst: Self.sourceBurst, perSecond: 1, at: now)
+        var allowance = sources[source] ?? TokenBucket(burst: Self.sourceBurst, perSecond: 1, at: now)
         defer { sources[source] = allowance }
         let rank = Int(allowance.used(at: now).rounded(.up))
         return allowance.take(at: now) ? .hash(rank: rank) : .wait
@@ -43,7 +43,7 @@ struct LoginThrottle {
     mutating func noteRight(_ digest: [UInt8], of pair: Pair, at now: ContinuousClock.Instant) {
         sources[pair.source]?.giveBack()
         if known.count >= Self.tableLimit { known = [:] }
-        known[pair] = (digest, Allowance(burst: Self.guessBurst, perSecond: 1, at: now))
+        known[pair] = (digest, TokenBucket(burst: Self.guessBurst, perSecond: 1, at: now))
     }
 
     /// For a password that was right once, and has been changed since.

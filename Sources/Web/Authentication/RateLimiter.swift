@@ -3,7 +3,7 @@ import Synchronization
 /// A token bucket for each name. It holds one second's worth of requests.
 package final class RateLimiter: Sendable {
     private struct State {
-        var buckets: [String: Allowance] = [:]
+        var buckets: [String: TokenBucket] = [:]
         var sweepAt = RateLimiter.smallestSweep
     }
 
@@ -28,7 +28,7 @@ package final class RateLimiter: Sendable {
                 state.sweepAt = max(Self.smallestSweep, 2 * state.buckets.count)
             }
             if state.buckets[name]?.perSecond != Double(rate) {
-                state.buckets[name] = Allowance(burst: Double(rate), perSecond: Double(rate), at: now)
+                state.buckets[name] = TokenBucket(burst: Double(rate), perSecond: Double(rate), at: now)
             }
             return state.buckets[name]?.take(at: now) ?? true
         }

@@ -30,8 +30,8 @@ package final class SecretChecker: Sendable {
 
     private static let tokenLimit = 50_000
 
-    private let passwordLane = SlowLane("passwords", limit: 64)
-    private let tokenLane = SlowLane("tokens", limit: 4_096)
+    private let passwordLane = SlowWorkQueue("passwords", limit: 64)
+    private let tokenLane = SlowWorkQueue("tokens", limit: 4_096)
     private let state = Mutex(State())
     /// Makes the digests in memory useless anywhere else.
     private let pepper = SecretHash.randomBytes(32)

@@ -16,7 +16,7 @@ package struct HTTPAPIConfiguration: Sendable {
         package var headerBytes = 32 << 10
         /// Number of header fields of a request.
         package var headerCount = 100
-        /// Connections open at once, each stream of HTTP/2 counting as one more; see `Seats`.
+        /// Connections open at once, each stream of HTTP/2 counting as one more; see `ConnectionLimiter`.
         package var connectionCount = 16_384
         /// The same for one address.
         package var connectionsPerAddress = 4096
@@ -24,7 +24,7 @@ package struct HTTPAPIConfiguration: Sendable {
         package var streamCount = 100
         /// Requests a second from one address; nil for no limit.
         package var addressRate: Int64?
-        /// Memory for large requests in progress, and the same amount again for responses; see `BodyRooms`.
+        /// Memory for large requests in progress, and the same amount again for responses; see `BodyBudgets`.
         package var bytesInFlight = 256 << 20
         /// Bytes of large bodies that wait on the disk; see `Spool`.
         package var spoolBytes = 1 << 30

@@ -75,8 +75,8 @@ import Testing
                 output: .file("\(folder)/output"),
                 errors: "\(folder)/errors"
             )
-            process.tell("one")
-            process.tell("two")
+            process.writeLine("one")
+            process.writeLine("two")
             process.closeInput()
 
             #expect(process.waitForEnd(seconds: 10) == .exited(0))

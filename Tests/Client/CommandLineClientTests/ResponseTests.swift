@@ -28,8 +28,8 @@ import Testing
     }
 
     @Test func `503 is tried again, 504 is unknown, other refusals are final`() {
-        func judge(_ status: Int) -> ResponseJudgement {
-            ResponseJudgement(self.response(status), to: self.request)
+        func judge(_ status: Int) -> ResponseOutcome {
+            ResponseOutcome(self.response(status), to: self.request)
         }
 
         guard case .retry(let busy) = judge(503) else { Issue.record("Expected a retry"); return }

@@ -22,7 +22,7 @@ import Testing
 
     init() {
         let members = ClusterConfiguration(voters: [NodeID(1)])
-        runner.requests.tell(.seen(leader: NodeID(1), members))
+        runner.requests.notify(.seen(leader: NodeID(1), members))
     }
 
     private func command(bytes: Int = 2) -> Command {

@@ -16,7 +16,7 @@ import Testing
         let runner = GroupRunner(group: 1, node: node, link: nil, clock: NodeClock(), logger: logger)
         runner.view.withLock { $0.appliedIndex = LogIndex(7) }
         let members = ClusterConfiguration(voters: [NodeID(2)], learners: isMember ? [node] : [])
-        runner.see(elsewhere: GroupTopology(leader: NodeID(2), members: members))
+        runner.update(elsewhere: GroupTopology(leader: NodeID(2), members: members))
 
         let status = NodeStatus.status(ofOthers: runner, report: nil, node: node)
 

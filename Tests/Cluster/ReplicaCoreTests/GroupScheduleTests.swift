@@ -86,7 +86,7 @@ import Testing
             as [(Int, Int, Int64)]
     )
     func `a group with a part of the load writes less often`(rate: Int, groups: Int, stretch: Int64) {
-        var pace = WritePace(now: 0)
+        var pace = WriteSchedule(now: 0)
         pace.note(ended: rate, groups: groups, now: 999)
         #expect(pace.stretch == 1)
         pace.note(ended: 0, groups: groups, now: 1_000)

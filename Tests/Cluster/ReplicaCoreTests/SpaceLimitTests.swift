@@ -9,7 +9,7 @@ import Testing
         var limit = SpaceLimit()
 
         let pauses = [255, 64, 63, 127, 128].map { (megabytes: UInt64) in
-            _ = limit.look(available: megabytes << 20, total: Self.large)
+            _ = limit.update(available: megabytes << 20, total: Self.large)
             return limit.pausesReplication
         }
 
@@ -18,19 +18,19 @@ import Testing
 
     @Test func `commands are refused before the disk is full, and taken again once there is clearly more space`() {
         var limit = SpaceLimit()
-        #expect(limit.look(available: 256 << 20, total: Self.large) == nil)
+        #expect(limit.update(available: 256 << 20, total: Self.large) == nil)
 
-        let full = limit.look(available: 255 << 20, total: Self.large)
+        let full = limit.update(available: 255 << 20, total: Self.large)
         #expect(
             full?.trouble
                 == "the disk is nearly full: 255 MiB of 102400 MiB are free, 256 MiB are needed; free some space"
         )
-        #expect(limit.look(available: 0, total: Self.large) == nil, "it was said already")
-        #expect(limit.look(available: 320 << 20, total: Self.large) == nil)
+        #expect(limit.update(available: 0, total: Self.large) == nil, "it was said already")
+        #expect(limit.update(available: 320 << 20, total: Self.large) == nil)
 
-        let free = limit.look(available: 321 << 20, total: Self.large)
+        let free = limit.update(available: 321 << 20, total: Self.large)
         #expect(free?.isNearlyFull == false && free?.trouble == nil)
-        #expect(limit.look(available: 320 << 20, total: Self.large) == nil)
+        #expect(limit.update(available: 320 << 20, total: Self.large) == nil)
     }
 
     @Test func `no snapshot is fetched while replication is paused, nor one that would pause it`() {
@@ -41,7 +41,7 @@ import Testing
 
     @Test func `of a small disk an eighth must be free`() {
         var limit = SpaceLimit()
-        #expect(limit.look(available: 10 << 20, total: 80 << 20) == nil)
-        #expect(limit.look(available: 9 << 20, total: 80 << 20)?.isNearlyFull == true)
+        #expect(limit.update(available: 10 << 20, total: 80 << 20) == nil)
+        #expect(limit.update(available: 9 << 20, total: 80 << 20)?.isNearlyFull == true)
     }
 }

@@ -10,7 +10,7 @@ private final class WorkerWorld {
     typealias Worker = WaitingWorkers.Worker
 
     private enum Flight {
-        case look(Worker, GroupID)
+        case search(Worker, GroupID)
         case watch(WaitingWorkers.Watch)
         case answer(WaitingWorkers.Input)
     }
@@ -71,9 +71,9 @@ private final class WorkerWorld {
     func take(_ input: WaitingWorkers.Input) {
         for action in core.take(input, groups: groups, now: now) {
             switch action {
-            case .look(let worker, let group):
+            case .search(let worker, let group):
                 looks += 1
-                flights.append(.look(worker, group))
+                flights.append(.search(worker, group))
             case .watch(let watch, _):
                 #expect(!parked.contains(watch), "one watch for a line and a group")
                 watches += 1
@@ -91,8 +91,8 @@ private final class WorkerWorld {
         guard !flights.isEmpty else { return }
         switch flights.remove(at: random.next(below: flights.count)) {
         case .answer(let input): take(input)
-        case .look(let worker, let group):
-            let finding = look(worker, in: group)
+        case .search(let worker, let group):
+            let finding = search(worker, in: group)
             flights.append(.answer(.looked(worker, finding, isLedHere: ledHere.contains(group))))
         case .watch(let watch):
             let hasFailed = leaderless.contains(watch.group)
@@ -112,7 +112,7 @@ private final class WorkerWorld {
         #expect(steps < 10_000)
     }
 
-    private func look(_ worker: Worker, in group: GroupID) -> WaitingWorkers.Finding {
+    private func search(_ worker: Worker, in group: GroupID) -> WaitingWorkers.Finding {
         guard !leaderless.contains(group) else { return .failed }
         let count = min(limit, jobs[group, default: 0])
         guard count > 0 else { return .nothing }

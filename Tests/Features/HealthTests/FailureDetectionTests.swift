@@ -12,7 +12,7 @@ import Testing
         world[node].condition = .crashed
 
         #expect(world.run { !world.open.isEmpty } <= 300)
-        #expect(world.book.alarms.first?.finding.summary.contains("its process is gone") == true)
+        #expect(world.registry.alarms.first?.finding.summary.contains("its process is gone") == true)
 
         world.run(seconds: 40)
         world.restart(node)
@@ -24,7 +24,7 @@ import Testing
         world[3].condition = .frozen
 
         #expect((1_000...1_700).contains(world.run { !world.open.isEmpty }))
-        #expect(world.book.alarms.first?.finding.summary.contains("its host is silent") == true)
+        #expect(world.registry.alarms.first?.finding.summary.contains("its host is silent") == true)
 
         world.run(seconds: 10)
         world.loss = 100
@@ -41,7 +41,7 @@ import Testing
         }
 
         world.run(seconds: 890, tick: 1_000)
-        #expect(world.book.history.isEmpty)
+        #expect(world.registry.history.isEmpty)
 
         world.run(seconds: 20)
         #expect(world.told() == ["raised node-away:node-3"])
@@ -66,7 +66,7 @@ import Testing
             world.step()
         }
 
-        #expect(world.book.history.isEmpty && world.attempts.isEmpty)
+        #expect(world.registry.history.isEmpty && world.attempts.isEmpty)
     }
 
     @Test func `an unsteady network makes the detector more patient`() {
@@ -90,7 +90,7 @@ import Testing
             (member.condition, member.facts.openWrites) = (.running, [:])
         }
 
-        #expect(world.book.history.isEmpty && world.attempts.isEmpty)
+        #expect(world.registry.history.isEmpty && world.attempts.isEmpty)
     }
 
     @Test func `a lost site is one notification, however its nodes go and return`() {
@@ -100,8 +100,11 @@ import Testing
         world.step(300)
         world[4].condition = .frozen
         world.run(seconds: 10)
-        #expect(world.book["node-down:node-3"]?.finding.inhibitedBy == "site-lost:site-b")
-        #expect(world.book.views(at: 0) { $0.isOpen }.first?.record.name == "site-lost:site-b", "the cause comes first")
+        #expect(world.registry["node-down:node-3"]?.finding.inhibitedBy == "site-lost:site-b")
+        #expect(
+            world.registry.views(at: 0) { $0.isOpen }.first?.record.name == "site-lost:site-b",
+            "the cause comes first"
+        )
 
         for node in [3, 4] {
             world.restart(node)
@@ -175,7 +178,7 @@ import Testing
 
         #expect(world.open.contains("no-leader:group-1") && world[5].mayLead)
         #expect(
-            world.book["single-copy:cluster"]?.finding.summary == "Only node 3 still has an intact copy of group 1."
+            world.registry["single-copy:cluster"]?.finding.summary == "Only node 3 still has an intact copy of group 1."
         )
     }
 

@@ -13,7 +13,7 @@ final class HealthWorld {
         var monitor: HealthMonitor
         var condition = Condition.running
         var facts = NodeFacts()
-        var book = AlarmBook()
+        var registry = AlarmRegistry()
         var term = Term.zero
         var applied = LogIndex.zero
         var isApplying = true
@@ -35,7 +35,7 @@ final class HealthWorld {
     }
 
     private(set) var now: WallTime = 0
-    private(set) var book = AlarmBook()
+    private(set) var registry = AlarmRegistry()
     private(set) var attempts: [Attempt] = []
     private(set) var leader: Member?
     var random: SplitMix64
@@ -67,7 +67,7 @@ final class HealthWorld {
 
     subscript(node: Int) -> Member { members[node - 1] }
 
-    var open: [String] { book.alarms.filter { $0.isOpen }.map { $0.name } }
+    var open: [String] { registry.alarms.filter { $0.isOpen }.map { $0.name } }
     var delivered: [Attempt] { attempts.filter { $0.isAccepted } }
 
     /// What a channel was told, such as `raised node-down:node-3`.
@@ -83,7 +83,7 @@ final class HealthWorld {
         self[node].condition = .running
     }
 
-    func operate(_ change: AlarmChange) throws { try book.apply(change, at: GroupTime(by: now)) }
+    func operate(_ change: AlarmChange) throws { try registry.apply(change, at: GroupTime(by: now)) }
 
     /// - Parameter tick: longer ones pass hours quickly.
     func run(seconds: Int64, tick: Int64 = HealthMonitor.tickInterval) {
@@ -106,7 +106,7 @@ final class HealthWorld {
         }
         for member in members where member.condition == .running {
             measure(member)
-            let shared = SharedAlarms(book: member.book, isCurrent: member === leader)
+            let shared = SharedAlarms(registry: member.registry, isCurrent: member === leader)
             for action in member.monitor.tick(member.facts, shared: shared, now: now) { perform(action, member) }
         }
     }
@@ -122,7 +122,7 @@ final class HealthWorld {
 
     private func measure(_ member: Member) {
         if reaches(member, leader) {
-            (member.book, member.term) = (book, Term(term))
+            (member.registry, member.term) = (registry, Term(term))
             if member.isApplying { member.applied = LogIndex(UInt64(now.rawValue)) }
         }
         var replica = ReplicaProgress(group: .cluster)

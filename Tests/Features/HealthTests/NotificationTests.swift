@@ -19,7 +19,7 @@ import Testing
         world.run(seconds: 310, tick: 1_000)
 
         #expect(world.told() == ["raised \(Self.down)", "cleared \(Self.down)"])
-        #expect(world.book[Self.down]?.count == 50)
+        #expect(world.registry[Self.down]?.count == 50)
     }
 
     @Test func `a leader that dies during a send causes one duplicate, with the same id`() {
@@ -121,7 +121,7 @@ import Testing
         world.cuts = []
         world.run(seconds: 40)
         #expect(world.told().dropFirst(3) == ["cleared quorum-lost:cluster"])
-        #expect(world.book.history.map { $0.event } == ["raised", "cleared"])
+        #expect(world.registry.history.map { $0.event } == ["raised", "cleared"])
     }
 
     @Test func `a single server that cannot write still tells somebody`() {
@@ -157,12 +157,12 @@ import Testing
     @Test func `an alarm of a process stays until somebody acknowledges it`() throws {
         try world.operate(.seen(AlarmKind.process.finding(.warning, "prices", "No prices.")))
         world.run(seconds: 600, tick: 1_000)
-        #expect(world.told() == ["raised process:prices"] && world.book["process:prices"]?.isOpen == true)
+        #expect(world.told() == ["raised process:prices"] && world.registry["process:prices"]?.isOpen == true)
 
         try world.operate(.acknowledge(alarm: "process:prices", comment: ""))
         world.run(seconds: 600, tick: 1_000)
 
-        #expect(world.book["process:prices"]?.isOpen == false)
+        #expect(world.registry["process:prices"]?.isOpen == false)
     }
 
     @Test func `ten thousand alarms in a minute become a summary, and hide nothing else`() {
@@ -177,8 +177,8 @@ import Testing
         world[3].condition = .crashed
         world.run(seconds: 3, tick: 500)
 
-        #expect(world.book.alarms.count == 22)
-        #expect(world.book["alarm-storm:cluster"]?.finding.summary.contains("9980 more") == true)
+        #expect(world.registry.alarms.count == 22)
+        #expect(world.registry["alarm-storm:cluster"]?.finding.summary.contains("9980 more") == true)
         #expect(world.told() == ["21 alarms", "raised \(Self.down)"])
     }
 

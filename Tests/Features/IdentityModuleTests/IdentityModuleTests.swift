@@ -14,7 +14,7 @@ import Testing
         private let machine = GroupMachine(group: .cluster, catalogue: Catalogue([.identity]), runtimes: [])
         private var counter: Int64 = 0
 
-        var book: IdentityBook { get throws { try IdentityBook(reading: follower) } }
+        var book: IdentityRegistry { get throws { try IdentityRegistry(reading: follower) } }
 
         /// - Returns: the code of the rejection, if there is one.
         @discardableResult

@@ -588,8 +588,8 @@ enum CodingSamples {
         ("quarantined", Quarantined(quarantine)),
         ("quarantineLifted", QuarantineLifted(subject: "instance:5")),
         ("layoutChanged", LayoutChanged(placement)),
-        ("alarmsChanged", AlarmsChanged(from: AlarmBook(), to: alarmBook)),
-        ("alarmsChanged-removed", AlarmsChanged(from: alarmBook, to: AlarmBook())),
+        ("alarmsChanged", AlarmsChanged(from: AlarmRegistry(), to: alarmBook)),
+        ("alarmsChanged-removed", AlarmsChanged(from: alarmBook, to: AlarmRegistry())),
         ("entitySaved", EntitySaved(EntityRecord(EntityID(.group, "g"), title: "t", details: "d"))),
         ("memberAdded", MemberAdded(MemberRecord(EntityID(.client, "c"), of: EntityID(.tenant, "t")))),
         ("authorizationSaved", AuthorizationSaved(.init(EntityID(.role, "r"), "USER", "*", ["READ"]))),
@@ -676,5 +676,5 @@ enum CodingSamples {
         .silence(SilenceRecord(pattern: "*", startsAt: 1, endsAt: 2, comment: "b")), .gone(alarm: "k:s"),
         .clear(alarm: "k:s"), .unsilence(pattern: "p"), .adopt(.blank),
     ]
-    private static let alarmBook = alarmChanges.reduce(into: AlarmBook()) { try? $0.apply($1, at: 0) }
+    private static let alarmBook = alarmChanges.reduce(into: AlarmRegistry()) { try? $0.apply($1, at: 0) }
 }

@@ -19,15 +19,15 @@ struct SettlingTests {
         return disk.image
     }
 
-    private static func settled(_ disk: SimulatedDisk, _ settling: WriteAheadSettling) throws -> Database {
-        let found = try WriteAheadSettling.committedFrames(ofDatabase: "/a.db", vfs: disk.name)
+    private static func settled(_ disk: SimulatedDisk, _ settling: WriteAheadRecovery) throws -> Database {
+        let found = try WriteAheadRecovery.committedFrames(ofDatabase: "/a.db", vfs: disk.name)
         let database = try Database(path: "/a.db", options: Self.options(disk))
         try database.settle(settling, found: found)
         return database
     }
 
     /// The rows that a new process sees, and those that one sees that comes after a power cut.
-    private static func rows(_ image: DiskImage, _ settling: WriteAheadSettling) throws -> (seen: Int64?, kept: Int64?)
+    private static func rows(_ image: DiskImage, _ settling: WriteAheadRecovery) throws -> (seen: Int64?, kept: Int64?)
     {
         let disk = SimulatedDisk(image)
         let database = try Self.settled(disk, settling)
@@ -36,9 +36,9 @@ struct SettlingTests {
         return (seen, try later.int64("SELECT count(*) FROM t"))
     }
 
-    @Test(arguments: [(.rewrites, 2), (.syncs, 2), (.nothing, 1)] as [(WriteAheadSettling, Int64)])
+    @Test(arguments: [(.rewrites, 2), (.syncs, 2), (.nothing, 1)] as [(WriteAheadRecovery, Int64)])
     func `what a process wrote that was killed within a sync is durable once it is settled`(
-        settling: WriteAheadSettling,
+        settling: WriteAheadRecovery,
         kept: Int64
     ) throws {
         let image = try Self.interrupted { $0.killProcess(inSyncAfter: 0) }
@@ -49,9 +49,9 @@ struct SettlingTests {
         #expect(rows.kept == kept)
     }
 
-    @Test(arguments: [(.rewrites, 2), (.syncs, 1), (.nothing, 1)] as [(WriteAheadSettling, Int64)])
+    @Test(arguments: [(.rewrites, 2), (.syncs, 1), (.nothing, 1)] as [(WriteAheadRecovery, Int64)])
     func `pages that the system gave up on are durable only when they are written again`(
-        settling: WriteAheadSettling,
+        settling: WriteAheadRecovery,
         kept: Int64
     ) throws {
         let image = try Self.interrupted { $0.failSyncs(leaving: .losesAll) }
@@ -75,7 +75,7 @@ struct SettlingTests {
     @Test func `a file that changed while it was read is refused`() throws {
         let image = try Self.interrupted { $0.killProcess(inSyncAfter: 0) }
         let disk = SimulatedDisk(image)
-        let found = try WriteAheadSettling.committedFrames(ofDatabase: "/a.db", vfs: disk.name)
+        let found = try WriteAheadRecovery.committedFrames(ofDatabase: "/a.db", vfs: disk.name)
         let database = try Database(path: "/a.db", options: Self.options(disk))
 
         let error = #expect(throws: SQLiteError.self) { try database.settle(.rewrites, found: found + 1) }
@@ -86,7 +86,7 @@ struct SettlingTests {
 
     @Test func `a device that fails again is noticed`() throws {
         let disk = SimulatedDisk(try Self.interrupted { $0.failSyncs(leaving: .losesAll) })
-        let found = try WriteAheadSettling.committedFrames(ofDatabase: "/a.db", vfs: disk.name)
+        let found = try WriteAheadRecovery.committedFrames(ofDatabase: "/a.db", vfs: disk.name)
         let database = try Database(path: "/a.db", options: Self.options(disk))
         disk.failSyncs(leaving: .losesAll)
 
@@ -99,7 +99,7 @@ struct SettlingTests {
         options.isExclusive = false
         let writer = try Database(path: "/a.db", options: options)
         try writer.execute("CREATE TABLE t (i)")
-        let found = try WriteAheadSettling.committedFrames(ofDatabase: "/a.db", vfs: disk.name)
+        let found = try WriteAheadRecovery.committedFrames(ofDatabase: "/a.db", vfs: disk.name)
         let other = try Database(path: "/a.db", options: options)
         try writer.begin(.immediate)
 
@@ -109,14 +109,14 @@ struct SettlingTests {
     }
 
     /// Whether what the first left behind is cleared away or not.
-    @Test(arguments: [.rewrites, .syncs] as [WriteAheadSettling])
-    func `two transactions that were cut short at the same place are no damage`(settling: WriteAheadSettling) throws {
+    @Test(arguments: [.rewrites, .syncs] as [WriteAheadRecovery])
+    func `two transactions that were cut short at the same place are no damage`(settling: WriteAheadRecovery) throws {
         let frameBytes = 4_096 + 24
         // Given a transaction of many pages that was torn at its first frame,
         let disk = SimulatedDisk()
         let database = try Database(path: "/a.db", options: Self.options(disk))
         try database.execute("CREATE TABLE t (b)")
-        let committed = try WriteAheadSettling.committedFrames(ofDatabase: "/a.db", vfs: disk.name)
+        let committed = try WriteAheadRecovery.committedFrames(ofDatabase: "/a.db", vfs: disk.name)
         let firstByte = 32 + committed * frameBytes + 24
         disk.killProcess(inSyncAfter: 0)
         #expect(throws: SQLiteError.self) { try database.execute("INSERT INTO t VALUES (randomblob(40000))") }
@@ -149,7 +149,7 @@ struct SettlingTests {
         try first.execute("CREATE TABLE t (b); INSERT INTO t VALUES (randomblob(\(bytes)))")
         let written = try Data(contentsOf: URL(fileURLWithPath: "\(folder)/a.db-wal"))
 
-        let found = try WriteAheadSettling.committedFrames(ofDatabase: "\(folder)/a.db", vfs: nil)
+        let found = try WriteAheadRecovery.committedFrames(ofDatabase: "\(folder)/a.db", vfs: nil)
         let second = try Database(path: "\(folder)/a.db", options: options)
         try second.settle(.rewrites, found: found)
 

@@ -10,7 +10,7 @@ private struct World {
     init() {
         for (index, model) in LoadModel.allCases.enumerated() {
             let (id, key) = ("run-\(model.rawValue)-1", "10\(index)")
-            self.ledger.instances[id] = BegunInstance(
+            self.ledger.instances[id] = StartedInstance(
                 model: model,
                 key: key,
                 messageKey: model.hasMessage ? "900" : nil
@@ -178,7 +178,7 @@ private struct World {
 
     @Test func `a creation that nobody acknowledged may be there or not`() {
         var world = World()
-        world.ledger.instances["run-timer-2"] = BegunInstance(model: .timer)
+        world.ledger.instances["run-timer-2"] = StartedInstance(model: .timer)
         #expect(world.kinds == [])
 
         world.records.instancesByID["run-timer-2"] = ["555"]
@@ -202,7 +202,7 @@ private struct World {
     @Test func `many findings of one kind are counted, not told one by one`() {
         var world = World()
         for number in 0..<100 {
-            world.ledger.instances["run-timer-x\(number)"] = BegunInstance(model: .timer, key: "lost\(number)")
+            world.ledger.instances["run-timer-x\(number)"] = StartedInstance(model: .timer, key: "lost\(number)")
         }
 
         #expect(world.kinds.count == 21)

@@ -23,7 +23,7 @@ import Testing
             [self.node(applied: 14, "bb", at: 12), self.node(applied: 13, "bb", at: 12)],
         ]
 
-        let verdicts = looks.map { comparison.look(at: $0) }
+        let verdicts = looks.map { comparison.update(at: $0) }
 
         #expect(verdicts == [false, false, true])
     }
@@ -31,7 +31,7 @@ import Testing
     @Test func `different digests of one entry are told with that entry`() {
         var comparison = DigestComparison()
 
-        let agrees = comparison.look(at: [self.node(applied: 9, "aa", at: 9), self.node(applied: 9, "bb", at: 9)])
+        let agrees = comparison.update(at: [self.node(applied: 9, "aa", at: 9), self.node(applied: 9, "bb", at: 9)])
 
         #expect(!agrees)
         #expect(comparison.digests == ["aa at entry 9", "bb at entry 9"])

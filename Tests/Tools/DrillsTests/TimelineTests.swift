@@ -69,8 +69,8 @@ import Testing
     }
 
     @Test func `a pace keeps its rates and does not make up for an outage`() {
-        let pace = LoadPace([.timer: 10, .message: 5, .parallel: 0], start: 100)
-        var tickets: [LoadPace.Ticket] = []
+        let pace = LoadSchedule([.timer: 10, .message: 5, .parallel: 0], start: 100)
+        var tickets: [LoadSchedule.Ticket] = []
         while let ticket = pace.next(now: 100), ticket.due < 102 { tickets.append(ticket) }
 
         // Whether one falls just before or behind the end is a matter of rounding.
@@ -86,7 +86,7 @@ import Testing
         ("thalweg_alarm_other 1", false), ("# thalweg_alarm 1", false),
     ])
     func `metrics above zero are seen`(_ text: String, _ isSeen: Bool) {
-        #expect(MetricWatch.isAboveZero("thalweg_alarm", in: text) == isSeen)
+        #expect(MetricMonitor.isAboveZero("thalweg_alarm", in: text) == isSeen)
     }
 
     @Test func `labels select among the series of a metric`() {
@@ -96,9 +96,9 @@ import Testing
             thalweg_alarm{kind="site-lost",source="site-north"} 1
             """
 
-        #expect(MetricWatch.sum(of: MetricWatch.alarm(ofKind: "node-down"), in: text) == 2)
-        #expect(MetricWatch.isAboveZero(#"thalweg_alarm{source="site-north",kind="site-lost"}"#, in: text))
-        #expect(!MetricWatch.isAboveZero(#"thalweg_alarm{kind="site-lost",source="node-1"}"#, in: text))
+        #expect(MetricMonitor.sum(of: MetricMonitor.alarm(ofKind: "node-down"), in: text) == 2)
+        #expect(MetricMonitor.isAboveZero(#"thalweg_alarm{source="site-north",kind="site-lost"}"#, in: text))
+        #expect(!MetricMonitor.isAboveZero(#"thalweg_alarm{kind="site-lost",source="node-1"}"#, in: text))
     }
 
     @Test func `only faults of the disks excuse damage, and only a changed state a divergence`() {

@@ -58,13 +58,13 @@ import Testing
     }
 
     @Test func `strangers who fill their room take nothing from users, and give it back`() {
-        let rooms = BodyRooms(HTTPAPIConfiguration.Limits(), hasLogin: true)
+        let budgets = BodyBudgets(HTTPAPIConfiguration.Limits(), hasLogin: true)
         let (stranger, user) = (Peer(nil), Peer(nil))
         user.noteAdmitted()
         func fits(_ count: Int, _ peer: Peer) -> Bool {
-            BodyRoom.Share(of: rooms.forRequests(of: peer)).resize(to: count)
+            BodyBudget.Share(of: budgets.forRequests(of: peer)).resize(to: count)
         }
-        var shares = (0..<4).map { _ in BodyRoom.Share(of: rooms.forRequests(of: stranger)) }
+        var shares = (0..<4).map { _ in BodyBudget.Share(of: budgets.forRequests(of: stranger)) }
 
         #expect(shares.allSatisfy { $0.resize(to: 32 << 20) })
         #expect(!fits(1 << 20, stranger) && fits(16_000, stranger) && fits(32 << 20, user))

@@ -86,13 +86,13 @@ import Testing
     }
 
     @Test func `a caller has only so many streams, and gets a seat back when one ends`() throws {
-        let seats = StreamSeats()
-        var held = try (0..<StreamSeats.limitPerCaller).map { _ in try seats.take(for: "ada") }
+        let limiter = StreamLimiter()
+        var held = try (0..<StreamLimiter.limitPerCaller).map { _ in try limiter.take(for: "ada") }
 
-        #expect(throws: Problem.self) { try seats.take(for: "ada") }
-        _ = try seats.take(for: "bob")
+        #expect(throws: Problem.self) { try limiter.take(for: "ada") }
+        _ = try limiter.take(for: "bob")
         held.removeLast()
 
-        held.append(try seats.take(for: "ada"))
+        held.append(try limiter.take(for: "ada"))
     }
 }

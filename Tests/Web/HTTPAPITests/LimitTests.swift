@@ -45,11 +45,13 @@ import Testing
         }
     }
 
-    // MARK: Seats
+    // MARK: ConnectionLimiter
 
     @Test func `the seat that has rested longest makes way, of the same address if that has too many`() throws {
-        let (seats, log) = (Seats(total: 4, perAddress: 2), Names())
-        func take(_ name: String) -> Seats.Seat? { seats.take(for: String(name.prefix(1))) { log.add(name) } }
+        let (limiter, log) = (ConnectionLimiter(total: 4, perAddress: 2), Names())
+        func take(_ name: String) -> ConnectionLimiter.Permit? {
+            limiter.take(for: String(name.prefix(1))) { log.add(name) }
+        }
         let (a1, b1) = (try #require(take("a1")), try #require(take("b1")))
         b1.set(isWorking: true)
         _ = take("b2")
@@ -69,14 +71,14 @@ import Testing
     }
 
     @Test func `a stream never takes the seat of its own connection, and keeps it while it is worked on`() throws {
-        let (seats, log) = (Seats(total: 2, perAddress: 2), Names())
-        let connection = try #require(seats.take(for: "a") { log.add("connection") })
-        _ = seats.take(for: "a", within: connection) { log.add("first") }
+        let (limiter, log) = (ConnectionLimiter(total: 2, perAddress: 2), Names())
+        let connection = try #require(limiter.take(for: "a") { log.add("connection") })
+        _ = limiter.take(for: "a", within: connection) { log.add("first") }
 
-        let second = try #require(seats.take(for: "a", within: connection) { log.add("second") })
+        let second = try #require(limiter.take(for: "a", within: connection) { log.add("second") })
         second.set(isWorking: true)
 
-        #expect(seats.take(for: "b") {} == nil && log.all == ["first"])
+        #expect(limiter.take(for: "b") {} == nil && log.all == ["first"])
     }
 
     @Test(arguments: [true, false])

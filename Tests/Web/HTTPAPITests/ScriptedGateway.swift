@@ -145,7 +145,7 @@ final class ScriptedGateway: CommandGateway, QueryGateway, StatusGateway, Cluste
         self.wished(.choose(node))
     }
 
-    func beginComparison(_ wish: ComparisonWish) async -> RequestOutcome {
+    func beginComparison(_ wish: ComparisonRequest) async -> RequestOutcome {
         self.wished(.compare(wish.nodes, rows: wish.rows, wish.timeout))
     }
 

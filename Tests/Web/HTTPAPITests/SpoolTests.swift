@@ -16,34 +16,34 @@ import Testing
         Spool(path: self.path, byteLimit: blocks * Spool.blockBytes, timeLimit: .seconds(600))
     }
 
-    private func arrived(in room: BodyRoom) -> IncomingBody {
+    private func arrived(in budget: BodyBudget) -> IncomingBody {
         var body = IncomingBody()
-        let isTaken = body.append(ByteBuffer(bytes: self.content), room: room)
+        let isTaken = body.append(ByteBuffer(bytes: self.content), budget: budget)
         #expect(isTaken)
         return body
     }
 
     @Test func `an upload that waits in the spool takes no room, and comes back whole`() async throws {
-        let (room, spool) = (BodyRoom(byteLimit: 200_000), self.spool(blocks: 3))
-        var body = self.arrived(in: room)
-        #expect(!BodyRoom.Share(of: room).resize(to: 200_000))
+        let (budget, spool) = (BodyBudget(byteLimit: 200_000), self.spool(blocks: 3))
+        var body = self.arrived(in: budget)
+        #expect(!BodyBudget.Share(of: budget).resize(to: 200_000))
 
         let stored = body.move(to: spool, on: self.loop)
-        let isTaken = body.append(ByteBuffer(bytes: [1, 2, 3]), room: room)
+        let isTaken = body.append(ByteBuffer(bytes: [1, 2, 3]), budget: budget)
         body.moved(to: try await #require(stored).get())
 
-        #expect(isTaken && body.bytes.count < Spool.blockBytes && BodyRoom.Share(of: room).resize(to: 200_000))
+        #expect(isTaken && body.bytes.count < Spool.blockBytes && BodyBudget.Share(of: budget).resize(to: 200_000))
         #expect(access(self.path, F_OK) != 0, "the file has no name, so a crash leaves nothing")
         try await body.load()
         #expect(body.bytes == self.content + [1, 2, 3])
     }
 
     @Test func `an upload is not brought back while memory has no room for it`() async throws {
-        let room = BodyRoom(byteLimit: 200_000)
-        var body = self.arrived(in: room)
+        let budget = BodyBudget(byteLimit: 200_000)
+        var body = self.arrived(in: budget)
         let stored = body.move(to: self.spool(blocks: 3), on: self.loop)
         body.moved(to: try await #require(stored).get())
-        let other = self.arrived(in: room)
+        let other = self.arrived(in: budget)
 
         let problem = await #expect(throws: Problem.self) { try await body.load() }
 

@@ -64,7 +64,7 @@ struct ComparisonTests {
             func findings() async -> [String] {
                 let texts = await [metrics(1), metrics(2), metrics(3)]
                 return ForbiddenMetric.findings(under: [.stop]) { name in
-                    texts.indices.filter { MetricWatch.isAboveZero(name, in: texts[$0]) }
+                    texts.indices.filter { MetricMonitor.isAboveZero(name, in: texts[$0]) }
                 }.map(\.text)
             }
             try await cluster.start(1, 2, 3)
@@ -83,7 +83,7 @@ struct ComparisonTests {
             try await onOwnThread { try cluster[3].launch() }
             _ = try await eventually("a repair", within: .seconds(60)) {
                 _ = try? await cluster[1].send(.post("/v2/messages/publication", #"{"name":"m","timeToLive":1}"#))
-                return MetricWatch.isAboveZero("thalweg_state_repairs_total", in: await metrics(3)) ? true : nil
+                return MetricMonitor.isAboveZero("thalweg_state_repairs_total", in: await metrics(3)) ? true : nil
             }
 
             // then

@@ -140,7 +140,7 @@ package final class ChildProcess: Sendable {
     }
 
     /// Writes a line to its standard input.
-    package func tell(_ line: String) {
+    package func writeLine(_ line: String) {
         self.input.withLock { input in
             if input >= 0 { try? Files.append(Array((line + "\n").utf8), to: input, path: "standard input") }
         }

@@ -82,7 +82,7 @@ package final class ObjectTransfer: Sendable {
     private static let pieceBytes = 1 << 20
 
     private let connection: ServerConnection
-    private let watch = IdleWatch()
+    private let watch = IdleTimer()
     private let bytes = Mutex<(done: Int, total: Int?)>((0, nil))
 
     package init(_ connection: ServerConnection) { self.connection = connection }

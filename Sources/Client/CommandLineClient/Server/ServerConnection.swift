@@ -71,7 +71,7 @@ package struct ServerConnection: Sendable {
         var retries = RequestRetries()
         while true {
             let response = try await self.exchange(request)
-            switch ResponseJudgement(response, to: request) {
+            switch ResponseOutcome(response, to: request) {
             case .success: return response
             case .failure(let failure): throw failure
             case .retry(let failure): guard try await retries.waitForNext() else { throw failure }
@@ -143,7 +143,7 @@ package struct ServerConnection: Sendable {
     func transfer<Value: Sendable>(
         _ request: APIRequest,
         fields: [(String, String)],
-        watch: IdleWatch,
+        watch: IdleTimer,
         body: () -> HTTPClientRequest.Body?,
         canStartOver: () -> Bool,
         read: @escaping @Sendable (HTTPClientResponse) async throws -> Value

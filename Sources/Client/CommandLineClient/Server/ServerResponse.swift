@@ -19,7 +19,7 @@ package struct ServerResponse: Equatable, Sendable {
 }
 
 /// What a response means for the request.
-package enum ResponseJudgement: Equatable, Sendable {
+package enum ResponseOutcome: Equatable, Sendable {
     case success
     /// 503: certainly not executed, so it may be retried.
     case retry(ClientFailure)

@@ -115,7 +115,7 @@ package struct JobWorker: Sendable {
         let askedAt = self.now()
         do {
             let response = try await self.connection.exchange(request)
-            switch ResponseJudgement(response, to: request) {
+            switch ResponseOutcome(response, to: request) {
             case .success: return .polled(ActivatedJob.list(try response.document(), askedAt: askedAt))
             case .retry(let failure): throw failure
             // No jobs within the server's own limit is no error for a worker.

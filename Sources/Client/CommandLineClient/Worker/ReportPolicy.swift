@@ -12,7 +12,7 @@ package enum ReportPolicy: Equatable, Sendable {
     /// Judges the response to a report. After an uncertain attempt, "no such job" means that it had succeeded.
     package static func next(after response: ServerResponse, to request: APIRequest, isUncertain: Bool) -> ReportPolicy
     {
-        switch ResponseJudgement(response, to: request) {
+        switch ResponseOutcome(response, to: request) {
         case .success: return .done
         case .retry: return .again(isUncertain: isUncertain)
         case .failure(let failure):

@@ -108,7 +108,7 @@ final class BackupService: Sendable {
 
     private func takeBackup() async throws -> String {
         try await offload { try self.prune() }
-        let pace = CopyPace(bytesPerSecond: settings.bytesPerSecond, beside: access.base.folder) { bytes in
+        let pace = BackupThrottle(bytesPerSecond: settings.bytesPerSecond, beside: access.base.folder) { bytes in
             self.state.withLock { $0.status.copiedBytes += bytes }
         }
         let writer = BackupWriter(
@@ -220,7 +220,7 @@ final class BackupService: Sendable {
                 folder: backup.path,
                 next: try backup.chunk(backup.lastChunkNumber()).successor
             )
-            let pace = CopyPace(bytesPerSecond: settings.bytesPerSecond, beside: access.base.folder)
+            let pace = BackupThrottle(bytesPerSecond: settings.bytesPerSecond, beside: access.base.folder)
             archive.snapshotCount = backup.manifest.snapshots.count
             archive.content = ContentBackup(access, folder: backup.path, pace: pace)
             return archive

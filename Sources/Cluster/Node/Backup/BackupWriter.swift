@@ -11,7 +11,7 @@ struct BackupWriter: Sendable {
     let access: ReplicaAccess
     /// A new folder.
     let folder: String
-    let pace: CopyPace
+    let pace: BackupThrottle
     /// Whether the log is archived beyond the cut, so that later moments can be restored as well.
     var isExtended = false
     /// See `LogArchive.survivors`.

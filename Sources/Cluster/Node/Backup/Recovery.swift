@@ -77,7 +77,7 @@ package struct Recovery: Sendable {
         let best = groups.compactMapValues { $0.max { $0.excerpt.isBehind($1.excerpt) }?.node }
         progress("copying the best replica of each group")
         let salvage = "\(data)/salvage"
-        let pace = CopyPace(bytesPerSecond: .max, beside: access.base.folder)
+        let pace = BackupThrottle(bytesPerSecond: .max, beside: access.base.folder)
         try await BackupWriter(access: access, folder: salvage, pace: pace, survivors: best).write()
 
         return try await offload {

@@ -147,7 +147,7 @@ struct ReplicaAccess: Sendable {
     }
 
     /// Pins this node's current state and history of a group, to be copied into a new folder.
-    func pin(_ group: GroupID, for folder: String, pace: CopyPace) async throws -> PinnedSnapshot {
+    func pin(_ group: GroupID, for folder: String, pace: BackupThrottle) async throws -> PinnedSnapshot {
         let source = try source(group)
         return try await offload {
             try DataFolder.makeFolder(folder)

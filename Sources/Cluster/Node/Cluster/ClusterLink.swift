@@ -137,7 +137,7 @@ package final class ClusterLink: Sendable {
     func cancel(_ ticket: RequestTicket) { transport.withLock { $0 }?.cancel(ticket) }
 
     /// Sends a state report to members. Best effort: the replica repeats reports that matter.
-    func tell(_ report: StateReport, of group: GroupID, to members: [NodeID]) {
+    func notify(_ report: StateReport, of group: GroupID, to members: [NodeID]) {
         let payload = ForwardedRequest.stateReported(group: group, report).encoded()
         for member in members where member != node {
             Task { _ = try? await request(payload, to: member, timeout: .seconds(5)) }

@@ -62,7 +62,7 @@ struct PeerRequests: Sendable {
             groups.post(group, .scheduled(command))
             incoming.reply(ForwardedAnswer.encode(.done))
         case .dismiss(let group, let id):
-            groups[group]?.requests.tell(.dismissed(id))
+            groups[group]?.requests.notify(.dismissed(id))
             incoming.reply(ForwardedAnswer.encode(.done))
         case .excerptWanted(let group, let request): Task { await replicas.answer(request, group, to: incoming) }
         case .labels(let labels):

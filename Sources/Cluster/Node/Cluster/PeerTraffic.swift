@@ -95,7 +95,7 @@ final class PeerTraffic: TransportHandler {
             metadata: ["node": "\(peer)", "reason": "\(reason)"]
         )
         right.set(.identity, isRaised: true)
-        for runner in groups.all { runner.requests.tell(.conflict(link.conflict.reason)) }
+        for runner in groups.all { runner.requests.notify(.conflict(link.conflict.reason)) }
     }
 
     func serve(_ request: BulkRequest) -> BulkAnswer {

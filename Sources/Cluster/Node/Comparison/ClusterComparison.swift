@@ -38,7 +38,7 @@ final class ClusterComparison: Sendable {
     var view: ComparisonView? { state.withLock { $0.view } }
 
     /// Starts a comparison, unless one is running.
-    func begin(_ wish: ComparisonWish) -> RequestOutcome {
+    func begin(_ wish: ComparisonRequest) -> RequestOutcome {
         guard link != nil else {
             return .impossible(reason: "this server runs alone: there is no other state to compare its own with")
         }
@@ -69,7 +69,7 @@ final class ClusterComparison: Sendable {
 
     func stop() { state.withLock { $0.task }?.cancel() }
 
-    private func run(_ wish: ComparisonWish) async {
+    private func run(_ wish: ComparisonRequest) async {
         let deadline = ContinuousClock.now + wish.timeout
         for runner in groups.all {
             update { $0.group = runner.group }
@@ -80,7 +80,7 @@ final class ClusterComparison: Sendable {
 
     private func compare(
         _ runner: GroupRunner,
-        _ wish: ComparisonWish,
+        _ wish: ComparisonRequest,
         until deadline: ContinuousClock.Instant
     ) async -> ComparisonResult {
         let group = runner.group

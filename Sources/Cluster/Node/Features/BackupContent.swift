@@ -8,7 +8,7 @@ package protocol BackupContent: Sendable {
     var folderName: String { get }
 
     /// - Parameter services: those that the running node's features have registered.
-    func copier(into backup: String, pace: CopyPace, services: Services) -> (any BackupCopier)?
+    func copier(into backup: String, pace: BackupThrottle, services: Services) -> (any BackupCopier)?
 
     /// Copies the files that restored states refer to into their new data folder. Blocks.
     ///
@@ -45,7 +45,7 @@ package protocol BackupCopier: Sendable {
 struct ContentBackup: BackupCopier {
     private var copiers: [any BackupCopier]
 
-    init(_ access: ReplicaAccess, folder: String, pace: CopyPace) {
+    init(_ access: ReplicaAccess, folder: String, pace: BackupThrottle) {
         copiers = access.base.configuration.installation.backupContents.compactMap {
             $0.copier(into: folder, pace: pace, services: access.services)
         }

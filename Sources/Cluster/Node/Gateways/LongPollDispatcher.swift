@@ -11,7 +11,7 @@ final class LongPollDispatcher: Sendable {
 
     /// What a worker is to do next.
     private enum Turn {
-        case look(GroupID)
+        case search(GroupID)
         case dismissed
         case turnedAway
     }
@@ -49,7 +49,7 @@ final class LongPollDispatcher: Sendable {
     func askInTurn(_ order: [GroupID], _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
         var outcomes: [RequestOutcome] = []
         for group in order {
-            let outcome = await look(in: group, command, options)
+            let outcome = await search(in: group, command, options)
             if outcome.result.map({ $0 != command.content.emptyAnswer }) == true { return outcome }
             outcomes.append(outcome)
         }
@@ -64,7 +64,7 @@ final class LongPollDispatcher: Sendable {
         return empty
     }
 
-    private func look(in group: GroupID, _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
+    private func search(in group: GroupID, _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
         guard let runner = groups[group] else { return .refused(reason: "this node has no group \(group)") }
         return await runner.requests.ask(.command(command), timeout: min(options.timeout, Self.patience))
     }
@@ -90,14 +90,14 @@ final class LongPollDispatcher: Sendable {
             after: .arrived(worker, watch: watch, until: clock.now + time.milliseconds)
         )
         var failed: Set<GroupID> = []
-        while case .look(let group) = turn {
+        while case .search(let group) = turn {
             guard !Task.isCancelled else {
                 take(.looked(worker, .gaveUp, isLedHere: leads(group)))
                 return .answered(empty)
             }
             // The hint may be older than the loss of the leader.
             var outcome = Self.noLeader
-            if groups.leader(of: group) != nil { outcome = await look(in: group, command, options) }
+            if groups.leader(of: group) != nil { outcome = await search(in: group, command, options) }
             var finding = Self.finding(outcome, of: command)
             if finding == .failed, failed.insert(group).inserted, failed.count >= groups.placement.visibleCount {
                 finding = .gaveUp
@@ -152,8 +152,8 @@ final class LongPollDispatcher: Sendable {
             if case .tick = input { state.isTickPlanned = false }
             for action in state.workers.take(input, groups: groups.placement.visibleCount, now: clock.now) {
                 switch action {
-                case .look(let worker, let group):
-                    turns.append((state.waiters.removeValue(forKey: worker), .look(group)))
+                case .search(let worker, let group):
+                    turns.append((state.waiters.removeValue(forKey: worker), .search(group)))
                 case .dismiss(let worker): turns.append((state.waiters.removeValue(forKey: worker), .dismissed))
                 case .turnAway(let worker): turns.append((state.waiters.removeValue(forKey: worker), .turnedAway))
                 case .watch(let watch, let command): state.watches[watch] = start(watch, command)

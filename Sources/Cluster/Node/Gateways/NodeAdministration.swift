@@ -87,7 +87,7 @@ package struct NodeAdministration: ClusterAdministration {
 
     package func comparison() async -> ComparisonView? { comparisons.view }
 
-    package func beginComparison(_ wish: ComparisonWish) async -> RequestOutcome { comparisons.begin(wish) }
+    package func beginComparison(_ wish: ComparisonRequest) async -> RequestOutcome { comparisons.begin(wish) }
 
     package func change(_ change: ClusterChange, timeout: Duration) async -> RequestOutcome {
         guard link != nil else {

@@ -68,7 +68,7 @@ final class KnownPlacement: Sendable {
         }
     }
 
-    func see(groups count: Int) { visible.max(min(count, limit), ordering: .relaxed) }
+    func update(groups count: Int) { visible.max(min(count, limit), ordering: .relaxed) }
 
     func isBehind(_ group: GroupID) -> Bool { backlog.withLock { $0.isBehind(group) } }
 
@@ -88,7 +88,7 @@ final class KnownPlacement: Sendable {
     func adopt(_ layout: ClusterLayoutRecord) throws {
         guard layout.version != table?.version else { return }
         let table = try PlacementTable(version: layout.version, counts: layout.counts, content: layout.content)
-        see(groups: table.counts.visible)
+        update(groups: table.counts.visible)
         stored.withLock { $0 = table }
     }
 }

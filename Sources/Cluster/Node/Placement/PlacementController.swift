@@ -45,7 +45,7 @@ actor PlacementController {
 
     func run() async {
         while !isStopped {
-            if base.groups.placement.isInUse { look() }
+            if base.groups.placement.isInUse { reconcile() }
             // A pass takes longer with more groups.
             try? await Task.sleep(for: base.groups.areMany ? Self.interval * 5 : Self.interval)
         }
@@ -73,12 +73,12 @@ actor PlacementController {
         }
     }
 
-    private func look() {
+    private func reconcile() {
         let groups = base.groups
         if groups.placement.visibleCount > groups.placement.keptCount.load(ordering: .relaxed) {
             begin(.count) { [keeper] in try await keeper.keepCount() }
         }
-        seeToBacklog()
+        reconcileBacklog()
         let survey = groups.survey
         if groups.cluster.view.withLock({ $0.isReady }) {
             let tables =
@@ -87,18 +87,18 @@ actor PlacementController {
                 }
                 ?? [groups.presentPlacement]
             begin(.table) { [base] in await Self.store(firstOf: tables.compactMap { $0 }, after: survey?.table, base) }
-            if let survey { seeToSlots(survey) }
+            if let survey { reconcileSlots(survey) }
         }
         guard let survey, survey.isCurrent else { return }
         for runner in groups.possible.dropFirst().prefix(survey.table.rows.count) {
-            seeToReplica(runner, survey)
-            seeToMembers(runner, survey)
+            reconcileReplica(runner, survey)
+            reconcileMembers(runner, survey)
         }
     }
 
     /// Makes group 0 stop waiting for groups without a leader. If such a group did have a leader, paused or cut off,
     /// that leader is held until it has caught up.
-    private func seeToBacklog() {
+    private func reconcileBacklog() {
         let groups = base.groups
         let backlog = groups.placement.backlog.withLock { $0 }
         let directory = groups.placement.directory.withLock { $0 }
@@ -136,7 +136,7 @@ actor PlacementController {
     }
 
     /// Repeats the table's slot commands until they are done. They are idempotent.
-    private func seeToSlots(_ survey: PlacementSurvey) {
+    private func reconcileSlots(_ survey: PlacementSurvey) {
         let groups = base.groups
         if let move = survey.slotMoveUnderWay, let source = groups[move.run.group] {
             let command = groups.coordinator.moveSlots(move)
@@ -159,7 +159,7 @@ actor PlacementController {
         base.logger.notice("retired a group", metadata: ["group": "\(group)"])
     }
 
-    private func seeToReplica(_ runner: GroupRunner, _ survey: PlacementSurvey) {
+    private func reconcileReplica(_ runner: GroupRunner, _ survey: PlacementSurvey) {
         let (group, now) = (runner.group, base.clock.now)
         let applied = runner.view.withLock { $0.appliedIndex }
         let isSpare = runner.isHosted && survey.canSpare(group, on: base.node, applied: applied)
@@ -171,7 +171,7 @@ actor PlacementController {
         }
     }
 
-    private func seeToMembers(_ runner: GroupRunner, _ survey: PlacementSurvey) {
+    private func reconcileMembers(_ runner: GroupRunner, _ survey: PlacementSurvey) {
         let (isReady, members) = runner.view.withLock { ($0.isReady, $0.membership.configuration) }
         guard isReady, let wanted = survey.table[runner.group]?.voters else { return }
         let reach = MemberReach(node: base.node, connected: Set(survey.members.filter(survey.directory.isPresent)))

@@ -64,7 +64,7 @@ final class ReportExchange: Sendable {
     }
 
     func heard(_ report: NodeReport, from node: NodeID) {
-        groups.placement.see(groups: report.visibleGroups)
+        groups.placement.update(groups: report.visibleGroups)
         update { $0.note(report, from: node, now: clock.now) }
     }
 
@@ -97,7 +97,7 @@ final class ReportExchange: Sendable {
                 let isHere = isLeader || lists.allSatisfy { $0?.contains(node) ?? true }
                 let leader = directory.leader(of: runner.group).flatMap { $0 == node ? nil : $0 }
                 let known = members ?? ClusterConfiguration(voters: table?[runner.group]?.voters ?? [])
-                runner.see(elsewhere: isHere ? nil : GroupTopology(leader: leader, members: known))
+                runner.update(elsewhere: isHere ? nil : GroupTopology(leader: leader, members: known))
             }
         }
     }

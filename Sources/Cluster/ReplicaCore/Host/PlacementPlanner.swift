@@ -64,16 +64,16 @@ package struct PlacementPlanner: Sendable {
         let survey = Survey(nodes: nodes, groups: groups)
         let groups = groups.filter { !$0.isStuck }.sorted { $0.id < $1.id }
         // Finish the move in progress first: only one group moves at a time.
-        if let group = groups.first(where: { !$0.learners.isEmpty }) { return goOn(group, survey) }
+        if let group = groups.first(where: { !$0.learners.isEmpty }) { return proceed(group, survey) }
         for group in groups {
-            if let move = mend(group, survey) { return move }
+            if let move = repair(group, survey) { return move }
         }
         return improve(groups, survey)
     }
 
     // MARK: Moves in progress
 
-    private func goOn(_ group: Group, _ survey: Survey) -> Move? {
+    private func proceed(_ group: Group, _ survey: Survey) -> Move? {
         guard let learner = group.learners.min(), survey.isStaying(learner) else {
             return group.learners.min().map { .remove(group.id, $0) }
         }
@@ -96,7 +96,7 @@ package struct PlacementPlanner: Sendable {
 
     // MARK: Repairs
 
-    private func mend(_ group: Group, _ survey: Survey) -> Move? {
+    private func repair(_ group: Group, _ survey: Survey) -> Move? {
         let leaving = group.voters.filter { !survey.isStaying($0) }
         if !leaving.isEmpty || group.voters.count < factor, let node = survey.place(for: group) {
             return .addLearner(group.id, node)

@@ -30,7 +30,7 @@ package struct SpaceLimit: Sendable {
     /// Records the free space, in bytes.
     ///
     /// - Returns: nil if the status is unchanged.
-    package mutating func look(available: UInt64, total: UInt64) -> Verdict? {
+    package mutating func update(available: UInt64, total: UInt64) -> Verdict? {
         let low = Self.lowMark(total)
         pausesReplication = available < low / (pausesReplication ? 2 : 4)
         // Hysteresis, so that the status does not flap.

@@ -10,7 +10,7 @@ extension Requests {
         guard !isStopped else { return act(.answer(caller, .refused(reason: Self.stopping))) }
         let id = name(errand, key)
         if case .transferLeadership(let target) = errand {
-            return wish(caller, id, for: target, deadline: now + clamped(timeout))
+            return requestTransfer(caller, id, for: target, deadline: now + clamped(timeout))
         }
         let waits = waits.map(clamped)
         let call = Call(
@@ -44,7 +44,7 @@ extension Requests {
             if isAlone { return end(caller, .refused(reason: "group \(group) has no leader at this moment")) }
             // An election takes a second or two; without a quorum there is nothing to wait for.
             let isHopeless = now - call.begun > Self.quorumPatience && !reach.hasQuorum(members)
-            if isHopeless { giveUp(caller) } else { look(caller) }
+            if isHopeless { giveUp(caller) } else { park(caller) }
             return
         }
         if !looking.isEmpty { looking.remove(caller) }
@@ -66,26 +66,26 @@ extension Requests {
     }
 
     /// Parks the call until a new leader is known, or until the next tick.
-    private mutating func look(_ caller: Caller) {
+    private mutating func park(_ caller: Caller) {
         calls[caller]?.place = .looking
         looking.insert(caller)
     }
 
-    mutating func lookAgain() {
+    mutating func retryParked() {
         guard !looking.isEmpty else { return }
         for caller in looking.sorted() { proceed(caller) }
     }
 
-    mutating func see(_ leader: NodeID?, _ members: ClusterConfiguration) {
+    mutating func update(_ leader: NodeID?, _ members: ClusterConfiguration) {
         let isOther = leader != self.leader
         self.leader = leader
         self.members = members
         if isOther {
             recallTime = leader == nil ? .max : now + Self.formerLeaderPatience
-            lookAgain()
+            retryParked()
             if leader != nil { resumeReads() }
         }
-        pursueWishes()
+        advanceTransfers()
     }
 
     /// Withdraws calls from a former leader whose host may be silent, since its connection takes seconds to time out. A
@@ -118,7 +118,7 @@ extension Requests {
         case .misdirected(let reason):
             guard !isAlone else { return end(caller, .refused(reason: reason)) }
             calls[caller]?.lastReason = reason
-            look(caller)
+            park(caller)
             if call.deadline <= now { giveUp(caller) }
         case .unknown(let reason, let instance):
             guard !isAlone else { return end(caller, outcome) }
@@ -130,7 +130,7 @@ extension Requests {
             if uncertainties >= Self.uncertaintyLimit || call.deadline <= now {
                 return end(caller, uncertainty.outcome)
             }
-            look(caller)
+            park(caller)
         // Only the last attempt is known not to have been executed.
         case .refused: end(caller, call.uncertainty?.outcome ?? outcome)
         case .answered, .failed, .impossible, .tooEarly: end(caller, outcome)

@@ -12,7 +12,7 @@ extension Requests {
         }
         checkCalls(expect)
         checkWaiting(expect)
-        checkWishes(expect)
+        checkTransfers(expect)
         for source in ReadSource.allCases { questions[source]?.checkInvariants(expect) }
         for lane in RequestLane.allCases { lanes[lane].checkInvariants(expect) }
         expect(!reach.connected.contains(node), "the node counts as connected with itself")
@@ -47,7 +47,7 @@ extension Requests {
         }
     }
 
-    private func checkWishes(_ expect: (Bool, @autoclosure () -> String) -> Void) {
+    private func checkTransfers(_ expect: (Bool, @autoclosure () -> String) -> Void) {
         expect(!isAlone || wishes.isEmpty, "somebody wants another leader of a node that is alone")
         for (caller, wish) in wishes {
             expect(calls[caller] == nil && guests[caller] == nil, "\(caller) waits for a leader and for an answer")

@@ -22,13 +22,13 @@ extension Requests {
     /// repeated request.
     private static let transferPatience: Int64 = 700
 
-    mutating func wish(_ caller: Caller, _ id: RequestID, for target: NodeID?, deadline: WallTime) {
+    mutating func requestTransfer(_ caller: Caller, _ id: RequestID, for target: NodeID?, deadline: WallTime) {
         wishes[caller] = PendingLeaderTransfer(id: id, target: target, deadline: deadline)
         pursue(caller)
     }
 
     /// Called on ticks, and when the leader or the members change.
-    mutating func pursueWishes() {
+    mutating func advanceTransfers() {
         guard !wishes.isEmpty else { return }
         for caller in wishes.keys.sorted() { pursue(caller) }
     }
@@ -36,7 +36,7 @@ extension Requests {
     /// Ends a transfer that has succeeded or failed. Otherwise asks the leader, when that is due.
     private mutating func pursue(_ caller: Caller) {
         guard var wish = wishes[caller] else { return }
-        if let outcome = outcome(of: wish) { return endWish(caller, outcome) }
+        if let outcome = outcome(of: wish) { return endTransfer(caller, outcome) }
         guard let leader, leader != wish.told || wish.nextTelling <= now else { return }
         wish.told = leader
         wish.nextTelling = now + Self.transferPatience
@@ -72,7 +72,7 @@ extension Requests {
         return .refused(reason: "group \(group) has not changed its leader in time; try again")
     }
 
-    mutating func endWish(_ caller: Caller, _ outcome: RequestOutcome) {
+    mutating func endTransfer(_ caller: Caller, _ outcome: RequestOutcome) {
         guard let wish = wishes.removeValue(forKey: caller) else { return }
         lanes.end(wish.id)
         act(.answer(caller, outcome))
@@ -87,7 +87,7 @@ extension Requests {
         // It certainly did not get the request. Ask whoever leads at the next tick.
         case .misdirected: wishes[caller]?.nextTelling = now
         // Retrying with another leader would fail too.
-        case .failed: endWish(caller, outcome)
+        case .failed: endTransfer(caller, outcome)
         case .answered, .unknown, .refused, .impossible, .tooEarly: break
         }
     }

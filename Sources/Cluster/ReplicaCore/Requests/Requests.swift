@@ -144,12 +144,12 @@ package struct Requests: Sendable {
         case .brought(let command): pass(command)
         case .returned(let caller, let journey, let outcome): returned(caller, journey, outcome)
         case .answered(let id, let outcome): answered(id, outcome)
-        case .answeredAgain(let id, let answer): tellAll(id, .answered(answer))
+        case .answeredAgain(let id, let answer): notifyAll(id, .answered(answer))
         case .awaits(let id, let instance): waiting[id]?.instance = instance
         case .readAnswered(let id, let isReady): readAnswered(id, isReady: isReady)
         case .turnedAway(let caller): turnAway(caller)
         case .leadershipEnded: endWaiting("leadership was lost before the answer came")
-        case .seen(let leader, let members): see(leader, members)
+        case .seen(let leader, let members): update(leader, members)
         case .asleep(let sleeps): isAsleep = sleeps
         case .connected(let nodes): reach.connected = nodes
         case .trouble(let reason): trouble = reason
@@ -218,17 +218,17 @@ package struct Requests: Sendable {
     }
 
     private mutating func answered(_ id: RequestID, _ outcome: RequestOutcome) {
-        guard waiting[id] == nil, case .answered(let answer) = outcome else { return tellAll(id, outcome) }
+        guard waiting[id] == nil, case .answered(let answer) = outcome else { return notifyAll(id, outcome) }
         for command in answer.takingBack { act(.takeBack(command)) }
     }
 
-    private mutating func tellAll(_ id: RequestID, _ outcome: RequestOutcome) {
+    private mutating func notifyAll(_ id: RequestID, _ outcome: RequestOutcome) {
         guard let found = waiting.removeValue(forKey: id) else { return }
-        for caller in found.callers { tell(caller, outcome) }
+        for caller in found.callers { notify(caller, outcome) }
     }
 
     /// Delivers the replica's response to a caller that was removed from `waiting`.
-    private mutating func tell(_ caller: Caller, _ outcome: RequestOutcome) {
+    private mutating func notify(_ caller: Caller, _ outcome: RequestOutcome) {
         if guests.removeValue(forKey: caller) != nil {
             act(.answer(caller, outcome))
         } else {
@@ -243,7 +243,7 @@ package struct Requests: Sendable {
         // Callers of an earlier submission of the same request keep waiting.
         found.callers.remove(at: place)
         waiting[id] = found.callers.isEmpty ? nil : found
-        tell(caller, .refused(reason: "too much is waiting for group \(group) already; try again a little later"))
+        notify(caller, .refused(reason: "too much is waiting for group \(group) already; try again a little later"))
     }
 
     /// Ends all requests at the replica with an unknown outcome.
@@ -251,7 +251,7 @@ package struct Requests: Sendable {
         let all = waiting.values.sorted { ($0.callers.first ?? 0) < ($1.callers.first ?? 0) }
         waiting = [:]
         for found in all {
-            for caller in found.callers { tell(caller, .unknown(reason: reason, instance: found.instance)) }
+            for caller in found.callers { notify(caller, .unknown(reason: reason, instance: found.instance)) }
         }
     }
 
@@ -293,7 +293,7 @@ package struct Requests: Sendable {
         } else if calls[caller] != nil {
             giveUp(caller)
         } else if wishes[caller] != nil {
-            endWish(caller, Self.farewell(nil, nil))
+            endTransfer(caller, Self.farewell(nil, nil))
         } else if stopsReading(caller) {
             act(.letRead(caller, false))
         }
@@ -317,8 +317,8 @@ package struct Requests: Sendable {
             for caller in late { act(.letRead(caller, false)) }
             if let question { act(.ask(question)) }
         }
-        lookAgain()
-        pursueWishes()
+        retryParked()
+        advanceTransfers()
     }
 
     /// Ends the requests whose deadline has passed.
@@ -341,7 +341,7 @@ package struct Requests: Sendable {
         isStopped = true
         endWaiting(reason)
         for caller in calls.keys.sorted() { abort(caller, reason) }
-        for caller in wishes.keys.sorted() { endWish(caller, .unknown(reason: reason)) }
+        for caller in wishes.keys.sorted() { endTransfer(caller, .unknown(reason: reason)) }
         for source in ReadSource.allCases {
             for caller in questions[source]?.close() ?? [] { act(.letRead(caller, false)) }
         }

@@ -47,7 +47,7 @@ package struct WaitingWorkers: Sendable {
 
     package enum Action: Hashable, Sendable {
         /// The worker asks this group without waiting; `looked` follows.
-        case look(Worker, in: GroupID)
+        case search(Worker, in: GroupID)
         /// The worker gets an empty response.
         case dismiss(Worker)
         /// No queue can be created for the worker.

@@ -140,7 +140,7 @@ struct WorkerQueue: Sendable {
         while !waiting.isEmpty, let group = nextGroup() {
             let worker = waiting.removeFirst()
             looking[worker] = group
-            actions.append(.look(worker, in: group))
+            actions.append(.search(worker, in: group))
         }
     }
 

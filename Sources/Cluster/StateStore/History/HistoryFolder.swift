@@ -53,7 +53,7 @@ package final class HistoryFolder: Sendable {
         let names = try Folder.names(in: self.folder)
         var survey = HistorySurvey(folder: self.folder, group: group, schema: schema, vfs: vfs)
         for start in names.compactMap({ Self.start(of: $0, suffix: ".db") }).sorted() {
-            try survey.look(at: self.path(of: start), start: start)
+            try survey.inspect(at: self.path(of: start), start: start)
         }
         survey.settle(step: step)
         for start in survey.leftovers { try self.removeFiles(of: start) }

@@ -33,7 +33,7 @@ struct HistorySurvey {
 
     /// Inspects one file. Call it from the oldest to the newest.
     /// - Throws: `StateStoreError` for a file of another version, group or program, `SQLiteError` if it cannot be read.
-    mutating func look(at path: String, start: GroupTime) throws {
+    mutating func inspect(at path: String, start: GroupTime) throws {
         self.files.insert(start)
         self.newest = nil
         // A placeholder until the real end is known.
@@ -60,7 +60,7 @@ struct HistorySurvey {
     }
 
     private mutating func read(_ path: String, _ start: GroupTime) throws {
-        let found = try WriteAheadSettling.committedFrames(ofDatabase: path, vfs: self.vfs)
+        let found = try WriteAheadRecovery.committedFrames(ofDatabase: path, vfs: self.vfs)
         if found > 0, try Folder.size(of: path) == 0 {
             // SQLite would delete the write-ahead file, without which the database cannot be recovered.
             return self.note(start, "'\(path)' is empty, but its write-ahead file is not")

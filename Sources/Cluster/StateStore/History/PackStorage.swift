@@ -97,12 +97,12 @@ final class PackStorage {
     static func laid(over database: Database, _ schema: Schema) throws -> PackStorage? {
         guard try database.int64(probe) != nil else { return nil }
         let packs = PackStorage(database, partition: 0, cache: PackCache())
-        try packs.layOverTables(of: database, schema)
+        try packs.overlayTables(of: database, schema)
         return packs
     }
 
     /// Statements of the connection read packed rows in place of those in the tables of the same names.
-    func layOverTables(of database: Database, _ schema: Schema) throws {
+    func overlayTables(of database: Database, _ schema: Schema) throws {
         try database.execute("PRAGMA query_only=OFF")
         for layout in schema.packedLayouts {
             try database.addVirtualTable(layout.table.name) { [unowned self] in PackTable(layout, self) }

@@ -33,7 +33,7 @@ final class PackTable: VirtualTable {
 
     func makeCursor() -> any TableCursor { PackCursor(self) }
 
-    func plan(_ question: TableQuestion) -> TableAnswer {
+    func plan(_ question: TableConstraints) -> TableAnswer {
         var plan = Plan()
         var answer = TableAnswer(number: 0, wanted: [], isOrdered: false, cost: 1e6, rowCount: 1_000_000)
         let conditions = question.conditions.enumerated()
@@ -67,7 +67,7 @@ final class PackTable: VirtualTable {
         return answer
     }
 
-    private func part(_ condition: TableQuestion.Condition) -> Plan.Part? {
+    private func part(_ condition: TableConstraints.Condition) -> Plan.Part? {
         if condition.column == layout.keyColumn {
             switch condition.comparison {
             case .less: return .keyBelow(orEqual: false)

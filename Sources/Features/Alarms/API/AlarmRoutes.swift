@@ -91,9 +91,9 @@ enum AlarmRoutes {
         let channels: [String]
         let runbook: String
 
-        init(_ board: AlarmBoard, withCleared: Bool) {
-            alarms = board.book.views(at: board.now) { withCleared || $0.isOpen }
-            silences = board.book.silences.filter { $0.endsAt > board.now }
+        init(_ board: AlarmSnapshot, withCleared: Bool) {
+            alarms = board.registry.views(at: board.now) { withCleared || $0.isOpen }
+            silences = board.registry.silences.filter { $0.endsAt > board.now }
             (isWithoutQuorum, channels, runbook) = (board.isWithoutQuorum, board.channels, board.runbook)
         }
 
@@ -149,7 +149,7 @@ enum AlarmRoutes {
 
     @Sendable
     private static func history(_ call: Call) async throws -> Response {
-        let items = try call.health().board.book.history.map { line in
+        let items = try call.health().board.registry.history.map { line in
             JSONValue(members: [
                 "sequence": .int(line.key.rawValue), "time": .string(text(line.time)), "event": .string(line.event),
                 "subject": .string(line.subject), "text": .string(line.text),

@@ -58,8 +58,8 @@ package struct AlarmSettings: Sendable {
         policy.timerDelaySeconds = try object.number("timerDelaySeconds") ?? policy.timerDelaySeconds
         policy.jobWaitSeconds = try object.number("jobWaitSeconds") ?? policy.jobWaitSeconds
         policy.backupAgeSeconds = try object.number("backupAgeSeconds") ?? policy.backupAgeSeconds
-        let list = try object.take("channels", "a list of at most \(AlarmBook.channelLimit) channels") { value in
-            value.arrayValue.flatMap { $0.count <= AlarmBook.channelLimit ? $0 : nil }
+        let list = try object.take("channels", "a list of at most \(AlarmRegistry.channelLimit) channels") { value in
+            value.arrayValue.flatMap { $0.count <= AlarmRegistry.channelLimit ? $0 : nil }
         }
         try object.finish()
         for (index, value) in (list ?? []).enumerated() { try addChannel(value, place: "channel \(index + 1)") }

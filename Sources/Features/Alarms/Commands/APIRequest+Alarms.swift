@@ -2,10 +2,10 @@ import CommandLineClient
 import JSON
 
 extension APIRequest {
-    static let nodes = look("/nodes", subject: "the nodes")
-    static let alarmHistory = look("/alarms/history", subject: "the history of alarms")
+    static let nodes = read("/nodes", subject: "the nodes")
+    static let alarmHistory = read("/alarms/history", subject: "the history of alarms")
 
-    static func alarms(withCleared: Bool) -> APIRequest { look("/alarms?all=\(withCleared)", subject: "the alarms") }
+    static func alarms(withCleared: Bool) -> APIRequest { read("/alarms?all=\(withCleared)", subject: "the alarms") }
 
     /// Waits longer than the slowest channel may take for a test.
     static func alarms(_ action: String, _ fields: JSONFields, subject: String) -> APIRequest {
@@ -20,7 +20,7 @@ extension APIRequest {
     }
 
     /// These are served from memory, so a slow response means that the node is in trouble.
-    private static func look(_ path: String, subject: String) -> APIRequest {
+    private static func read(_ path: String, subject: String) -> APIRequest {
         APIRequest(method: .get, root: ownRoot, path: path, timeout: .seconds(10), subject: subject)
     }
 }

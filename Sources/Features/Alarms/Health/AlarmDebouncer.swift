@@ -14,17 +14,17 @@ struct AlarmDebouncer: Sendable {
     private var presentSince: [String: WallTime] = [:]
     private var absentSince: [String: WallTime] = [:]
 
-    /// The changes that bring the `AlarmBook` in line with the findings.
+    /// The changes that bring the `AlarmRegistry` in line with the findings.
     ///
     /// - Parameter isUndecided: whether the absence of a finding is inconclusive.
     mutating func changes(
         for findings: [Finding],
-        in book: AlarmBook,
+        in registry: AlarmRegistry,
         policy: AlarmPolicy,
         now: WallTime,
         isUndecided: (Finding) -> Bool
     ) -> [AlarmChange] {
-        let open = book.alarms.filter { $0.isOpen }
+        let open = registry.alarms.filter { $0.isOpen }
         let known = Dictionary(open.map { ($0.name, $0) }) { first, _ in first }
         let (admitted, surplus) = Self.admit(findings, beside: known)
         var changes: [AlarmChange] = []
@@ -33,7 +33,7 @@ struct AlarmDebouncer: Sendable {
             let since = presentSince[finding.id] ?? now
             present[finding.id] = since
             let hasLasted = now - since >= AlarmKind(rawValue: finding.kind)?.raiseDelay ?? 0
-            if known[finding.id].map({ Self.isNews(finding, to: $0, now) }) ?? hasLasted {
+            if known[finding.id].map({ Self.isUpdate(finding, to: $0, now) }) ?? hasLasted {
                 changes.append(.seen(finding))
             }
         }
@@ -51,7 +51,7 @@ struct AlarmDebouncer: Sendable {
         return changes
     }
 
-    private static func isNews(_ finding: Finding, to alarm: AlarmRecord, _ now: WallTime) -> Bool {
+    private static func isUpdate(_ finding: Finding, to alarm: AlarmRecord, _ now: WallTime) -> Bool {
         !alarm.isPresent || finding.severity > alarm.finding.severity
             || finding.inhibitedBy != alarm.finding.inhibitedBy
             || GroupTime(by: now) >= alarm.lastSeenAt.later(by: refresh)

@@ -8,9 +8,9 @@ package struct AlarmView: Hashable, Sendable {
     package let record: AlarmRecord
     package let state: AlarmState
 
-    package init(_ record: AlarmRecord, in book: AlarmBook, at now: GroupTime) {
+    package init(_ record: AlarmRecord, in registry: AlarmRegistry, at now: GroupTime) {
         self.record = record
-        state = book.state(of: record, at: now)
+        state = registry.state(of: record, at: now)
     }
 
     package var finding: Finding { record.finding }
@@ -59,12 +59,12 @@ package struct AlarmNotice: Hashable, Sendable {
         record.finding = AlarmKind.test.finding(.info, node.source, "This is a test of the channel '\(channel)'.")
         record.name = record.finding.id
         (record.firstSeenAt, record.lastSeenAt) = (now, now)
-        let alarm = AlarmView(record, in: AlarmBook(), at: now)
+        let alarm = AlarmView(record, in: AlarmRegistry(), at: now)
         return AlarmNotice(channel: channel, alarms: [alarm], isWithoutQuorum: false)
     }
 }
 
-extension AlarmBook {
+extension AlarmRegistry {
     /// All alarms: open ones first, then by severity, then causes before inhibited and resolved alarms, then by name.
     package func views(at now: GroupTime, where isWanted: (AlarmRecord) -> Bool) -> [AlarmView] {
         func rank(_ alarm: AlarmRecord) -> Int {

@@ -3,7 +3,7 @@ import Identifiers
 
 /// Decides what to send to one channel next (`docs/internals/cluster.md`).
 ///
-/// There is no queue: pending notifications are derived from the `AlarmBook`. One notice is in flight at a time, and
+/// There is no queue: pending notifications are derived from the `AlarmRegistry`. One notice is in flight at a time, and
 /// the next waits until its delivery is recorded, so a new leader repeats at most one.
 struct ChannelDispatcher: Sendable {
     /// In milliseconds.
@@ -33,8 +33,8 @@ struct ChannelDispatcher: Sendable {
     }
 
     /// The deliveries that are not recorded yet.
-    mutating func changes(to book: AlarmBook) -> [AlarmChange] {
-        unrecorded.removeAll { book[$0.alarm]?.lacks($0.delivery) != true }
+    mutating func changes(to registry: AlarmRegistry) -> [AlarmChange] {
+        unrecorded.removeAll { registry[$0.alarm]?.lacks($0.delivery) != true }
         return unrecorded.map { .delivered(alarm: $0.alarm, $0.delivery) }
     }
 
@@ -42,22 +42,24 @@ struct ChannelDispatcher: Sendable {
     mutating func rest() { (owedSince, failures, lastError) = (nil, 0, nil) }
 
     /// - Parameter isServing: whether the cluster takes commands.
-    mutating func next(from book: AlarmBook, isWithoutQuorum: Bool, isServing: Bool, now: WallTime) -> AlarmNotice? {
+    mutating func next(from registry: AlarmRegistry, isWithoutQuorum: Bool, isServing: Bool, now: WallTime)
+        -> AlarmNotice?
+    {
         guard underWay == nil, unrecorded.isEmpty, now >= notBefore else { return nil }
-        let alarms: [AlarmView]? = route.audience == .deadMan ? (isServing ? [] : nil) : select(from: book, now)
+        let alarms: [AlarmView]? = route.audience == .deadMan ? (isServing ? [] : nil) : select(from: registry, now)
         underWay = alarms.map { AlarmNotice(channel: route.channel, alarms: $0, isWithoutQuorum: isWithoutQuorum) }
         return underWay
     }
 
-    private mutating func select(from book: AlarmBook, _ now: WallTime) -> [AlarmView]? {
-        let owed = book.views(at: GroupTime(by: now)) { isOwed($0, book, GroupTime(by: now)) }
+    private mutating func select(from registry: AlarmRegistry, _ now: WallTime) -> [AlarmView]? {
+        let owed = registry.views(at: GroupTime(by: now)) { isOwed($0, registry, GroupTime(by: now)) }
         guard !owed.isEmpty else {
             rest()
             return nil
         }
         let since = owedSince ?? now
         owedSince = since
-        guard now - since >= AlarmBook.gatherTime else { return nil }
+        guard now - since >= AlarmRegistry.gatherTime else { return nil }
         if route.audience == .aggregator { return owed }
         recentSends.removeAll { now - $0 > 60_000 }
         // Rotates after failures, so that a notice that the receiver rejects does not block the others.
@@ -65,7 +67,7 @@ struct ChannelDispatcher: Sendable {
         return now >= nextSummary ? owed : nil
     }
 
-    private func isOwed(_ alarm: AlarmRecord, _ book: AlarmBook, _ now: GroupTime) -> Bool {
+    private func isOwed(_ alarm: AlarmRecord, _ registry: AlarmRegistry, _ now: GroupTime) -> Bool {
         let last = alarm.delivery(to: route.channel)
         if let end = alarm.clearedAt {
             guard now < end.later(by: Self.newsLifetime) else { return false }
@@ -73,7 +75,9 @@ struct ChannelDispatcher: Sendable {
             return last.map { $0.revision < alarm.revision } ?? (!alarm.wasMuted && route.takes(alarm.finding))
         }
         let isKeptAlive = route.audience == .aggregator && last != nil
-        guard route.takes(alarm.finding), isKeptAlive || book.state(of: alarm, at: now) == .raised else { return false }
+        guard route.takes(alarm.finding), isKeptAlive || registry.state(of: alarm, at: now) == .raised else {
+            return false
+        }
         guard let last, last.revision == alarm.revision else { return true }
         return now >= last.sentAt.later(by: route.repeatSeconds * 1_000)
     }

@@ -3,11 +3,11 @@ import Identifiers
 
 /// Finds cluster-wide problems from one node's view.
 struct ClusterChecks {
-    let picture: ClusterPicture
+    let picture: ClusterHealth
     let policy: AlarmPolicy
     /// The commit indexes of some seconds ago. Lag is measured in time, which is independent of the load.
     let earlierCommits: [GroupID: LogIndex]
-    let book: AlarmBook
+    let registry: AlarmRegistry
 
     var findings: [Finding] {
         let quorum = quorum
@@ -17,7 +17,7 @@ struct ClusterChecks {
         func inhibited(_ finding: Finding, site: String? = nil) -> Finding {
             let causes = [Self.quorumLost(""), site.map { Self.siteLost($0, "") }].compactMap { $0?.id }
             var finding = finding
-            finding.inhibitedBy = causes.first { present.contains($0) || book[$0]?.isOpen == true }
+            finding.inhibitedBy = causes.first { present.contains($0) || registry[$0]?.isOpen == true }
             return finding
         }
         let absences = picture.nodes.compactMap { entry in
@@ -45,18 +45,18 @@ struct ClusterChecks {
         AlarmKind.siteLost.finding(.critical, "site-\(site)", text)
     }
 
-    private static func list(_ entries: [ClusterPicture.Entry]) -> String {
+    private static func list(_ entries: [ClusterHealth.Entry]) -> String {
         (entries.count == 1 ? "node " : "nodes ") + entries.map { "\($0.node)" }.joined(separator: ", ")
     }
 
     // MARK: Nodes
 
     /// A node in a minority cannot tell silent peers from being cut off itself.
-    private func isDown(_ entry: ClusterPicture.Entry) -> Bool {
+    private func isDown(_ entry: ClusterHealth.Entry) -> Bool {
         entry.liveness == .crashed || entry.liveness == .silent && picture.hasQuorum == true
     }
 
-    private func absence(of entry: ClusterPicture.Entry) -> Finding? {
+    private func absence(of entry: ClusterHealth.Entry) -> Finding? {
         let node = entry.node
         if entry.liveness == .stopped {
             return AlarmKind.nodeAway.finding(.warning, node.source, "Node \(node) was stopped and has not come back.")

@@ -16,12 +16,12 @@ package enum HealthAction: Hashable, Sendable {
 
 /// The committed alarms, as this node's replica of group 0 has them.
 package struct SharedAlarms: Sendable {
-    package var book: AlarmBook
+    package var registry: AlarmRegistry
     /// Whether it has everything that earlier leaders committed.
     package var isCurrent: Bool
 
-    package init(book: AlarmBook, isCurrent: Bool) {
-        self.book = book
+    package init(registry: AlarmRegistry, isCurrent: Bool) {
+        self.registry = registry
         self.isCurrent = isCurrent
     }
 }
@@ -40,12 +40,12 @@ package struct HealthMonitor: Sendable {
     /// Findings about the engine in one heartbeat: enough for the receiver to see a storm.
     private static let sentFindingsLimit = 50
 
-    package private(set) var picture: ClusterPicture
+    package private(set) var picture: ClusterHealth
     private var policy = AlarmPolicy()
     private var detector = FailureDetector()
     private var watchdog = DiskWatchdog()
     private var debouncer = AlarmDebouncer()
-    private var keeper = AlarmKeeper()
+    private var keeper = AlarmCoordinator()
     private var lastTick: WallTime
     /// Milliseconds up to the last tick, without pauses.
     private var awake: Int64 = 0
@@ -57,13 +57,13 @@ package struct HealthMonitor: Sendable {
 
     /// - Parameter now: here and everywhere by a clock that never jumps.
     package init(node: NodeID, policy: AlarmPolicy, now: WallTime) {
-        picture = ClusterPicture(observer: node)
+        picture = ClusterHealth(observer: node)
         lastTick = now
         setPolicy(policy)
     }
 
     /// The alarms that this node keeps on its own; nil while the cluster keeps them.
-    package var ownBook: AlarmBook? { keeper.ownBook }
+    package var ownBook: AlarmRegistry? { keeper.ownBook }
     /// How long the oldest open write to the log has taken so far.
     package var diskWaitMilliseconds: Int64 { watchdog.wait }
 
@@ -89,12 +89,17 @@ package struct HealthMonitor: Sendable {
         let actions = observe(facts) + guardDisk()
         if awake >= commits.next { commits = (commits.later, picture.commitIndexes, awake + Self.lagLimit) }
         if facts.backlog != engine.backlog { engine = (facts.backlog, facts.backlog?.findings(policy) ?? []) }
-        let book = keeper.ownBook ?? shared.book
-        let checks = ClusterChecks(picture: picture, policy: policy, earlierCommits: commits.earlier, book: book)
+        let registry = keeper.ownBook ?? shared.registry
+        let checks = ClusterChecks(
+            picture: picture,
+            policy: policy,
+            earlierCommits: commits.earlier,
+            registry: registry
+        )
         // Nobody counts the backlog of a group without a leader.
         let knowsEngine = facts.backlog != nil && picture.leaderlessGroups.isEmpty
         let findings = checks.findings + engine.findings + keeper.dispatchers.compactMap { $0.finding }
-        let changes = debouncer.changes(for: findings, in: book, policy: policy, now: now) {
+        let changes = debouncer.changes(for: findings, in: registry, policy: policy, now: now) {
             checks.isUndecided($0)
                 || !knowsEngine && ($0.matches("engine") || $0.matches("job-*") || $0.matches("schedule-*"))
         }
@@ -123,7 +128,7 @@ package struct HealthMonitor: Sendable {
         picture.groups = facts.groups
         picture.groups[.cluster] = facts.members
         picture.nodes = facts.members.map { [detector, awake] member in
-            ClusterPicture.Entry(
+            ClusterHealth.Entry(
                 member: member,
                 liveness: member.node == node ? .up : detector.verdict(on: member.node, now: awake),
                 heartbeat: member.node == node ? own : detector.heartbeat(of: member.node, now: awake)

@@ -13,12 +13,12 @@ extension Module {
     )
 }
 
-/// Applies changes to the cluster's `AlarmBook` atomically.
+/// Applies changes to the cluster's `AlarmRegistry` atomically.
 package struct ChangeAlarms: CommandKind, FieldCoded {
     package static let number: UInt16 = 160
     package static let name = "CHANGE_ALARMS"
     package static let blank = Self([], at: 0)
-    private static let changeLimit = AlarmBook.alarmLimit * (AlarmBook.channelLimit + 2)
+    private static let changeLimit = AlarmRegistry.alarmLimit * (AlarmRegistry.channelLimit + 2)
 
     private var changes: [AlarmChange]
     /// By the sender's clock. The group's own time can stand still, which is itself worth an alarm.
@@ -45,7 +45,7 @@ package struct ChangeAlarms: CommandKind, FieldCoded {
     }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
-        let before = try AlarmBook(reading: transaction.state)
+        let before = try AlarmRegistry(reading: transaction.state)
         var after = before
         for change in changes { try after.apply(change, at: time) }
         if after != before { try transaction.emit(AlarmsChanged(from: before, to: after)) }
@@ -53,10 +53,10 @@ package struct ChangeAlarms: CommandKind, FieldCoded {
     }
 }
 
-/// The rows in which one `AlarmBook` differs from the one before.
+/// The rows in which one `AlarmRegistry` differs from the one before.
 package struct AlarmsChanged: EventKind, FieldCoded {
     package static let number: UInt64 = 1_300
-    package static let blank = Self(from: AlarmBook(), to: AlarmBook())
+    package static let blank = Self(from: AlarmRegistry(), to: AlarmRegistry())
 
     private(set) var alarms: [AlarmRecord]
     private var silences: [SilenceRecord]
@@ -65,7 +65,7 @@ package struct AlarmsChanged: EventKind, FieldCoded {
     private var removedSilences: [String]
     private var removedHistory: [Key]
 
-    package init(from before: AlarmBook, to after: AlarmBook) {
+    package init(from before: AlarmRegistry, to after: AlarmRegistry) {
         alarms = Self.written(before.alarms, after.alarms)
         silences = Self.written(before.silences, after.silences)
         history = Self.written(before.history, after.history)

@@ -85,9 +85,9 @@ private final class AlarmObserver: StateObserver {
         guard !replica.hasOpenBatch else { return }
         if read != (replica.appliedIndex, replica.generation) {
             // The scan reports what cannot be read; the last alarms stay until then.
-            guard let book = try? AlarmBook(reading: replica.state) else { return }
+            guard let registry = try? AlarmRegistry(reading: replica.state) else { return }
             read = (replica.appliedIndex, replica.generation)
-            runner.committed.withLock { $0.book = book }
+            runner.committed.withLock { $0.registry = registry }
         }
         if let term = replica.ledTerm { runner.committed.withLock { $0.ledTerm = term } }
     }

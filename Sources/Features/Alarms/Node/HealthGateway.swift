@@ -4,8 +4,8 @@ package import Identifiers
 package import Outcomes
 
 /// The alarms as one node has them at one moment.
-package struct AlarmBoard: Sendable {
-    package var book: AlarmBook
+package struct AlarmSnapshot: Sendable {
+    package var registry: AlarmRegistry
     /// Whether the node keeps them on its own.
     package var isWithoutQuorum: Bool
     package var now: GroupTime
@@ -14,8 +14,8 @@ package struct AlarmBoard: Sendable {
     /// The names of the node's channels.
     package var channels: [String]
 
-    package init(book: AlarmBook, isWithoutQuorum: Bool, now: GroupTime, runbook: String, channels: [String]) {
-        self.book = book
+    package init(registry: AlarmRegistry, isWithoutQuorum: Bool, now: GroupTime, runbook: String, channels: [String]) {
+        self.registry = registry
         self.isWithoutQuorum = isWithoutQuorum
         self.now = now
         self.runbook = runbook
@@ -25,8 +25,8 @@ package struct AlarmBoard: Sendable {
 
 /// Reports which nodes are up and which alarms are open. Reading needs neither a quorum nor a disk.
 package protocol HealthGateway: Sendable {
-    var picture: ClusterPicture { get }
-    var board: AlarmBoard { get }
+    var picture: ClusterHealth { get }
+    var board: AlarmSnapshot { get }
 
     /// Sets another feature's finding, until the same reporter passes nil. If it lasts, it becomes an alarm.
     func report(_ finding: Finding?, by reporter: String)

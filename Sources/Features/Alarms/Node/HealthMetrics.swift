@@ -48,11 +48,11 @@ struct HealthMetrics {
         sample(health.sensors.certificateExpiry)
     }
 
-    private mutating func addAlarms(_ board: AlarmBoard, attempts: [String: (delivered: UInt64, failed: UInt64)]) {
+    private mutating func addAlarms(_ board: AlarmSnapshot, attempts: [String: (delivered: UInt64, failed: UInt64)]) {
         family("thalweg_alarm", "1 for each open alarm.")
         // Without their names alarms can look alike, and a series must not be there twice.
         var written: Set<[String]> = []
-        for alarm in board.book.views(at: board.now, where: { $0.isOpen }) {
+        for alarm in board.registry.views(at: board.now, where: { $0.isOpen }) {
             let (finding, state) = (alarm.finding, alarm.state.rawValue)
             // A kind of a later release might name a tenant.
             let isHidden = hasTenants && AlarmKind(rawValue: finding.kind)?.namesTenant != false
@@ -99,13 +99,13 @@ struct HealthMetrics {
         family("thalweg_memory_limit_bytes", "The memory of the machine or of the control group.")
         sample(facts.memory?.limit)
         family("process_resident_memory_bytes", "Resident memory size in bytes.")
-        sample(ProcessFigures.residentBytes)
+        sample(ProcessUsage.residentBytes)
         family("process_cpu_seconds_total", "Total user and system CPU time spent in seconds.")
-        sample(ProcessFigures.processorSeconds)
+        sample(ProcessUsage.processorSeconds)
         family("process_open_fds", "Number of open file descriptors.")
-        sample(ProcessFigures.openFiles)
+        sample(ProcessUsage.openFiles)
         family("process_max_fds", "Maximum number of open file descriptors.")
-        sample(ProcessFigures.fileLimit)
+        sample(ProcessUsage.fileLimit)
         family("process_start_time_seconds", "Start time of the process since the Unix epoch in seconds.")
         sample(started.rawValue / 1_000)
     }

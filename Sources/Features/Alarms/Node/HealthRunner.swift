@@ -17,7 +17,7 @@ final class HealthRunner: Sendable {
     let clock = NodeClock()
     let monitor: Mutex<HealthMonitor>
     /// The committed alarms, and the last term in which this node led with all of them.
-    let committed = Mutex<(book: AlarmBook, ledTerm: Term?)>((AlarmBook(), nil))
+    let committed = Mutex<(registry: AlarmRegistry, ledTerm: Term?)>((AlarmRegistry(), nil))
     /// By channel.
     let attempts = Mutex<[String: (delivered: UInt64, failed: UInt64)]>([:])
     /// Findings of other features, by reporter.
@@ -70,11 +70,11 @@ final class HealthRunner: Sendable {
 
     func receive(_ heartbeat: Heartbeat, from node: NodeID) { arrived.withLock { $0[node] = (heartbeat, clock.now) } }
 
-    var board: AlarmBoard {
+    var board: AlarmSnapshot {
         let own = monitor.withLock { $0.ownBook }
         let settings = notifier.withLock { $0.settings }
-        return AlarmBoard(
-            book: own ?? shared.book,
+        return AlarmSnapshot(
+            registry: own ?? shared.registry,
             isWithoutQuorum: own != nil,
             now: GroupTime(by: clock.now),
             runbook: settings.runbook,
@@ -84,8 +84,11 @@ final class HealthRunner: Sendable {
 
     private var shared: SharedAlarms {
         let runner = base.groups.cluster
-        let (book, ledTerm) = committed.withLock { $0 }
-        return SharedAlarms(book: book, isCurrent: runner.view.withLock { $0.term == ledTerm && $0.damage == nil })
+        let (registry, ledTerm) = committed.withLock { $0 }
+        return SharedAlarms(
+            registry: registry,
+            isCurrent: runner.view.withLock { $0.term == ledTerm && $0.damage == nil }
+        )
     }
 
     private func note(_ facts: NodeFacts, certificateExpiry: Int64?) {
@@ -116,7 +119,7 @@ final class HealthRunner: Sendable {
                 return (monitor.tick(facts, shared: shared, now: clock.now), monitor.ownBook)
             }
             for action in actions where !signal.isStopping { perform(action) }
-            logged = log(own ?? shared.book, after: logged)
+            logged = log(own ?? shared.registry, after: logged)
         }
     }
 
@@ -164,9 +167,9 @@ final class HealthRunner: Sendable {
     /// Every node's log has every alarm, whether or not there are channels.
     ///
     /// - Returns: the open alarms.
-    private func log(_ book: AlarmBook, after logged: [String: Severity]) -> [String: Severity] {
+    private func log(_ registry: AlarmRegistry, after logged: [String: Severity]) -> [String: Severity] {
         var open: [String: Severity] = [:]
-        for alarm in book.alarms where alarm.isOpen {
+        for alarm in registry.alarms where alarm.isOpen {
             let finding = alarm.finding
             open[alarm.name] = finding.severity
             guard logged[alarm.name] != finding.severity else { continue }

@@ -120,7 +120,7 @@ final class HealthSensors: Sendable {
         var counted: [GroupID] = []
         repeat {
             let disk = base.folder.space()
-            let memory = ProcessFigures.residentBytes.map { (resident: $0, limit: ProcessFigures.memoryLimitBytes) }
+            let memory = ProcessUsage.residentBytes.map { (resident: $0, limit: ProcessUsage.memoryLimitBytes) }
             measured.withLock { ($0.disk, $0.memory) = (disk, memory) }
             let start = clock.now
             let led = base.groups.views.filter { $0.view.isLeader && $0.group != .cluster }.map { $0.group }

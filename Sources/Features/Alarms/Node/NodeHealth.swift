@@ -14,8 +14,8 @@ struct NodeHealth: HealthGateway {
     /// Whether tenants are isolated, so that no label may have a name that one has chosen.
     let hasTenants: Bool
 
-    var picture: ClusterPicture { runner.monitor.withLock { $0.picture } }
-    var board: AlarmBoard { runner.board }
+    var picture: ClusterHealth { runner.monitor.withLock { $0.picture } }
+    var board: AlarmSnapshot { runner.board }
 
     var metricsText: String { HealthMetrics(self, hasTenants: hasTenants).text }
 
@@ -28,9 +28,9 @@ struct NodeHealth: HealthGateway {
         // effect.
         for _ in 0..<200 {
             let board = board
-            var book = board.book
-            try? book.apply(change, at: board.now)
-            if book == board.book { break }
+            var registry = board.registry
+            try? registry.apply(change, at: board.now)
+            if registry == board.registry { break }
             try? await Task.sleep(for: .milliseconds(10))
         }
         return outcome

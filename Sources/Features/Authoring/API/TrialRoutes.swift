@@ -11,7 +11,7 @@ import TimeZones
 
 /// Checks and evaluates forms and decisions that are not deployed. Nothing is stored.
 enum TrialRoutes {
-    private static let lane = SlowLane("trials", limit: 64)
+    private static let lane = SlowWorkQueue("trials", limit: 64)
     private static let timeZones = SystemTimeZones()
     private static let findingsShape: Shape = [["line": .integer, "elementId": .text.orNull, "message": .text]]
 

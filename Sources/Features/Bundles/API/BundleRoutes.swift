@@ -51,7 +51,7 @@ package enum BundleRoutes {
     /// The maximum number of bundles whose findings are in one response.
     private static let refusalLimit = 10
     /// A large bundle compiles slowly, and must not block an event loop.
-    private static let compiler = SlowLane("bundles", limit: 64)
+    private static let compiler = SlowWorkQueue("bundles", limit: 64)
 
     /// Compiles the files of a deployment, and finds their warnings.
     @Sendable

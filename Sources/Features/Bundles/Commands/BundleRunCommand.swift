@@ -128,7 +128,7 @@ struct BundleRun {
             let instance = try await self.session.connection.send(.processInstance(self.key))
             let hasEnded = !instance.text("endDate").isEmpty
             let incidents = hasEnded ? [] : try await self.incidents()
-            if !self.session.isJSON, !self.stepIDs.isEmpty { try await self.tellSteps() }
+            if !self.session.isJSON, !self.stepIDs.isEmpty { try await self.printSteps() }
             if hasEnded || !incidents.isEmpty { return (instance.text("state"), incidents) }
             // Counting the steps of a long loop takes the server a while.
             try await Task.sleep(for: max(.milliseconds(250), min(began.duration(to: .now) * 10, .seconds(10))))
@@ -142,7 +142,7 @@ struct BundleRun {
         return try SearchPage(try await self.session.connection.send(search.page(limit: 10))).items
     }
 
-    private mutating func tellSteps() async throws {
+    private mutating func printSteps() async throws {
         let path = "/process-instances/\(self.key)/statistics/element-instances"
         let answer = try await self.session.connection.send(.init(method: .get, path: path, subject: "run \(self.key)"))
         let counts = try SearchPage(answer).items

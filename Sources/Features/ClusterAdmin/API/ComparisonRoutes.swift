@@ -55,7 +55,7 @@ enum ComparisonRoutes {
     @Sendable
     private static func begin(_ call: Call) async throws -> Response {
         let body = try call.object(isRequired: false)
-        var wish = ComparisonWish(id: UInt64.random(in: 1...UInt64(Int64.max)))
+        var wish = ComparisonRequest(id: UInt64.random(in: 1...UInt64(Int64.max)))
         wish.nodes = try (body.strings("nodes", limit: nodeLimit) ?? []).map { try node($0) }
         if let rows = try body.integer("rows", in: Self.rows) { wish.rows = rows }
         if let seconds = try body.integer("timeoutSeconds", in: Self.seconds) { wish.timeout = .seconds(seconds) }

@@ -160,7 +160,7 @@ extension Session {
         try await withProgress({ state.withLock { $0 } }) {
             while true {
                 let response = try await connection.exchange(request)
-                switch ResponseJudgement(response, to: request) {
+                switch ResponseOutcome(response, to: request) {
                 case .success: return
                 case .retry(let failure):
                     attempt += 1

@@ -64,7 +64,7 @@ extension Session {
         }
         let request = APIRequest.promoteMember(node)
         let response = try await connection.exchange(request)
-        switch ResponseJudgement(response, to: request) {
+        switch ResponseOutcome(response, to: request) {
         case .success: return nil
         case .retry(let failure): return failure.message
         case .failure(let failure):

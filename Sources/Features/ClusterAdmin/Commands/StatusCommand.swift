@@ -60,7 +60,7 @@ struct StatusCommand: AsyncParsableCommand {
         // Neither request is retried on 503, since unavailability is the result to report.
         let health = try await connection.exchange(.status)
         let topology = try await connection.exchange(.topology)
-        switch ResponseJudgement(topology, to: .topology) {
+        switch ResponseOutcome(topology, to: .topology) {
         case .success, .retry: break
         case .failure(let failure): throw failure
         }

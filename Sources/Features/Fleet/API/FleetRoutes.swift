@@ -89,8 +89,8 @@ enum FleetRoutes {
         }
     }
 
-    private static func book(_ call: Call) throws -> FleetBook {
-        guard let fleet = call.services[FleetBook.self] else {
+    private static func registry(_ call: Call) throws -> FleetRegistry {
+        guard let fleet = call.services[FleetRegistry.self] else {
             throw Problem.forbidden("This node may reach no other cluster; start it with --fleet-allow and an address")
         }
         return fleet
@@ -98,7 +98,7 @@ enum FleetRoutes {
 
     @Sendable
     private static func list(_ call: Call) async throws -> Response {
-        let fleet = call.services[FleetBook.self]
+        let fleet = call.services[FleetRegistry.self]
         var writer = JSONWriter()
         writer.beginObject()
         writer.stringsMember("allowed", fleet?.allowed.map(\.description) ?? [])
@@ -118,7 +118,7 @@ enum FleetRoutes {
 
     @Sendable
     private static func add(_ call: Call) async throws -> Response {
-        let fleet = try Self.book(call)
+        let fleet = try Self.registry(call)
         let body = try call.object()
         let member = try FleetMember(
             name: String(call.parameter),
@@ -134,12 +134,12 @@ enum FleetRoutes {
 
     @Sendable
     private static func remove(_ call: Call) async throws -> Response {
-        try await Self.book(call).remove(String(call.parameter))
+        try await Self.registry(call).remove(String(call.parameter))
         return .done()
     }
 
     private static func relay(_ call: Call, allowing isAllowed: (RelayedRequest) -> Bool) async throws -> Response {
-        let fleet = try Self.book(call)
+        let fleet = try Self.registry(call)
         let member = try fleet.member(String(call.parameter))
         let line = call.request.header(Self.requestField) ?? ""
         var request = try RelayedRequest(line: line)
@@ -168,12 +168,12 @@ enum FleetRoutes {
     }
 
     private static func stream(_ reply: RelayedReply, _ call: Call) throws -> Response {
-        let seat = try call.backend.streams.take(for: call.access?.subject)
+        let permit = try call.backend.streams.take(for: call.access?.subject)
         return .events { write in
             await reply.passLines(to: { write($0) }) {
                 await call.isStillAdmitted()
             }
-            withExtendedLifetime(seat) {}
+            withExtendedLifetime(permit) {}
         }
     }
 }

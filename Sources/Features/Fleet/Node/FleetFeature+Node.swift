@@ -14,11 +14,13 @@ extension FleetFeature {
         let path = "\(folder.path)/\(Self.fileName)"
         do {
             let stored = FileManager.default.fileExists(atPath: path) ? try Data(contentsOf: URL(filePath: path)) : nil
-            let book = try FleetBook(allowed: allowed.compactMap(Origin.Pattern.init), stored: stored.map { Array($0) })
-            {
+            let registry = try FleetRegistry(
+                allowed: allowed.compactMap(Origin.Pattern.init),
+                stored: stored.map { Array($0) }
+            ) {
                 try folder.keep(secret: $0, as: Self.fileName)
             }
-            return FleetService(book: book)
+            return FleetService(registry: registry)
         } catch {
             throw NodeFailure("it cannot read '\(path)' (\(error)); remove it, and add the clusters again")
         }
@@ -26,9 +28,9 @@ extension FleetFeature {
 }
 
 private struct FleetService: NodeService {
-    let book: FleetBook
+    let registry: FleetRegistry
 
-    func register(in services: inout Services) { services[FleetBook.self] = book }
+    func register(in services: inout Services) { services[FleetRegistry.self] = registry }
 }
 
 /// Which other clusters the console of a server may reach.

@@ -87,7 +87,7 @@ package struct RelayedReply: Sendable {
     }
 }
 
-extension FleetBook {
+extension FleetRegistry {
     /// Made when it is first needed, and kept with its connections as long as the process lives.
     private static let client = HTTPClient(
         eventLoopGroupProvider: .singleton,

@@ -37,12 +37,12 @@ struct JobBatch {
     /// Writes the jobs, at least one at a time. Those that cannot be written are offered again.
     func deliver(inPartsOf bytes: Int, _ write: (ArraySlice<Job>, _ isLast: Bool) async throws -> Void) async throws {
         var rest = self.jobs[...]
-        let room = self.call.stream.roomForAnswer()
+        let budget = self.call.stream.roomForAnswer()
         defer {
             self.call.stream.backend.giveBack(rest.map { ($0.message.key, $0.lease) })
-            withExtendedLifetime(room) {}
+            withExtendedLifetime(budget) {}
         }
-        guard room.resize(to: rest.reduce(0) { $0 + $1.bytes }) else { throw RPCError(Problem.noRoomForAnswer) }
+        guard budget.resize(to: rest.reduce(0) { $0 + $1.bytes }) else { throw RPCError(Problem.noRoomForAnswer) }
         while !rest.isEmpty {
             try self.call.checkInterruption()
             var total = 0

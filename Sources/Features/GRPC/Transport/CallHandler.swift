@@ -41,7 +41,7 @@ final class CallHandler: ChannelInboundHandler {
         self.dispatcher = dispatcher
         self.message = IncomingMessage(
             limit: stream.backend.configuration.limits.bodyBytes,
-            room: stream.roomForRequest()
+            budget: stream.roomForRequest()
         )
     }
 

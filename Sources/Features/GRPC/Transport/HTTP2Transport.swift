@@ -44,7 +44,7 @@ struct Dispatcher: StreamProtocol {
         let initializer: StreamInitializer = { channel, stream in
             try channel.pipeline.syncOperations.addHandler(CallHandler(stream, windows: windows, dispatcher: self))
         }
-        return (ConnectionWatch(onLoss: windows.giveBackAll), initializer)
+        return (ConnectionMonitor(onLoss: windows.giveBackAll), initializer)
     }
 
     func dispatch(_ message: IncomingMessage, of call: GRPCCall) async {

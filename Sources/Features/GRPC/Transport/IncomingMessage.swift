@@ -12,13 +12,13 @@ struct IncomingMessage {
     var encoding: String?
     private let limit: Int
     /// Counts the message for as long as its call lasts.
-    private let room: BodyRoom.Share
+    private let budget: BodyBudget.Share
     private var bytes: [UInt8] = []
     private var isCompressed = false
 
-    init(limit: Int, room: BodyRoom.Share) {
+    init(limit: Int, budget: BodyBudget.Share) {
         self.limit = limit
-        self.room = room
+        self.budget = budget
     }
 
     private var length: Int? {
@@ -36,7 +36,7 @@ struct IncomingMessage {
         }
         guard length <= self.limit else { throw RPCError(Problem.tooLarge(limit: self.limit)) }
         guard self.bytes.count <= Self.prefixBytes + length else { throw Self.notOneMessage }
-        guard self.room.resize(to: self.bytes.count) else { throw RPCError(Problem.noRoomForBody) }
+        guard self.budget.resize(to: self.bytes.count) else { throw RPCError(Problem.noRoomForBody) }
     }
 
     /// Hands the message over once the request has ended.
@@ -49,12 +49,12 @@ struct IncomingMessage {
 
     mutating func discard() {
         self.bytes = []
-        _ = self.room.resize(to: 0)
+        _ = self.budget.resize(to: 0)
     }
 
     /// The bytes to decode, of a message that has been taken.
     func content(for call: GRPCCall) async throws(RPCError) -> [UInt8] {
-        let small = min(self.limit, BodyRoom.freeBytes)
+        let small = min(self.limit, BodyBudget.freeBytes)
         if let content = try self.content(upTo: small) { return content }
         // Decoding takes several times a message's size, so large ones from unauthenticated clients are refused before
         // that.
@@ -62,7 +62,7 @@ struct IncomingMessage {
         guard let content = try self.content(upTo: self.limit) else {
             throw RPCError(Problem.tooLarge(limit: self.limit))
         }
-        guard self.room.resize(to: content.count + (self.isCompressed ? self.bytes.count : 0)) else {
+        guard self.budget.resize(to: content.count + (self.isCompressed ? self.bytes.count : 0)) else {
             throw RPCError(Problem.noRoomForBody)
         }
         return content

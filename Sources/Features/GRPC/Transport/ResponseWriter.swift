@@ -103,16 +103,16 @@ final class ResponseWriter: ClosableRPCWriterProtocol {
     private func send(_ messages: [[UInt8]]) async throws {
         guard !messages.isEmpty else { return }
         let buffer = self.framed(messages)
-        guard self.isStreaming || buffer.readableBytes > BodyRoom.freeBytes else {
+        guard self.isStreaming || buffer.readableBytes > BodyBudget.freeBytes else {
             return self.write(buffer, promise: nil)
         }
         let isLast = !self.isStreaming || self.isNextLast.load(ordering: .relaxed)
         // It is sent even if the memory budget is exhausted, since a command's result cannot be requested again.
-        let room = self.stream.roomForAnswer()
-        _ = room.resize(to: buffer.readableBytes)
+        let budget = self.stream.roomForAnswer()
+        _ = budget.resize(to: buffer.readableBytes)
         // A small last message costs no more than an idle stream, which is evicted when the server is full.
         var patience: Scheduled<Void>?
-        if !isLast || buffer.readableBytes > BodyRoom.freeBytes {
+        if !isLast || buffer.readableBytes > BodyBudget.freeBytes {
             let limit = TimeAmount(self.stream.backend.configuration.limits.idleTimeout)
             patience = self.channel.eventLoop.scheduleTask(in: limit) { [channel] in channel.close(promise: nil) }
         }
@@ -120,7 +120,7 @@ final class ResponseWriter: ClosableRPCWriterProtocol {
         defer {
             self.waits.store(false, ordering: .relaxed)
             patience?.cancel()
-            withExtendedLifetime(room) {}
+            withExtendedLifetime(budget) {}
         }
         let written = self.channel.eventLoop.makePromise(of: Void.self)
         self.write(buffer, promise: written)

@@ -26,7 +26,7 @@ extension Call {
     }
 
     /// The identities that requests are checked against.
-    package func book() async throws(Problem) -> IdentityBook {
+    package func book() async throws(Problem) -> IdentityRegistry {
         try await self.identities().book(isStrict: self.gatekeeper?.settings.isStrict ?? false)
     }
 
@@ -75,7 +75,7 @@ extension Call {
 
 extension IdentityGateway {
     /// What requests are checked against; 503 if the node cannot be sure.
-    func book(isStrict: Bool) async throws(Problem) -> IdentityBook {
+    func book(isStrict: Bool) async throws(Problem) -> IdentityRegistry {
         guard let book = await self.inForce(isStrict: isStrict) else { throw .identitiesUnsure }
         return book
     }

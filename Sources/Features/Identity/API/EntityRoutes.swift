@@ -167,7 +167,7 @@ enum EntityRoutes {
     private static func search(
         _ kind: EntityKind,
         _ call: Call,
-        related: (IdentityBook, EntityID) -> [EntityID]
+        related: (IdentityRegistry, EntityID) -> [EntityID]
     ) async throws -> Response {
         let (book, segments) = (try await call.book(), call.segments)
         var ids: [EntityID] = []

@@ -41,7 +41,7 @@ package final class Gatekeeper: Gate {
     private let audit: AuditWriter
     private let identities: any IdentityGateway
     /// What has been worked out from one book.
-    private let principals = Mutex<(book: IdentityBook, byName: [String: Principal])>((.empty, [:]))
+    private let principals = Mutex<(book: IdentityRegistry, byName: [String: Principal])>((.empty, [:]))
     private let tenantRates = RateLimiter()
     private let userRates = RateLimiter()
 
@@ -87,11 +87,11 @@ package final class Gatekeeper: Gate {
         return Login(proof: proof, principal: principal, gate: self)
     }
 
-    private func book() async throws(Problem) -> IdentityBook {
+    private func book() async throws(Problem) -> IdentityRegistry {
         try await self.identities.book(isStrict: self.settings.isStrict)
     }
 
-    private func proof(of call: Call, _ book: IdentityBook) async throws -> Proof {
+    private func proof(of call: Call, _ book: IdentityRegistry) async throws -> Proof {
         if let runner = self.settings.runner {
             guard SecretHash.areEqual(call.request.header("Authorization") ?? "", "Bearer \(runner.token)") else {
                 throw Problem.unauthorized("This port is only for the node's own runner. Use the server's API port")
@@ -136,7 +136,7 @@ package final class Gatekeeper: Gate {
         }
     }
 
-    func proof(username: String, password: [UInt8], _ call: Call, _ book: IdentityBook) async throws -> Proof {
+    func proof(username: String, password: [UInt8], _ call: Call, _ book: IdentityRegistry) async throws -> Proof {
         let user = book[EntityID(.user, username)]
         // A name that is nobody's may be a password in the wrong field.
         if user != nil { call.note?.set(related: username) }
@@ -166,13 +166,13 @@ package final class Gatekeeper: Gate {
     }
 
     /// A token is `thw_`, its id, `_` and its secret. A scoped one has a longer prefix.
-    private static func record(of token: String, in book: IdentityBook) -> TokenRecord? {
+    private static func record(of token: String, in book: IdentityRegistry) -> TokenRecord? {
         let prefix = token.hasPrefix(TokenScope.prefix) ? TokenScope.prefix : Self.tokenPrefix
         let tokenID = token.utf8.dropFirst(prefix.utf8.count).prefix { $0 != UInt8(ascii: "_") }
         return book.token(String(decoding: tokenID, as: UTF8.self))
     }
 
-    private func proof(token: String, isSession: Bool, _ book: IdentityBook) async throws -> Proof {
+    private func proof(token: String, isSession: Bool, _ book: IdentityRegistry) async throws -> Proof {
         let refusal =
             isSession
             ? "The session has ended. Log in again" : "The token is invalid, revoked or expired. Create a new one"
@@ -200,7 +200,7 @@ package final class Gatekeeper: Gate {
     // MARK: Rights
 
     /// - Returns: nil if the proof does not hold any more.
-    private func principal(_ proof: Proof, _ book: IdentityBook) -> Principal? {
+    private func principal(_ proof: Proof, _ book: IdentityRegistry) -> Principal? {
         guard proof.holds(in: book, at: SystemClock.now) else { return nil }
         let added = self.settings.addedJobTypes()
         let name = added.isEmpty ? proof.cacheName : "\(added.count)"

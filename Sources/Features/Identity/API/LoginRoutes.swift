@@ -122,7 +122,7 @@ enum LoginRoutes {
     /// Without login, all callers are one user who may do everything.
     @Sendable
     private static func user(_ call: Call) async throws -> Response {
-        let book = call.caller == nil ? IdentityBook.empty : try await call.book()
+        let book = call.caller == nil ? IdentityRegistry.empty : try await call.book()
         let user = call.login?.proof.username.flatMap { book[EntityID(.user, $0)] }
         let components = call.access?.resources(Permission("COMPONENT", "ACCESS"))
         let claims = call.login?.proof.claims?.claims.objectValue

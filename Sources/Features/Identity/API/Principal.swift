@@ -53,7 +53,7 @@ enum Proof: Sendable {
         }
     }
 
-    func holds(in book: IdentityBook, at now: GroupTime) -> Bool {
+    func holds(in book: IdentityRegistry, at now: GroupTime) -> Bool {
         switch self {
         case .password(let username, let hash): book[EntityID(.user, username)]?.passwordHash == hash
         case .token(let record), .signOn(let record, _):
@@ -83,7 +83,7 @@ struct Principal: Sendable {
 
     /// A provider's user is never the cluster's user of the same name: whoever can choose a name there would get that
     /// user's rights.
-    init(_ proof: Proof, _ book: IdentityBook, hasTenants: Bool) {
+    init(_ proof: Proof, _ book: IdentityRegistry, hasTenants: Bool) {
         var subject = proof.username ?? ""
         var (roots, userName) = ([EntityID(.user, subject)], proof.username)
         if let claims = proof.claims {
@@ -111,7 +111,7 @@ struct Principal: Sendable {
 
 extension Principal {
     /// The node's own runner: it does built-in jobs in every tenant, and reads nothing but objects.
-    init(runnerOf book: IdentityBook, jobTypes: [String], hasTenants: Bool) {
+    init(runnerOf book: IdentityRegistry, jobTypes: [String], hasTenants: Bool) {
         let all = [Access.everything]
         let tenants = book.entities.map(\.entity).filter { $0.kind == .tenant }.map(\.name)
         self.access = Access(

@@ -29,7 +29,7 @@ extension ChangeIdentity: CommandKind {
     package var culprit: Culprit { .command(.command, name: "a change of identities") }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
-        let book = try IdentityBook(reading: transaction.state)
+        let book = try IdentityRegistry(reading: transaction.state)
         if let access = transaction.access, !access.isAdministrator { try checkReach(of: access, book) }
         return try IdentityEditor(book: book, transaction: transaction).apply(self)
     }
@@ -59,7 +59,7 @@ extension ChangeIdentity: CommandKind {
 
     /// Prevents privilege escalation: nobody may grant or obtain more than they have. Anybody who could reset an
     /// administrator's password, or assign the role, would be an administrator.
-    private func checkReach(of access: Access, _ book: IdentityBook) throws {
+    private func checkReach(of access: Access, _ book: IdentityRegistry) throws {
         switch self {
         case .setUp, .create, .setQuota: break
         case .update(let row): if !access.isOwn(row.entity) { try access.requireCover(row.entity, book) }
@@ -86,12 +86,12 @@ extension ChangeIdentity: CommandKind {
 extension Access {
     fileprivate func isOwn(_ id: EntityID) -> Bool { id.kind == .user && id.name == subject }
 
-    fileprivate func requireCover(_ id: EntityID, _ book: IdentityBook) throws {
+    fileprivate func requireCover(_ id: EntityID, _ book: IdentityRegistry) throws {
         guard !covers(book.access(of: [id], subject: id.name, hasTenants: true)) else { return }
         throw refusal("every permission and tenant that \(id) has")
     }
 
-    fileprivate func requireCover(_ row: AuthorizationRecord, _ book: IdentityBook) throws {
+    fileprivate func requireCover(_ row: AuthorizationRecord, _ book: IdentityRegistry) throws {
         for permission in row.permissions { try require(permission, on: row.resourceID) }
         try requireCover(row.owner, book)
     }

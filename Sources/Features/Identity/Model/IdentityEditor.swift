@@ -11,7 +11,7 @@ struct IdentityEditor {
     private static let tokenLimit = 100
     private static let sessionLimit = 20
 
-    let book: IdentityBook
+    let book: IdentityRegistry
     let transaction: Transaction
 
     func apply(_ change: ChangeIdentity) throws -> Answer {
@@ -248,7 +248,7 @@ struct IdentityEditor {
     }
 
     private static func checkRoom(_ count: Int, _ what: String) throws {
-        guard count >= IdentityBook.rowLimit else { return }
-        throw Rejection(.invalidState, "Expected at most \(IdentityBook.rowLimit) \(what); remove some first")
+        guard count >= IdentityRegistry.rowLimit else { return }
+        throw Rejection(.invalidState, "Expected at most \(IdentityRegistry.rowLimit) \(what); remove some first")
     }
 }

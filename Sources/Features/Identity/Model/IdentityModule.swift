@@ -41,7 +41,9 @@ extension GroupState {
     }
 
     fileprivate func raiseIdentityVersion() throws {
-        try rows(IdentityVersionRecord.self).put(IdentityVersionRecord(version: IdentityBook.version(in: self) &+ 1))
+        try rows(IdentityVersionRecord.self).put(
+            IdentityVersionRecord(version: IdentityRegistry.version(in: self) &+ 1)
+        )
     }
 }
 

@@ -43,9 +43,9 @@ private final class IdentityObserver: StateObserver {
 
     func observe(_ replica: ObservedReplica) {
         // The scan reports what cannot be read. Until then nothing is confirmed.
-        guard let version = try? IdentityBook.version(in: replica.state) else { return }
+        guard let version = try? IdentityRegistry.version(in: replica.state) else { return }
         if read != (version, replica.generation) {
-            guard !replica.hasOpenBatch, let book = try? IdentityBook(reading: replica.state) else { return }
+            guard !replica.hasOpenBatch, let book = try? IdentityRegistry(reading: replica.state) else { return }
             read = (version, replica.generation)
             identities.committed.withLock { $0.book = book }
         }

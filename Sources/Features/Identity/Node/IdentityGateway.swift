@@ -3,13 +3,13 @@ package import Identity
 /// Provides users and their permissions, from this node's own copy (`docs/internals/security.md`).
 package protocol IdentityGateway: Sendable {
     /// What the node has at this moment, however old.
-    var lastKnown: IdentityBook { get }
+    var lastKnown: IdentityRegistry { get }
 
     /// The identities that requests are checked against, including every acknowledged change. It rarely waits.
     ///
     /// - Parameter isStrict: whether a node that is cut off from the majority of group 0 refuses to use its own copy.
     /// - Returns: nil if the node cannot be sure.
-    func inForce(isStrict: Bool) async -> IdentityBook?
+    func inForce(isStrict: Bool) async -> IdentityRegistry?
 
     /// Waits until all that is committed by now is in force on every node that serves.
     ///

@@ -12,7 +12,7 @@ import Synchronization
 struct ChunkContent: BackupContent {
     let folderName = ChunkFolder.name
 
-    func copier(into backup: String, pace: CopyPace, services: Services) -> (any BackupCopier)? {
+    func copier(into backup: String, pace: BackupThrottle, services: Services) -> (any BackupCopier)? {
         services[ChunkExchange.self].map { ChunkBackup($0, folder: backup, pace: pace) }
     }
 
@@ -36,13 +36,13 @@ struct ChunkContent: BackupContent {
 struct ChunkBackup: BackupCopier {
     private let exchange: ChunkExchange
     private let target: ChunkFolder
-    private let pace: CopyPace
+    private let pace: BackupThrottle
     /// Blobs get their keys in the order of their commits.
     private var copiedThrough = Key(0)
     private var listed: [BlobRecord] = []
     private(set) var byteCount: Int64 = 0
 
-    init(_ exchange: ChunkExchange, folder: String, pace: CopyPace) {
+    init(_ exchange: ChunkExchange, folder: String, pace: BackupThrottle) {
         self.exchange = exchange
         target = ChunkFolder(in: folder)
         self.pace = pace

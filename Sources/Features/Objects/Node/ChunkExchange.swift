@@ -12,7 +12,7 @@ import Synchronization
 struct ChunkExchange: Sendable {
     /// Stands in the place of a snapshot's name on the bulk stream.
     static let bulkName = "chunks"
-    /// A node with a larger backlog of uploads leaves their chunks to its `ChunkKeeper`.
+    /// A node with a larger backlog of uploads leaves their chunks to its `ChunkReconciler`.
     private static let backlogLimit = 128
     private static let namesAtOnce = 4_096
     /// This many of the largest blobs fit into one response between nodes.
@@ -135,7 +135,7 @@ struct ChunkExchange: Sendable {
                 guard piece.fileSize <= ObjectLimits.chunkBytes else { throw TransportError(.invalid, "too large") }
                 // The transport ensures that the pieces do not exceed the announced size.
                 received.withLock { bytes in
-                    if bytes == nil { bytes = ChunkMemory.buffer(for: Int(piece.fileSize)) }
+                    if bytes == nil { bytes = ChunkBufferPool.buffer(for: Int(piece.fileSize)) }
                     piece.bytes.withUnsafeBytes { bytes?.append($0) }
                 }
             }

@@ -45,7 +45,7 @@ struct ChunkFolder: Sendable {
         defer { close(descriptor) }
         var facts = stat()
         guard fstat(descriptor, &facts) == 0, facts.st_size <= ObjectLimits.chunkBytes else { return .damaged }
-        let (size, bytes) = (facts.st_size, ChunkMemory.buffer(for: facts.st_size))
+        let (size, bytes) = (facts.st_size, ChunkBufferPool.buffer(for: facts.st_size))
         // For file systems that cannot be read directly.
         posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
         bytes.fill { room in

@@ -77,9 +77,9 @@ final class ChunkStore: Sendable {
 
     func count(_ change: (inout Figures) -> Void) { state.withLock { change(&$0.figures) } }
 
-    /// Requests a round of the `ChunkKeeper` soon.
+    /// Requests a round of the `ChunkReconciler` soon.
     func wantRound() { state.withLock { $0.wantsRound = true } }
-    func takeWishForRound() -> Bool { state.withLock { exchange(&$0.wantsRound, with: false) } }
+    func takeRoundRequest() -> Bool { state.withLock { exchange(&$0.wantsRound, with: false) } }
 
     // MARK: Files
 

@@ -66,7 +66,7 @@ private final class NodeUpload: BlobUpload {
 
     deinit { renewal.cancel() }
 
-    func makeBuffer(for count: Int) -> ChunkBuffer { ChunkMemory.buffer(for: count) }
+    func makeBuffer(for count: Int) -> ChunkBuffer { ChunkBufferPool.buffer(for: count) }
 
     func write(_ next: () async throws -> ChunkBuffer?) async throws -> [ChunkName] {
         try await withThrowingTaskGroup(of: (place: Int, name: ChunkName).self) { tasks in

@@ -21,7 +21,7 @@ extension NodeBlobs: NodeService {
     }
 
     func run() async {
-        let keeper = ChunkKeeper(exchange: exchange)
+        let keeper = ChunkReconciler(exchange: exchange)
         await withDiscardingTaskGroup { tasks in
             tasks.addTask { await keeper.run() }
             tasks.addTask { await keeper.scan() }

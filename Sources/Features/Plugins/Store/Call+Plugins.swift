@@ -27,7 +27,7 @@ private final class PluginCache: Sendable {
 /// The installed plug-ins. None of these checks a permission.
 extension Call {
     /// One package is unpacked at a time, which bounds memory, and away from the threads of connections.
-    private static let packageLane = SlowLane("plugins", limit: 16)
+    private static let packageLane = SlowWorkQueue("plugins", limit: 16)
 
     private var cache: PluginCache { self.backend.shared { PluginCache() } }
 

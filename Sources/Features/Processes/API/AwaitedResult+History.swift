@@ -50,7 +50,7 @@ extension Call {
                 wanted.isEmpty || wanted.contains(Array(name.utf8))
             else { return }
             byteCount += name.utf8.count + value.utf8.count
-            guard byteCount <= PartedPage.pageBytes else { throw PartedPage.tooLarge }
+            guard byteCount <= ChunkedPage.pageBytes else { throw ChunkedPage.tooLarge }
             entries.append(VariableDocument.Entry(name: name, value: Array(value.utf8)))
         }
         return entries.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }

@@ -6,7 +6,7 @@ package import ProcessEngine
 
 /// Parses DMN files for routes on a separate thread, so that a large file does not block an event loop.
 package enum DecisionReader {
-    private static let lane = SlowLane("decisions", limit: 64)
+    private static let lane = SlowWorkQueue("decisions", limit: 64)
     private static let warningLimit = 100
 
     /// Empty when too many files are queued for parsing.

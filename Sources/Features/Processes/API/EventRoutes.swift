@@ -32,8 +32,8 @@ enum EventRoutes {
         let clusterID = await call.backend.status.clusterStatus().clusterID
         let lastID = call.request.header("Last-Event-ID")
         let resumed = lastID.flatMap { EventPosition($0, clusterID: clusterID) }
-        let beat = call.backend.shared { StreamBeat() }
-        let seat = try call.backend.streams.take(for: call.access?.subject)
+        let beat = call.backend.shared { StreamTicker() }
+        let permit = try call.backend.streams.take(for: call.access?.subject)
         return .events { write in
             let position = resumed ?? EventPosition(clusterID: clusterID)
             var listener = EventListener(filter: filter, access: call.access, position: position)
@@ -53,7 +53,7 @@ enum EventRoutes {
                 write(text)
                 writtenAt = .now
             }
-            withExtendedLifetime(seat) {}
+            withExtendedLifetime(permit) {}
         }
     }
 

@@ -12,7 +12,7 @@ struct NodeJobLogs: JobLogGateway, NodeService {
     private static let diskPatience = Duration.seconds(10)
 
     let base: NodeContext
-    let shelf: JobLogShelf
+    let shelf: JobLogStore
 
     func register(in services: inout Services) { services[(any JobLogGateway).self] = self }
 

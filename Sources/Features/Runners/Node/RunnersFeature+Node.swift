@@ -5,7 +5,7 @@ package import Node
 extension RunnersFeature {
     package func nodeService(on node: NodeContext) -> (any NodeService)? {
         let options = node.configuration.options[JobLogOptions.self]
-        let shelf = JobLogShelf(
+        let shelf = JobLogStore(
             folder: "\(node.folder.path)/job-logs",
             retention: node.configuration.historyRetention,
             room: Int64(options?.jobLogMegabytes ?? JobLogOptions.defaultMegabytes) << 20

@@ -20,13 +20,13 @@ package struct DropFolders: Sendable {
     /// Runs a watch for each of them until its task is cancelled. Nothing waits for a watch to end, because a network
     /// folder can hang for ever; work that a watch leaves half done is resumed later.
     package func run() async {
-        var watches: [FolderWatch.Subject: Task<Void, Never>] = [:]
+        var watches: [FolderPoller.Subject: Task<Void, Never>] = [:]
         repeat {
             guard let wanted = await subjects() else { continue }
             for subject in Set(watches.keys).subtracting(wanted) { watches.removeValue(forKey: subject)?.cancel() }
             for subject in wanted where watches[subject] == nil {
                 watches[subject] = Task {
-                    var watch = FolderWatch(subject, root: root, commands: commands, logger: logger)
+                    var watch = FolderPoller(subject, root: root, commands: commands, logger: logger)
                     await watch.run()
                 }
             }
@@ -35,7 +35,7 @@ package struct DropFolders: Sendable {
     }
 
     /// As the state was last saved: asking the leader would have it save every second. Nil if it cannot be read now.
-    private func subjects() async -> [FolderWatch.Subject]? {
+    private func subjects() async -> [FolderPoller.Subject]? {
         let view = View.schedule
         let filter = SearchFilter.compare(field: view.position("source"), .equal, values: [.text(FileTrigger.source)])
         var (request, rows) = (SearchRequest(view: view, filter: filter, limit: Self.pageSize), [ViewRow]())
@@ -51,7 +51,7 @@ package struct DropFolders: Sendable {
             }
             let schedule = ScheduleAddress(text("name"), tenantID: text("tenantId"))
             return FileTrigger(definition: Array(text("definition").utf8))
-                .map { FolderWatch.Subject(schedule: schedule, trigger: $0, isPaused: text("state") == "PAUSED") }
+                .map { FolderPoller.Subject(schedule: schedule, trigger: $0, isPaused: text("state") == "PAUSED") }
         }
     }
 }

@@ -134,7 +134,7 @@ enum ConsumerRoutes {
             row = try await subscription(call, acknowledging: last)
         }
         let (feed, start) = (try feed(of: row, call), row.position ?? EventCursor())
-        let seat = try call.backend.streams.take(for: call.access?.subject)
+        let permit = try call.backend.streams.take(for: call.access?.subject)
         let first: SubscriptionFeed.Page
         do { first = try await feed.read(after: start, as: call.access, limit: 500) } catch { throw problem(error) }
         return .events { [row] write in
@@ -150,7 +150,7 @@ enum ConsumerRoutes {
                 guard (try? await subscription(call, acknowledging: nil))?.revision == row.revision else { break }
                 checkedAt = .now
             }
-            withExtendedLifetime(seat) {}
+            withExtendedLifetime(permit) {}
         }
     }
 

@@ -59,7 +59,7 @@ final class OwnerAccess: Sendable {
     private let row: EventSubscriptionRecord
     private let identities: (any IdentityGateway)?
     private let hasTenants: Bool
-    private let known = Mutex<(book: IdentityBook, access: Access)?>(nil)
+    private let known = Mutex<(book: IdentityRegistry, access: Access)?>(nil)
 
     init(_ row: EventSubscriptionRecord, _ context: DeliveryContext) {
         self.row = row

@@ -55,9 +55,9 @@ package struct KeptProgram {
         while watched[4].fd >= 0, !report.is_over {
             if attempt.leaseEnd != deadline {
                 deadline = attempt.leaseEnd
-                Self.tell(keeper, deadline)
+                Self.notify(keeper, deadline)
             }
-            if attempt.isStopped, !exchange(&isEnding, with: true) { Self.tell(keeper, 0) }
+            if attempt.isStopped, !exchange(&isEnding, with: true) { Self.notify(keeper, 0) }
             // A program that writes faster than its log is stored waits at its full pipe.
             let isHeld = attempt.isLogBehind
             for outlet in [Outlet.output, .errors] { watched[outlet.rawValue].events = isHeld ? 0 : Int16(POLLIN) }
@@ -122,7 +122,7 @@ package struct KeptProgram {
         JobFailure("NOT_STARTED", "cannot start \(quoted(path)): \(SystemText.message(error))")
     }
 
-    package static func tell(_ keeper: cjobs_keeper, _ message: Int64) {
+    package static func notify(_ keeper: cjobs_keeper, _ message: Int64) {
         _ = withUnsafeBytes(of: message) { send(keeper.control, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
     }
 

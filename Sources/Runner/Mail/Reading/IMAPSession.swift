@@ -69,7 +69,7 @@ final class IMAPSession {
     }
 
     /// Returns when the server reports a new mail, or after so many seconds.
-    func waitForNews(seconds: Int) throws {
+    func waitForMail(seconds: Int) throws {
         let deadline = MailSocket.deadline(in: seconds)
         // A connection that a router has dropped is silent. The loss is detected when the next response does not
         // arrive.

@@ -52,7 +52,7 @@ package struct MailboxWatcher: TriggerWatcher {
         do {
             while true {
                 watch.markHealthy()
-                try session.waitForNews(seconds: min(settings.pollSeconds, Self.longestWaitSeconds))
+                try session.waitForMail(seconds: min(settings.pollSeconds, Self.longestWaitSeconds))
                 try catchUp()
             }
         } catch let failure as MailFailure where failure.isOfNetwork {

@@ -109,7 +109,7 @@ struct PluginProcess {
         guard verdict == nil else { return }
         (verdict, line) = (reason, [])
         // A deadline in the past.
-        if !report.is_over { KeptProgram.tell(keeper, 1) }
+        if !report.is_over { KeptProgram.notify(keeper, 1) }
     }
 
     // MARK: Reading
@@ -169,7 +169,7 @@ struct PluginProcess {
         guard !isStopping.value else {
             isEnding = true
             channel.closeInput()
-            return KeptProgram.tell(keeper, now + Self.exitPatience)
+            return KeptProgram.notify(keeper, now + Self.exitPatience)
         }
         let (patience, time) = (Int64(limits.responseSeconds) * 1_000, "\(limits.responseSeconds) s")
         if gauge.megabytes(at: now) > limits.memoryMegabytes {
@@ -186,7 +186,7 @@ struct PluginProcess {
         } else if let since = channel.oldestCancellation, now - since > patience {
             kill(because: "hangs: it did not end a cancelled call within \(time) (limits.responseSeconds)")
         } else {
-            KeptProgram.tell(keeper, now + Self.keeperPatience)
+            KeptProgram.notify(keeper, now + Self.keeperPatience)
             if hasStarted, ping.id == nil, now - ping.at >= Self.pingInterval { ping = (channel.ping(), now) }
         }
         if now - chatter.since >= Self.chatterLimit.milliseconds { chatter = (0, now) }

@@ -99,7 +99,7 @@ extension KeyValueSimulation {
     mutating func attemptTimedOut(_ request: ClientRequest) {
         guard let current = self.current(of: request), current.attempt == request.attempt else { return }
         self.clients[request.client].leader = nil
-        self.goOn(request.client, current)
+        self.proceed(request.client, current)
     }
 
     private func current(of request: ClientRequest) -> SimulatedClient.Current? {
@@ -107,7 +107,7 @@ extension KeyValueSimulation {
         return self.clients[request.client].current
     }
 
-    private mutating func goOn(_ number: Int, _ current: SimulatedClient.Current) {
+    private mutating func proceed(_ number: Int, _ current: SimulatedClient.Current) {
         guard self.now < current.deadline else {
             self.finish(number, current.open.isEmpty ? .failed : .unknown)
             return
@@ -134,7 +134,7 @@ extension KeyValueSimulation {
             guard current.attempt == request.attempt else { return }
             self.clients[request.client].leader = leader
             guard self.now < current.deadline else {
-                self.goOn(request.client, current)
+                self.proceed(request.client, current)
                 return
             }
             // Retry soon; this attempt's timeout is then ignored.
@@ -146,7 +146,7 @@ extension KeyValueSimulation {
     mutating func again(_ number: Int, _ sequence: UInt64, _ attempt: Int) {
         guard self.clients[number].sequence == sequence, let current = self.clients[number].current else { return }
         guard current.attempt == attempt else { return }
-        self.goOn(number, current)
+        self.proceed(number, current)
     }
 
     private mutating func finish(_ number: Int, _ outcome: Outcome<RegisterOutput<UInt64>>) {

@@ -94,7 +94,7 @@ extension KeyValueSimulation {
         self.servers[position].forget()
         self.freeDisk(id)
         if server.hasDecayed { server.disk.backend.flipBits(&self.random) }
-        do throws(DiskTrouble) {
+        do throws(ServerDiskFailure) {
             try server.disk.backend.open()
         } catch {
             guard case .damaged = error, server.hasDecayed else {
@@ -326,7 +326,7 @@ extension KeyValueSimulation {
         let durable = isDefective ? disk.state.index : disk.backend.durableApplied
         let tail = UInt64(self.random.next(below: 15))
         guard durable.rawValue > tail, durable.rawValue - tail >= disk.firstIndex.rawValue else { return false }
-        do throws(DiskTrouble) {
+        do throws(ServerDiskFailure) {
             try disk.backend.compact(through: LogIndex(durable.rawValue - tail), disk.state.members)
         } catch {
             if error != .full { self.checker.report("files: log of \(position + 1) cannot be compacted: \(error)") }

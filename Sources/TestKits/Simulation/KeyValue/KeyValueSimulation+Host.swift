@@ -28,7 +28,7 @@ extension KeyValueSimulation {
         guard self.options.usesRealFiles else {
             return ServerDisk(ModelledDisk(founding: state, defects: defects), defects: defects)
         }
-        do throws(DiskTrouble) {
+        do throws(ServerDiskFailure) {
             let disk = try SQLiteDisk(node: id, founding: state, defects: defects, seed: self.random.next())
             return ServerDisk(disk, defects: defects)
         } catch {
@@ -165,7 +165,7 @@ extension KeyValueSimulation {
     private mutating func write(_ work: StorageAppend, at position: Int) -> Bool {
         let id = self.servers[position].id
         let before = self.servers[position].disk.state.index
-        do throws(DiskTrouble) {
+        do throws(ServerDiskFailure) {
             try self.servers[position].disk.backend.append(LogStep(work))
         } catch {
             if error == .full, self.servers[position].isFull {
@@ -248,7 +248,7 @@ extension KeyValueSimulation {
         }
         guard !effects.isEmpty else { return }
         let isDurable = self.random.next(below: self.options.commitsBetweenSyncs) == 0
-        do throws(DiskTrouble) {
+        do throws(ServerDiskFailure) {
             try self.servers[position].disk.commit(state, isDurable: isDurable)
         } catch {
             // A full modelled disk blocks the queue; the real one is only nearly full, and the process exits.

@@ -22,7 +22,7 @@ final class SQLiteDisk: DiskBackend {
     private static let incarnation = IncarnationID(1)
     private static let spareBytes = 2_000
 
-    init(node: NodeID, founding state: KeyValueState, defects: Set<Defect>, seed: UInt64) throws(DiskTrouble) {
+    init(node: NodeID, founding state: KeyValueState, defects: Set<Defect>, seed: UInt64) throws(ServerDiskFailure) {
         self.node = node
         self.defects = defects
         self.disk = SimulatedDisk(seed: seed)
@@ -64,13 +64,13 @@ final class SQLiteDisk: DiskBackend {
         return try SegmentRaftLog(folder: folder, identity: identity, options: options)
     }
 
-    private var settling: WriteAheadSettling { self.defects.contains(.cacheTrustedAtOpen) ? .nothing : .rewrites }
+    private var settling: WriteAheadRecovery { self.defects.contains(.cacheTrustedAtOpen) ? .nothing : .rewrites }
 
-    /// Maps errors of the log and the database to `DiskTrouble`.
-    private func guarded<Value>(_ body: () throws -> Value) throws(DiskTrouble) -> Value {
+    /// Maps errors of the log and the database to `ServerDiskFailure`.
+    private func guarded<Value>(_ body: () throws -> Value) throws(ServerDiskFailure) -> Value {
         do {
             return try body()
-        } catch let trouble as DiskTrouble {
+        } catch let trouble as ServerDiskFailure {
             throw trouble
         } catch let error as RaftLogError {
             switch error.code {
@@ -125,9 +125,9 @@ final class SQLiteDisk: DiskBackend {
 
     // MARK: Writing
 
-    func append(_ step: LogStep) throws(DiskTrouble) {
+    func append(_ step: LogStep) throws(ServerDiskFailure) {
         try self.guarded {
-            guard let log = self.log else { throw DiskTrouble.refused("the log is closed") }
+            guard let log = self.log else { throw ServerDiskFailure.refused("the log is closed") }
             var write = LogWrite(group: Self.group, incarnation: Self.incarnation)
             write.hardState = step.hardState
             write.entries = step.entries
@@ -150,7 +150,9 @@ final class SQLiteDisk: DiskBackend {
     /// Writes and syncs the state in a file of its own before the log makes it current.
     private func prepare(_ snapshot: Snapshot) throws -> StateDatabase {
         guard let state = KeyValueState(snapshot.data) else {
-            throw DiskTrouble.refused("Expected a snapshot of the state, but got \(snapshot.data.count) other bytes")
+            throw ServerDiskFailure.refused(
+                "Expected a snapshot of the state, but got \(snapshot.data.count) other bytes"
+            )
         }
         StateDatabase.remove(base: snapshot.id.index, from: self.disk)
         let store = try StateDatabase(disk: self.disk, base: snapshot.id.index)
@@ -158,9 +160,9 @@ final class SQLiteDisk: DiskBackend {
         return store
     }
 
-    func commit(_ state: KeyValueState, isDurable: Bool) throws(DiskTrouble) {
+    func commit(_ state: KeyValueState, isDurable: Bool) throws(ServerDiskFailure) {
         try self.guarded {
-            guard let store = self.store else { throw DiskTrouble.refused("the state is closed") }
+            guard let store = self.store else { throw ServerDiskFailure.refused("the state is closed") }
             if self.defects.contains(.appliedIndexApart) {
                 var indexAlone = store.state
                 indexAlone.index = state.index
@@ -172,7 +174,7 @@ final class SQLiteDisk: DiskBackend {
         }
     }
 
-    func compact(through index: LogIndex, _ members: ClusterConfiguration) throws(DiskTrouble) {
+    func compact(through index: LogIndex, _ members: ClusterConfiguration) throws(ServerDiskFailure) {
         let index = min(index, self.hardState.commit)
         guard index >= self.firstIndex else { return }
         try self.guarded {
@@ -257,7 +259,7 @@ final class SQLiteDisk: DiskBackend {
         return beginnings.dropLast().last ?? 0
     }
 
-    func open() throws(DiskTrouble) {
+    func open() throws(ServerDiskFailure) {
         try self.guarded {
             let log = try self.openLog(mustExist: true)
             self.log = log
@@ -286,9 +288,9 @@ final class StateDatabase {
     private static let valueKind = 0
     private static let sessionKind = 1
 
-    init(disk: SimulatedDisk, base: LogIndex, settling: WriteAheadSettling = .rewrites) throws {
+    init(disk: SimulatedDisk, base: LogIndex, settling: WriteAheadRecovery = .rewrites) throws {
         self.base = base
-        let found = try WriteAheadSettling.committedFrames(ofDatabase: Self.path(of: base), vfs: disk.name)
+        let found = try WriteAheadRecovery.committedFrames(ofDatabase: Self.path(of: base), vfs: disk.name)
         let options = DatabaseOptions(
             synchronous: .normal,
             pageBytes: 1024,
@@ -325,7 +327,7 @@ final class StateDatabase {
             return UInt64(path.dropFirst("/state-".count).dropLast(".db".count))
         }
         guard let current = bases.filter({ $0 <= limit.rawValue }).max() else {
-            throw DiskTrouble.damaged("Expected a state up to index \(limit), but got those of \(bases)")
+            throw ServerDiskFailure.damaged("Expected a state up to index \(limit), but got those of \(bases)")
         }
         for other in bases where other != current { self.remove(base: LogIndex(other), from: disk) }
         return LogIndex(current)
@@ -371,12 +373,12 @@ final class StateDatabase {
     func load() throws {
         var state = KeyValueState()
         let position = try self.database.prepare("SELECT bytes FROM position WHERE id = 1")
-        guard try position.step() else { throw DiskTrouble.damaged("Expected an applied index, but got none") }
+        guard try position.step() else { throw ServerDiskFailure.damaged("Expected an applied index, but got none") }
         var reader = StateReader(position.blob(0))
         position.reset()
         guard let index = reader.next(), let term = reader.next(), let chain = reader.next(),
             let members = reader.nextMembers(), let digest = reader.next()
-        else { throw DiskTrouble.damaged("Expected an applied index, but got other bytes") }
+        else { throw ServerDiskFailure.damaged("Expected an applied index, but got other bytes") }
         state.index = LogIndex(index)
         state.term = Term(term)
         state.chain = chain
@@ -392,7 +394,7 @@ final class StateDatabase {
         }
         items.reset()
         guard state.digest == digest else {
-            throw DiskTrouble.damaged("Expected a state of digest \(digest), but got \(state.digest)")
+            throw ServerDiskFailure.damaged("Expected a state of digest \(digest), but got \(state.digest)")
         }
         self.state = state
     }

@@ -29,7 +29,7 @@ enum InterruptedWork {
 }
 
 /// Why a disk could not do what was asked.
-enum DiskTrouble: Error, Hashable {
+enum ServerDiskFailure: Error, Hashable {
     /// No space; nothing was changed.
     case full
     /// Damage was detected.
@@ -52,18 +52,18 @@ protocol DiskBackend: AnyObject {
 
     /// Whether a power cut would leave the entry at `index`, and of which term; nil if it would not.
     func durableTerm(of index: LogIndex) -> Term?
-    func append(_ step: LogStep) throws(DiskTrouble)
+    func append(_ step: LogStep) throws(ServerDiskFailure)
     /// Stores the state with its applied index, in one transaction.
-    func commit(_ state: KeyValueState, isDurable: Bool) throws(DiskTrouble)
+    func commit(_ state: KeyValueState, isDurable: Bool) throws(ServerDiskFailure)
     /// Drops the log up to an index that is durably applied.
-    func compact(through index: LogIndex, _ members: ClusterConfiguration) throws(DiskTrouble)
+    func compact(through index: LogIndex, _ members: ClusterConfiguration) throws(ServerDiskFailure)
     /// Cuts the power during some work, leaving the files as a restart would find them.
     func cutPower(during work: InterruptedWork?, _ random: inout SplitMix64)
     /// Kills the process while some work is in progress, within a write or a sync; the next one finds all that was
     /// written.
     func killProcess(during work: InterruptedWork?, _ random: inout SplitMix64)
     /// Reopens the files, as a new process does.
-    func open() throws(DiskTrouble)
+    func open() throws(ServerDiskFailure)
     func setFull(_ isFull: Bool)
     /// Changes some bits, before the files are opened again.
     func flipBits(_ random: inout SplitMix64)
@@ -109,7 +109,7 @@ final class ServerDisk: RaftStorage {
         return Snapshot(metadata: metadata, data: state.encoded)
     }
 
-    func commit(_ state: KeyValueState, isDurable: Bool) throws(DiskTrouble) {
+    func commit(_ state: KeyValueState, isDurable: Bool) throws(ServerDiskFailure) {
         self.earlier = self.backend.state
         try self.backend.commit(state, isDurable: isDurable)
     }
@@ -159,7 +159,7 @@ final class ModelledDisk: DiskBackend {
         try self.log.entries(from: from, to: to, maxBytes: maxBytes)
     }
 
-    func append(_ step: LogStep) throws(DiskTrouble) {
+    func append(_ step: LogStep) throws(ServerDiskFailure) {
         if self.isFull, !step.entries.isEmpty || step.snapshot != nil { throw .full }
         try self.write(step, to: self.log)
         if self.unsyncedLog != nil { self.noteUnsynced(step) }
@@ -179,7 +179,7 @@ final class ModelledDisk: DiskBackend {
         self.durableApplied = installed.index
     }
 
-    private func write(_ step: LogStep, to log: MemoryStorage) throws(DiskTrouble) {
+    private func write(_ step: LogStep, to log: MemoryStorage) throws(ServerDiskFailure) {
         if let hardState = step.hardState { log.set(hardState) }
         if let snapshot = step.snapshot {
             log.install(Snapshot(metadata: snapshot.metadata))
@@ -198,7 +198,7 @@ final class ModelledDisk: DiskBackend {
         self.unsyncedLog = (self.log.copy(), [])
     }
 
-    func commit(_ state: KeyValueState, isDurable: Bool) throws(DiskTrouble) {
+    func commit(_ state: KeyValueState, isDurable: Bool) throws(ServerDiskFailure) {
         if self.defects.contains(.appliedIndexApart) {
             // The index and the effect are written in separate transactions.
             var indexAlone = self.state
@@ -214,7 +214,7 @@ final class ModelledDisk: DiskBackend {
         self.unsyncedStates = []
     }
 
-    func compact(through index: LogIndex, _ members: ClusterConfiguration) throws(DiskTrouble) {
+    func compact(through index: LogIndex, _ members: ClusterConfiguration) throws(ServerDiskFailure) {
         self.log.compact(through: index)
         // Compaction rewrites the whole log.
         if self.unsyncedLog != nil { self.syncLog() }
@@ -267,7 +267,7 @@ final class ModelledDisk: DiskBackend {
         }
     }
 
-    func open() throws(DiskTrouble) {
+    func open() throws(ServerDiskFailure) {
         if self.isDamaged { throw .damaged("Expected a sound checksum, but got another one") }
         // Whatever is found at open counts as durable from now on.
         self.durableApplied = self.state.index

@@ -28,13 +28,13 @@ extension FaultInjector {
         round.found = self.stopwatch.seconds - flipped
         switch round.finding {
         case .harmless, .none: break
-        case .files, .work, .ended: try self.mend(node, file, round.finding, before, &record)
+        case .files, .work, .ended: try self.repair(node, file, round.finding, before, &record)
         }
         round.mended = self.stopwatch.seconds - flipped
         record.prove("found: \(round.finding.rawValue)", round.finding != .none)
         self.flips.add(round)
         try self.awaitReturn(targets, &record)
-        if self.flips.count == plan.times { for line in self.flips.table { self.say(line) } }
+        if self.flips.count == plan.times { for line in self.flips.table { self.note(line) } }
     }
 
     /// What a node says, or does, of itself.
@@ -53,7 +53,7 @@ extension FaultInjector {
     }
 
     /// What it takes until the node is sound.
-    private func mend(
+    private func repair(
         _ node: Int,
         _ file: FlippedFile,
         _ finding: FlipTally.Finding,
@@ -83,11 +83,11 @@ extension FaultInjector {
         guard let reply = try? HTTPConnection.send(.get("/metrics"), to: address, timeoutSeconds: 2) else { return nil }
         let text = String(decoding: reply.body, as: UTF8.self)
         return FlipMetrics(
-            findings: MetricWatch.sum(of: "thalweg_damage_findings_total", in: text),
-            present: MetricWatch.sum(of: "thalweg_damage", in: text),
-            damages: MetricWatch.sum(of: "thalweg_state_damages_total", in: text),
-            repairs: MetricWatch.sum(of: "thalweg_state_repairs_total", in: text),
-            passes: MetricWatch.sum(of: "thalweg_scan_passes_total", in: text)
+            findings: MetricMonitor.sum(of: "thalweg_damage_findings_total", in: text),
+            present: MetricMonitor.sum(of: "thalweg_damage", in: text),
+            damages: MetricMonitor.sum(of: "thalweg_state_damages_total", in: text),
+            repairs: MetricMonitor.sum(of: "thalweg_state_repairs_total", in: text),
+            passes: MetricMonitor.sum(of: "thalweg_scan_passes_total", in: text)
         )
     }
 

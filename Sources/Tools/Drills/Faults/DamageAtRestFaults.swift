@@ -106,7 +106,7 @@ extension FaultInjector {
         let hasLast = (try? HTTPConnection.send(last, to: address, timeoutSeconds: 30))?.status == 409
         if missing == 0, hasLast { return ("nothing is lost", true) }
         let metrics = (try? HTTPConnection.send(.get("/metrics"), to: address, timeoutSeconds: 30))?.text ?? ""
-        if MetricWatch.sum(of: "thalweg_damage", in: metrics) > 0 { return ("the server reports damage", true) }
+        if MetricMonitor.sum(of: "thalweg_damage", in: metrics) > 0 { return ("the server reports damage", true) }
         return ("\(missing) instances and \(hasLast ? 0 : 1) messages are lost silently", false)
     }
 

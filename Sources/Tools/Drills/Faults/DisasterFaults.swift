@@ -136,7 +136,7 @@ extension FaultInjector {
         let seconds = self.stopwatch.seconds - record.began
         record.detection = seconds
         record.prove("noticed by \(sign)", true)
-        self.say("noticed after \(Figures.milliseconds(seconds)) by \(sign)")
+        self.note("noticed after \(Figures.milliseconds(seconds)) by \(sign)")
     }
 
     // MARK: Recovery
@@ -165,7 +165,7 @@ extension FaultInjector {
         let began = self.stopwatch.seconds
         let authority = ["--new-ca", self.cluster.certificateAuthority]
         let report = try self.cluster.report(command + authority + self.cluster.formatOptions(node))
-        self.say("thalweg \(command[0]) took \(Figures.milliseconds(self.stopwatch.seconds - began))")
+        self.note("thalweg \(command[0]) took \(Figures.milliseconds(self.stopwatch.seconds - began))")
         return report
     }
 

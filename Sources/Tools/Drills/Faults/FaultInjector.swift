@@ -27,19 +27,19 @@ struct FaultInjector: Sendable {
 
     var nodes: Int { self.cluster.count }
 
-    func say(_ text: String) { self.narrator.tell(.note(text)) }
+    func note(_ text: String) { self.narrator.report(.note(text)) }
 
     /// Marks the start of the fault. Recovery is measured from here to the next acknowledged command.
     func begin(_ record: inout FaultRecord) {
         record.began = self.stopwatch.seconds
         record.recoveryBase = record.began
-        self.narrator.tell(.struck(record.kind, target: record.target, at: record.began))
+        self.narrator.report(.struck(record.kind, target: record.target, at: record.began))
     }
 
     /// Marks the end of an outage during which nothing could be acknowledged. Recovery is measured from here.
     func awaitFromNow(_ record: inout FaultRecord) {
         record.recoveryBase = self.stopwatch.seconds
-        self.narrator.tell(.struck(record.kind, target: "\(record.target) given back", at: record.recoveryBase))
+        self.narrator.report(.struck(record.kind, target: "\(record.target) given back", at: record.recoveryBase))
     }
 
     /// Whether losing these nodes leaves no majority.
@@ -80,8 +80,8 @@ struct FaultInjector: Sendable {
             self.restore()
         }
         if record.ended == nil { record.ended = self.stopwatch.seconds }
-        for proof in record.proofs where !proof.holds { self.say("not proven: \(proof.text)") }
-        if let failure = record.failure { self.say("\(plan.kind.rawValue) failed: \(failure)") }
+        for proof in record.proofs where !proof.holds { self.note("not proven: \(proof.text)") }
+        if let failure = record.failure { self.note("\(plan.kind.rawValue) failed: \(failure)") }
         return record
     }
 
@@ -177,7 +177,7 @@ struct FaultInjector: Sendable {
     func awaitReturn(_ nodes: [Int], _ record: inout FaultRecord) throws {
         let reason = self.cluster.notReady(nodes, seconds: Self.returnLimit)
         record.ended = self.stopwatch.seconds
-        self.narrator.tell(.returned(nodes, processes: nodes.map { self.cluster.process($0)?.identifier }))
+        self.narrator.report(.returned(nodes, processes: nodes.map { self.cluster.process($0)?.identifier }))
         if let reason { throw DrillFailure("Expected everything to be back, but \(reason)") }
     }
 

@@ -100,7 +100,7 @@ extension FaultInjector {
     }
 
     private func restart(_ node: Int, isUpgraded: Bool, _ record: inout FaultRecord) throws {
-        self.say("upgrade: node \(node + 1) gets the \(isUpgraded ? "new" : "old") release")
+        self.note("upgrade: node \(node + 1) gets the \(isUpgraded ? "new" : "old") release")
         try self.stopInOrder(node, &record)
         self.cluster.change(node) { $0.isUpgraded = isUpgraded }
         try self.bringBack([node], &record)

@@ -57,7 +57,7 @@ extension FaultInjector {
                 }
                 let outcome = killed.map { "struck, node \($0 + 1)" } ?? "missed"
                 let text = "move of \(what), step '\(step.rawValue)', \(victim.rawValue): \(outcome)"
-                self.say(text)
+                self.note(text)
                 record.prove(text, killed != nil)
             }
         }

@@ -97,7 +97,7 @@ extension FaultInjector {
         record.target = "all nodes, one after the other"
         self.begin(&record)
         for node in 0..<self.nodes where !self.isAborted.value {
-            self.say("rolling-restart: node \(node + 1)")
+            self.note("rolling-restart: node \(node + 1)")
             try self.stopInOrder(node, &record)
             try self.bringBack([node], &record)
         }

@@ -69,6 +69,6 @@ extension FaultInjector {
         guard let reply = try? HTTPConnection.send(request, to: self.cluster.addresses[node], timeoutSeconds: 1) else {
             return 0
         }
-        return MetricWatch.sum(of: name, in: String(decoding: reply.body, as: UTF8.self))
+        return MetricMonitor.sum(of: name, in: String(decoding: reply.body, as: UTF8.self))
     }
 }

@@ -8,7 +8,7 @@ struct InstanceLoad: Sendable {
     let addresses: AddressBook
     let stopwatch: Stopwatch
     let ledger: Ledger
-    let pace: LoadPace
+    let pace: LoadSchedule
     /// Set to stop starting instances.
     let isClosing: Latch
     /// Set to abandon pending requests.
@@ -52,7 +52,7 @@ struct InstanceLoad: Sendable {
         )
     }
 
-    private func begin(_ ticket: LoadPace.Ticket, _ client: inout RetryingClient, _ postponed: inout [Postponed]) {
+    private func begin(_ ticket: LoadSchedule.Ticket, _ client: inout RetryingClient, _ postponed: inout [Postponed]) {
         let id = "\(self.run)-\(ticket.model.rawValue)-\(ticket.number)"
         self.ledger.begin(id, ticket.model, at: self.stopwatch.seconds)
         let isAwaited = ticket.model == .awaited

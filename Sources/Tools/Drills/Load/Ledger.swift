@@ -8,7 +8,7 @@ struct Acknowledgement: Hashable, Sendable {
 }
 
 /// What the load knows of an instance that it started.
-struct BegunInstance: Hashable, Sendable {
+struct StartedInstance: Hashable, Sendable {
     var model: LoadModel
     /// Nil until the cluster acknowledged it.
     var key: String?
@@ -36,7 +36,7 @@ struct JobReport: Hashable, Sendable {
 /// The clients' requests and acknowledgements. Nothing in here comes from searches.
 struct LedgerContents: Sendable {
     /// By the id that the load chose.
-    var instances: [String: BegunInstance] = [:]
+    var instances: [String: StartedInstance] = [:]
     var jobs: [JobReport] = []
     var acknowledgements: [Acknowledgement] = []
     /// The number of retried requests, by reason.
@@ -64,7 +64,7 @@ final class Ledger: Sendable {
     }
 
     func begin(_ id: String, _ model: LoadModel, at time: Double) {
-        self.contents.withLock { $0.instances[id] = BegunInstance(model: model, began: time) }
+        self.contents.withLock { $0.instances[id] = StartedInstance(model: model, began: time) }
     }
 
     func announce(_ loss: AnnouncedLoss) { self.contents.withLock { $0.losses.append(loss) } }

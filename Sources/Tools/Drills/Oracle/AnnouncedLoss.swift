@@ -32,7 +32,7 @@ struct AnnouncedLoss: Hashable, Sendable {
     }
 
     /// Whether an instance should not have survived.
-    func condemns(_ instance: BegunInstance) -> Bool {
+    func condemns(_ instance: StartedInstance) -> Bool {
         guard self.isWanted, let since = self.start(for: instance.key) else { return false }
         return instance.began > since + Self.margin && self.covers(instance.creation, of: instance.key)
     }
@@ -42,7 +42,7 @@ struct AnnouncedLoss: Hashable, Sendable {
 
 extension LedgerContents {
     /// Whether an instance may wait for ever, because its message was never sent or may be lost.
-    func mayLackMessage(_ instance: BegunInstance) -> Bool {
+    func mayLackMessage(_ instance: StartedInstance) -> Bool {
         guard instance.model.hasMessage else { return false }
         return instance.messageKey == nil
             || self.losses.contains { $0.covers(instance.publication, of: instance.messageKey) }

@@ -18,7 +18,7 @@ struct Audit {
         return Self.limited(findings.map { Finding($0.kind, "\(node): \($0.text)") })
     }
 
-    private func instanceFindings(_ id: String, _ instance: BegunInstance, _ records: NodeRecords) -> [Finding] {
+    private func instanceFindings(_ id: String, _ instance: StartedInstance, _ records: NodeRecords) -> [Finding] {
         let found = records.instancesByID[id] ?? []
         if found.count > 1 {
             return [Finding(.doubled, "\(id) was started \(found.count) times: \(found.joined(separator: ", "))")]

@@ -7,7 +7,7 @@ struct DigestComparison {
     private var floors: [Int64: Int64] = [:]
 
     /// - Returns: whether all nodes report the same digests of the same entries, and these are recent enough.
-    mutating func look(at views: [NodeView]) -> Bool {
+    mutating func update(at views: [NodeView]) -> Bool {
         let replicas = views.flatMap(\.groups).filter { $0.role != .none }
         if self.floors.isEmpty {
             self.floors = Dictionary(replicas.map { ($0.group, $0.appliedIndex) }, uniquingKeysWith: max)

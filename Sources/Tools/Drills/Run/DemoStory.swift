@@ -27,17 +27,17 @@ final class DemoStory: DrillNarrator {
 
     func begin(_ stopwatch: Stopwatch) {}
 
-    func tell(_ event: DrillEvent) { self.state.withLock { self.tell(event, &$0) } }
+    func report(_ event: DrillEvent) { self.state.withLock { self.report(event, &$0) } }
 
-    private func tell(_ event: DrillEvent, _ state: inout State) {
+    private func report(_ event: DrillEvent, _ state: inout State) {
         switch event {
         case .note: break
         case .ready(let nodes):
-            self.say("Three nodes run on this machine, with certificates of their own, over mutual TLS:", &state)
+            self.note("Three nodes run on this machine, with certificates of their own, over mutual TLS:", &state)
             for node in nodes {
                 state.processes[node.node] = node.process
                 state.addresses[node.node] = node.address
-                self.say("  node \(node.node + 1)  process \(node.process ?? 0) at \(node.address)", &state)
+                self.note("  node \(node.node + 1)  process \(node.process ?? 0) at \(node.address)", &state)
             }
             if let first = nodes.first { self.invite(to: first.address, &state) }
         case .role(let change): self.role(change, &state)
@@ -45,24 +45,24 @@ final class DemoStory: DrillNarrator {
             state.struckAt = time
             let standing = state.lastStanding
             let active = standing?.instancesActive.map { ", \($0) of them waiting or running" } ?? ""
-            self.say(
+            self.note(
                 "Now: kill -9 of \(target), with \(standing?.instancesBegun ?? 0) acknowledged instances\(active).",
                 &state
             )
         case .recovered(_, let seconds):
-            self.say("The next command was acknowledged \(Figures.milliseconds(seconds)) after the kill.", &state)
+            self.note("The next command was acknowledged \(Figures.milliseconds(seconds)) after the kill.", &state)
         case .returned(let nodes, let processes):
             for (node, process) in zip(nodes, processes) {
-                self.say(
+                self.note(
                     "Node \(node + 1) is back as process \(process ?? 0), on the same folder, and follows.",
                     &state
                 )
             }
-        case .crashed(let node, let ending): self.say("Node \(node + 1) ended by itself: \(ending)", &state)
+        case .crashed(let node, let ending): self.note("Node \(node + 1) ended by itself: \(ending)", &state)
         case .standing(let standing): self.standing(standing, &state)
         case .loadIsOver(let standing):
             self.standing(standing, &state)
-            self.say(
+            self.note(
                 "No new instances; those under way go to their end. Then every node is asked for everything.",
                 &state
             )
@@ -70,9 +70,9 @@ final class DemoStory: DrillNarrator {
     }
 
     private func invite(to address: HTTPAddress, _ state: inout State) {
-        self.say("Watch it in the console: \(address)/", &state)
+        self.note("Watch it in the console: \(address)/", &state)
         guard self.waitsForViewer, self.isTerminal, isatty(0) == 1 else { return }
-        self.say("The load begins when you press Enter, or in 20 seconds.", &state)
+        self.note("The load begins when you press Enter, or in 20 seconds.", &state)
         var input = pollfd(fd: 0, events: Int16(POLLIN), revents: 0)
         if poll(&input, 1, 20_000) > 0 { _ = readLine() }
     }
@@ -82,7 +82,7 @@ final class DemoStory: DrillNarrator {
         state.leader = change.node
         let after = state.struckAt.map { ", seen \(Figures.milliseconds(change.time - $0)) after the kill" } ?? ""
         state.struckAt = nil
-        self.say("Node \(change.node + 1) leads\(after).", &state)
+        self.note("Node \(change.node + 1) leads\(after).", &state)
     }
 
     private func standing(_ standing: DrillEvent.Standing, _ state: inout State) {
@@ -105,7 +105,7 @@ final class DemoStory: DrillNarrator {
         }
     }
 
-    private func say(_ text: String, _ state: inout State) {
+    private func note(_ text: String, _ state: inout State) {
         self.write((state.hasPassingLine ? "\n" : "") + text + "\n")
         state.hasPassingLine = false
     }

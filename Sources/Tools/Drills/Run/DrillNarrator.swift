@@ -37,5 +37,5 @@ protocol DrillNarrator: Sendable {
     /// Whether standings should count instances, which costs a search.
     var countsInstances: Bool { get }
     func begin(_ stopwatch: Stopwatch)
-    func tell(_ event: DrillEvent)
+    func report(_ event: DrillEvent)
 }

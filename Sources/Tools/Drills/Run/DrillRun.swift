@@ -58,26 +58,26 @@ final class DrillRun: Sendable {
     }
 
     private func perform() throws -> (DrillRecord, RegisterHistory) {
-        self.say("\(self.scenario.name): \(self.scenario.nodes) nodes over \(self.stage.network.summary)")
+        self.note("\(self.scenario.name): \(self.scenario.nodes) nodes over \(self.stage.network.summary)")
         try self.stage.start()
-        self.narrator.tell(.ready(self.stage.introductions))
+        self.narrator.report(.ready(self.stage.introductions))
         let instance = try self.stage.prepare(run: self.run, stopwatch: self.stopwatch)
         let observer = ClusterObserver(addresses: self.cluster.addresses, stopwatch: self.stopwatch) {
             [narrator] change in
-            narrator.tell(.role(change))
+            narrator.report(.role(change))
         }
         let workers = try self.stage.startWorkers()
         var record = DrillRecord(scenario: self.scenario)
         record.network = self.stage.network.summary
         record.nodeNames = (0..<self.cluster.count).map { "node \($0 + 1)" }
         let helpers = ThreadGroup()
-        let metrics = MetricWatch(self.scenario, self.cluster.addresses)
+        let metrics = MetricMonitor(self.scenario, self.cluster.addresses)
         let helpersEnd = Latch()
         helpers.start("metrics") { metrics.run(isOver: helpersEnd) }
         if !self.stage.isForeign {
             helpers.start("supervisor") { [self] in
                 self.cluster.supervise(isOver: helpersEnd) { node, ending in
-                    self.narrator.tell(.crashed(node, self.cluster.ending(node, ending)))
+                    self.narrator.report(.crashed(node, self.cluster.ending(node, ending)))
                 }
             }
         }
@@ -104,7 +104,7 @@ final class DrillRun: Sendable {
     /// Runs load and faults until both are over.
     private func load(_ instance: String?, began: Double) -> FaultSchedule {
         let clients = ThreadGroup()
-        let pace = LoadPace(self.scenario.load.instancesPerSecond, start: began)
+        let pace = LoadSchedule(self.scenario.load.instancesPerSecond, start: began)
         let load = InstanceLoad(
             run: self.run,
             addresses: self.cluster.addresses,
@@ -116,7 +116,7 @@ final class DrillRun: Sendable {
         )
         for client in 0..<self.scenario.load.clients { clients.start("client \(client)") { load.run(client: client) } }
         if let instance { self.startRegisters(instance, clients) }
-        self.say("load: \(Self.describe(self.scenario.load))")
+        self.note("load: \(Self.describe(self.scenario.load))")
         let injector = FaultInjector(
             cluster: self.cluster,
             stopwatch: self.stopwatch,
@@ -124,7 +124,7 @@ final class DrillRun: Sendable {
             shims: self.stage.shims,
             probe: self.stage.options.ownExecutable,
             isAborted: Interruption.signal,
-            narrator: RecoveryWatch(self.narrator, ledger: self.ledger, isOver: self.isClosing),
+            narrator: RecoveryMonitor(self.narrator, ledger: self.ledger, isOver: self.isClosing),
             quorumChecks: self.quorumChecks,
             timesAlarms: self.scenario.expectations.detectionMaximum != nil,
             deadMan: self.stage.deadMan
@@ -135,13 +135,13 @@ final class DrillRun: Sendable {
         let end = began + self.scenario.duration
         while !Interruption.signal.value {
             let isDone = schedule.isOver(seconds: 0.25)
-            self.narrator.tell(.standing(self.standing))
+            self.narrator.report(.standing(self.standing))
             if isDone {
                 let due = self.hasDoneLittle ? end + Self.catchUpTime : end
                 if self.stopwatch.seconds >= due { break }
                 MonotonicClock.sleep(seconds: min(0.25, max(0, due - self.stopwatch.seconds)))
             } else if self.stopwatch.seconds > end + Self.overtime {
-                self.say("the faults take too long and are broken off")
+                self.note("the faults take too long and are broken off")
                 Interruption.signal.set()
             }
         }
@@ -182,7 +182,7 @@ final class DrillRun: Sendable {
         return load.registers > 0 ? "\(text); \(load.registers) registers" : text
     }
 
-    private func say(_ text: String) { self.narrator.tell(.note(text)) }
+    private func note(_ text: String) { self.narrator.report(.note(text)) }
 
     private var standing: DrillEvent.Standing {
         DrillEvent.Standing(
@@ -199,11 +199,11 @@ final class DrillRun: Sendable {
     /// Waits until no instance of the drill is active any more.
     private func awaitEnd() {
         let limit = self.scenario.expectations.finishAll
-        self.narrator.tell(.loadIsOver(self.standing))
+        self.narrator.report(.loadIsOver(self.standing))
         let contents = self.ledger.snapshot
         let keys = Set(contents.instances.values.filter { !contents.mayLackMessage($0) }.compactMap { $0.key })
         let left: Int? = waitFor(seconds: limit, every: 0.25) { self.activeInstances { keys } == 0 ? 0 : nil }
-        if left == nil { self.say("some instances have not ended within \(Figures.seconds(limit))") }
+        if left == nil { self.note("some instances have not ended within \(Figures.seconds(limit))") }
     }
 
     /// How many of the drill's instances are active; nil when no node can say.
@@ -242,8 +242,8 @@ final class DrillRun: Sendable {
     }
 
     /// Compares what was acknowledged with what every node shows.
-    private func audit(_ record: inout DrillRecord, _ metrics: MetricWatch) throws {
-        self.say("audit of every node")
+    private func audit(_ record: inout DrillRecord, _ metrics: MetricMonitor) throws {
+        self.note("audit of every node")
         var contents = self.ledger.snapshot
         record.acknowledgements = contents.acknowledgements
         record.repeats = contents.repeats
@@ -296,9 +296,9 @@ final class DrillRun: Sendable {
     }
 
     /// Every node shows every alarm, also those that it raised without a quorum.
-    private func falseAlarms(_ metrics: MetricWatch) -> [String] {
+    private func falseAlarms(_ metrics: MetricMonitor) -> [String] {
         self.scenario.expectations.noAlarms.flatMap { kind in
-            metrics.nodes(showing: MetricWatch.alarm(ofKind: kind)).map { "node \($0 + 1) showed the alarm \(kind)" }
+            metrics.nodes(showing: MetricMonitor.alarm(ofKind: kind)).map { "node \($0 + 1) showed the alarm \(kind)" }
         }
     }
 
@@ -306,12 +306,12 @@ final class DrillRun: Sendable {
     private func digests() -> [String?] {
         var comparison = DigestComparison()
         _ = waitFor(seconds: 10, every: 0.1) {
-            comparison.look(at: self.cluster.present.map { NodeView.ask(self.cluster.addresses[$0]) }) ? true : nil
+            comparison.update(at: self.cluster.present.map { NodeView.ask(self.cluster.addresses[$0]) }) ? true : nil
         }
         return comparison.digests
     }
 
-    private func alarms(_ metrics: MetricWatch) -> [FaultRecord.Proof] {
+    private func alarms(_ metrics: MetricMonitor) -> [FaultRecord.Proof] {
         self.scenario.expectations.alarms.map { sign in
             switch sign {
             case .metric(let selector):

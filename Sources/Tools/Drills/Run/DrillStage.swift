@@ -111,7 +111,7 @@ final class DrillStage: Sendable {
             do {
                 return try NamespaceNetwork(nodes: scenario.nodes, probe: options.ownExecutable)
             } catch {
-                narrator.tell(.note("no network namespaces here (\(error)); relays take their place"))
+                narrator.report(.note("no network namespaces here (\(error)); relays take their place"))
                 return try RelayNetwork(nodes: scenario.nodes)
             }
         }

@@ -32,7 +32,7 @@ final class FaultSchedule: Sendable {
         for number in 1...plan.times where !self.injector.isAborted.value {
             let record = self.injector.strike(plan)
             self.records.withLock { $0.append(record) }
-            if plan.times > 1 { self.injector.say("\(plan.kind.rawValue) \(number) of \(plan.times) is over") }
+            if plan.times > 1 { self.injector.note("\(plan.kind.rawValue) \(number) of \(plan.times) is over") }
             // After a fault that could not be undone, further ones would be meaningless.
             if record.failure != nil { return }
             if number < plan.times { self.injector.last(plan.every) }

@@ -18,7 +18,7 @@ final class LiveOutput: DrillNarrator {
 
     func begin(_ stopwatch: Stopwatch) { self.stopwatch.withLock { $0 = stopwatch } }
 
-    func tell(_ event: DrillEvent) {
+    func report(_ event: DrillEvent) {
         switch event {
         case .note(let text): self.line(text)
         case .ready(let nodes):

@@ -16,11 +16,11 @@ package final class ProcessGuard: Sendable {
         )
     }
 
-    func watch(_ identifier: Int32) { self.process.tell(String(identifier)) }
+    func watch(_ identifier: Int32) { self.process.writeLine(String(identifier)) }
 
     /// The drill has cleaned up by itself.
     func dismiss() {
-        self.process.tell("done")
+        self.process.writeLine("done")
         self.process.closeInput()
         _ = self.process.waitForEnd(seconds: 5)
     }

@@ -121,7 +121,7 @@ struct FailoverMeasurement {
         switch event {
         case .none: break
         case .kill:
-            cluster.bury(leader)
+            cluster.reap(leader)
             try cluster.start(leader)
         case .stop:
             while leader.server?.process.isRunning == true { try load.advance() }

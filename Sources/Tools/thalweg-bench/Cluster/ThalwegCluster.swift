@@ -151,7 +151,7 @@ final class ThalwegCluster {
     }
 
     /// Reaps a node that was sent SIGKILL.
-    func bury(_ node: Node) {
+    func reap(_ node: Node) {
         node.server?.process.kill()
         node.server = nil
     }

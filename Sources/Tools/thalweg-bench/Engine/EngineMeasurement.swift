@@ -141,7 +141,7 @@ struct EngineMeasurement {
         let work = try engine.measure {
             for _ in 0..<rounds {
                 let key = try engine.start(kind.rawValue, self.list(length))
-                if self.hasBacklog || !kind.hasJobs { try engine.goOn() }
+                if self.hasBacklog || !kind.hasJobs { try engine.proceed() }
                 if kind.hasJobs { try engine.workOff("work") }
                 if try engine.isActive(key) { throw BenchError("Expected a loop of \(length) items to end") }
             }
@@ -155,10 +155,10 @@ struct EngineMeasurement {
         let engine = try self.engine(folder)
         let count = self.items
         let key = try engine.start("tasks", self.list(count))
-        try engine.goOn()
+        try engine.proceed()
         let work = try engine.measure {
             try engine.send(.cancelInstance(key))
-            try engine.goOn()
+            try engine.proceed()
         }
         if try engine.isActive(key) { throw BenchError("Expected the instance to be canceled") }
         var measurement = Measurement(
@@ -217,7 +217,7 @@ struct EngineMeasurement {
         let keys = try (0..<self.items).map { _ in try engine.start("listen") }
         let work = try engine.measure {
             try engine.send(.broadcastSignal("go", variables: VariableDocument(), tenantID: defaultTenantID))
-            try engine.goOn()
+            try engine.proceed()
         }
         if try keys.contains(where: engine.isActive) { throw BenchError("Expected the signal to reach all instances") }
         var measurement = Measurement(

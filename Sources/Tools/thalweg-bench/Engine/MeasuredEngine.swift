@@ -123,7 +123,7 @@ final class MeasuredEngine {
     }
 
     /// Runs continuations until none is left.
-    func goOn() throws { while try self.takeTurn(keepsPace: false) {} }
+    func proceed() throws { while try self.takeTurn(keepsPace: false) {} }
 
     /// Runs the first continuation once.
     ///

@@ -84,7 +84,7 @@ struct NodeKillMeasurement {
         silences.others.append(ofOthers)
         silences.undisturbed.append(undisturbed)
 
-        cluster.bury(victim)
+        cluster.reap(victim)
         try cluster.start(victim)
         for group in 1...Self.groups { try cluster.waitUntilLevel(lag: Self.lag, group: group) { try loads.advance() } }
         return "node \(victim.number) led \(led): \(Unit.milliseconds.text(ofLed)), "

@@ -98,7 +98,7 @@ final class WatchedMove {
         }
         try pool.poll(milliseconds: 0) { answer in
             guard (200..<300).contains(answer.status) else {
-                throw LoadWatch.unexpected(answer, self.isTaken ? "placement" : "change of the placement")
+                throw LoadMonitor.unexpected(answer, self.isTaken ? "placement" : "change of the placement")
             }
             if self.isTaken {
                 let document = try JSONParser.parse(Array(answer.body), limits: JSONLimits(bytes: 256 << 20))

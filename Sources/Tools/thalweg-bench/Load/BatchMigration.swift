@@ -40,7 +40,7 @@ final class BatchMigration: Sendable {
         guard let key = answer.objectValue?["batchOperationKey"]?.stringValue else {
             throw BenchError("Expected a batch operation, but got \(answer)")
         }
-        var watch = LoadWatch(start: monotonicNanoseconds())
+        var watch = LoadMonitor(start: monotonicNanoseconds())
         while true {
             let operation = try client.json(client.requests.get("/v2/batch-operations/\(key)")).objectValue
             if operation?["endDate"]?.stringValue != nil { return (monotonicNanoseconds() - start).seconds }

@@ -36,7 +36,7 @@ struct Creation {
 }
 
 /// Reports a load's progress each second, and fails if it stalls.
-struct LoadWatch {
+struct LoadMonitor {
     private static let silenceLimitSeconds = 30.0
 
     private let start: UInt64

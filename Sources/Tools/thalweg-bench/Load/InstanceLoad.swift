@@ -150,7 +150,7 @@ final class InstanceLoad {
         self.startTime = start
         let countingStart = start + .nanoseconds(seconds: self.settings.warmUpSeconds)
         let end = countingStart + .nanoseconds(seconds: self.settings.seconds)
-        var watch = LoadWatch(start: start)
+        var watch = LoadMonitor(start: start)
         var consumption: Consumption?
         var actualStart = start
         for client in self.works.indices { try self.next(client) }
@@ -255,7 +255,7 @@ final class InstanceLoad {
         }
         switch self.works[client] {
         case .creation:
-            guard answer.status == 200 else { throw LoadWatch.unexpected(answer, "created instance") }
+            guard answer.status == 200 else { throw LoadMonitor.unexpected(answer, "created instance") }
             self.createdCount += 1
             self.creationsUnderWay -= 1
             ByteSearch.integers(after: "\"processInstanceKey\":\"", in: answer.body) { self.instanceKeys.append($0) }
@@ -264,7 +264,7 @@ final class InstanceLoad {
                 self.result.creation.record(answer.nanoseconds)
             }
         case .activation:
-            guard answer.status == 200 else { throw LoadWatch.unexpected(answer, "list of jobs") }
+            guard answer.status == 200 else { throw LoadMonitor.unexpected(answer, "list of jobs") }
             let worker = self.worker(client)
             self.isAsking[worker] = false
             if let orders = self.orders {
@@ -274,7 +274,7 @@ final class InstanceLoad {
             }
             while self.jobs[worker].count > 1, let hand = self.idleHands[worker].popLast() { try self.next(hand) }
         case .completion(let job):
-            guard answer.status == 204 else { throw LoadWatch.unexpected(answer, "completed job") }
+            guard answer.status == 204 else { throw LoadMonitor.unexpected(answer, "completed job") }
             self.taskCount += 1
             if self.isCounting {
                 if self.orders != nil { self.result.tasks += 1 }
@@ -291,7 +291,7 @@ final class InstanceLoad {
             case .none: try self.countEnd()
             }
         case .publication:
-            guard answer.status == 200 else { throw LoadWatch.unexpected(answer, "published message") }
+            guard answer.status == 200 else { throw LoadMonitor.unexpected(answer, "published message") }
         }
         try self.next(client)
     }

@@ -52,7 +52,7 @@ final class LoopLoad {
     func run() throws -> Result {
         let facts = ProcessFacts(processID: self.server.processID)
         let (before, begin) = (facts.processorSeconds, monotonicNanoseconds())
-        var watch = LoadWatch(start: begin)
+        var watch = LoadMonitor(start: begin)
         try self.pool.send(self.start, on: Self.starter)
         if self.kind.hasJobs { for worker in Self.workers { try self.pool.send(self.activation, on: worker) } }
         while self.endedLoops < self.rounds {
@@ -88,7 +88,7 @@ final class LoopLoad {
             try self.pool.send(self.command, on: Self.other)
         }
         try self.pool.poll(milliseconds: 5) { answer in
-            guard answer.status / 100 == 2 else { throw LoadWatch.unexpected(answer, "success") }
+            guard answer.status / 100 == 2 else { throw LoadMonitor.unexpected(answer, "success") }
             switch answer.client {
             case Self.starter:
                 self.endedLoops += 1

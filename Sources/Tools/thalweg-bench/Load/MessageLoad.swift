@@ -68,7 +68,7 @@ final class MessageLoad {
     /// - Throws: when a request fails, or an instance ends with another message than its own.
     func run(until isOver: () throws -> Bool) throws {
         let pool = try ClientPool(self.endpoints, count: 3 * self.clients.count)
-        var watch = LoadWatch(start: monotonicNanoseconds())
+        var watch = LoadMonitor(start: monotonicNanoseconds())
         for client in self.clients.indices {
             try self.create(client, pool)
             try self.beginRound(client, pool)
@@ -139,10 +139,10 @@ final class MessageLoad {
         let client = answer.client % self.clients.count
         let state = self.clients[client]
         if answer.client == client {
-            guard answer.status == 200 else { throw LoadWatch.unexpected(answer, "published message") }
+            guard answer.status == 200 else { throw LoadMonitor.unexpected(answer, "published message") }
             self.times.publication.record(answer.nanoseconds)
         } else {
-            guard answer.status == 200 else { throw LoadWatch.unexpected(answer, "correlated message") }
+            guard answer.status == 200 else { throw LoadMonitor.unexpected(answer, "correlated message") }
             try self.takeResult(answer.body, of: self.number(client, round: state.published - 1))
             self.times.correlation.record(answer.time - state.publicationTime)
         }

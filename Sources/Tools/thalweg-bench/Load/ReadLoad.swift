@@ -20,7 +20,7 @@ struct ReadLoad {
         let countingStart = start + .nanoseconds(seconds: self.seconds / 10)
         let end = countingStart + .nanoseconds(seconds: self.seconds)
         var times = LatencyHistogram()
-        var watch = LoadWatch(start: start)
+        var watch = LoadMonitor(start: start)
         var sent = 0
         for client in 0..<self.clients {
             try pool.send(requests[sent % requests.count], on: client)
@@ -62,7 +62,7 @@ enum NewestInstances {
         var rows = 0
         ByteSearch.integers(after: "\"processInstanceKey\":\"", in: answer.body) { _ in rows += 1 }
         guard answer.status == 200, rows == Self.pageSize else {
-            throw LoadWatch.unexpected(answer, "page of \(Self.pageSize) instances")
+            throw LoadMonitor.unexpected(answer, "page of \(Self.pageSize) instances")
         }
     }
 }

@@ -17,14 +17,14 @@ struct RequestSeries {
     ) throws -> Double {
         let pool = try ClientPool(endpoints, count: self.clients)
         let start = monotonicNanoseconds()
-        var watch = LoadWatch(start: start)
+        var watch = LoadMonitor(start: start)
         var sent = min(self.clients, self.count)
         var numbers = Array(0..<sent)
         var finished = 0
         for client in 0..<sent { try pool.send(request(client), on: client) }
         while finished < self.count {
             try pool.poll(milliseconds: 200) { answer in
-                guard (200..<300).contains(answer.status) else { throw LoadWatch.unexpected(answer, self.outcome) }
+                guard (200..<300).contains(answer.status) else { throw LoadMonitor.unexpected(answer, self.outcome) }
                 try answered(numbers[answer.client], answer.body)
                 finished += 1
                 guard sent < self.count else { return }

@@ -62,7 +62,7 @@ struct ReadsMeasurement {
         let writer = RequestWriter(Endpoint(port: server.port))
         let gets = keys.shuffled().map { writer.get("/v2/process-instances/\($0)") }
         let got = try readers.run(gets, port: server.port) { answer in
-            guard answer.status == 200 else { throw LoadWatch.unexpected(answer, "process instance") }
+            guard answer.status == 200 else { throw LoadMonitor.unexpected(answer, "process instance") }
         }
         var get = Measurement(
             id: "reads.get",

@@ -56,7 +56,7 @@ struct SchedulesMeasurement {
             throw BenchError("Expected all schedules before their instant")
         }
         try pause(seconds: instant.timeIntervalSinceNow - 0.01)
-        cluster.bury(leader)
+        cluster.reap(leader)
         // Searches would take the processors from what is measured.
         try pause(seconds: 5)
         let (ids, delays) = try Self.runs(2 * count, port: cluster.leaderEndpoint().port)

@@ -27,7 +27,7 @@ package final class DirectoryLogin: Sendable {
 
     package let directory: Directory
     private let logger: Logger
-    private let lanes = (0..<4).map { _ in SlowLane("directory", limit: 16) }
+    private let lanes = (0..<4).map { _ in SlowWorkQueue("directory", limit: 16) }
     private let turn = Atomic(0)
     private let state = Mutex(State())
     private let pepper = SecretHash.randomBytes(32)
@@ -75,7 +75,7 @@ package final class DirectoryLogin: Sendable {
         (try? JSONParser.parse(Array(text.utf8))).flatMap { claims($0, digest: "") }
     }
 
-    private var nextLane: SlowLane { lanes[turn.wrappingAdd(1, ordering: .relaxed).newValue & 3] }
+    private var nextLane: SlowWorkQueue { lanes[turn.wrappingAdd(1, ordering: .relaxed).newValue & 3] }
 
     private func note(_ outcome: Outcome, _ digest: [UInt8], _ pair: LoginThrottle.Pair, key: [UInt8]) {
         state.withLock { state in

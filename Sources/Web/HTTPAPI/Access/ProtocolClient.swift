@@ -10,7 +10,7 @@ package struct ProtocolClient: Sendable {
     package init(of backend: Backend, address: SocketAddress?) {
         let peer = Peer(address)
         self.backend = backend
-        self.client = ClientPresence(peer: peer, seat: Seats.separateSeat(for: peer.network))
+        self.client = ClientPresence(peer: peer, permit: ConnectionLimiter.separatePermit(for: peer.network))
     }
 
     /// Counts a request against `--address-rate-limit`.

@@ -74,7 +74,8 @@ extension Call {
     /// Runs a search with only one part of the page in memory at a time (`docs/internals/http.md`).
     ///
     /// - Parameter partBytes: the size limit for the rows of one part.
-    package func answer(_ request: SearchRequest, partBytes: Int = PartedPage.partBytes, items: ItemWriter) async throws
+    package func answer(_ request: SearchRequest, partBytes: Int = ChunkedPage.partBytes, items: ItemWriter)
+        async throws
         -> Response
     {
         var request = request
@@ -99,13 +100,13 @@ extension Call {
 
     /// An empty body for a response that may be large.
     package func spooledBody() -> SpooledBody {
-        SpooledBody(spool: self.backend.spool, room: self.backend.rooms.forAnswers(to: self.client.peer))
+        SpooledBody(spool: self.backend.spool, budget: self.backend.budgets.forAnswers(to: self.client.peer))
     }
 
     private func response(inPartsFrom first: consuming SearchPage, to request: SearchRequest, _ write: ItemWriter)
         async throws -> Response
     {
-        var parts = PartedPage(request)
+        var parts = ChunkedPage(request)
         var body = self.spooledBody()
         var page = consume first
         while true {
@@ -118,7 +119,7 @@ extension Call {
                 if !isFirst { text.insert(UInt8(ascii: ","), at: request.isBackward ? text.count : 0) }
                 try await body.add(text, inFront: request.isBackward)
             }
-            guard body.count <= PartedPage.pageBytes else { throw PartedPage.tooLarge }
+            guard body.count <= ChunkedPage.pageBytes else { throw ChunkedPage.tooLarge }
             guard let next = parts.next else { break }
             page = try await self.page(next)
         }
@@ -178,7 +179,7 @@ extension Call {
         async throws
     {
         var request = SearchRequest(view: view, filter: filter, limit: pageSize)
-        request.byteLimit = PartedPage.partBytes
+        request.byteLimit = ChunkedPage.partBytes
         var count = 0
         while true {
             let page = try await self.page(request)

@@ -109,15 +109,15 @@ final class APIResponder: Sendable {
     private func bounded(_ response: Response, to call: Call, isRead: Bool) -> Response {
         var response = response
         if let feed = response.feed {
-            guard let wait = call.client.seat.beginWait() else {
+            guard let wait = call.client.permit.beginWait() else {
                 return Problem.tooManyWaits.response(path: String(call.request.target.path))
             }
             response.feed = { write in
                 await feed(write)
                 withExtendedLifetime(wait) {}
             }
-        } else if let count = response.body?.readableBytes, count > BodyRoom.freeBytes {
-            let share = BodyRoom.Share(of: self.backend.rooms.forAnswers(to: call.client.peer))
+        } else if let count = response.body?.readableBytes, count > BodyBudget.freeBytes {
+            let share = BodyBudget.Share(of: self.backend.budgets.forAnswers(to: call.client.peer))
             guard share.resize(to: count) || !isRead else {
                 return Problem.noRoomForAnswer.response(path: String(call.request.target.path))
             }

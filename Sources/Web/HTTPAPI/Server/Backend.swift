@@ -12,11 +12,11 @@ package final class Backend: Sendable {
     /// Nil for a server without login.
     package let gate: (any Gate)?
     package let configuration: HTTPAPIConfiguration
-    package let streams = StreamSeats()
+    package let streams = StreamLimiter()
     let content: APIContent
     let viewRules: [View: ViewRule]
     let metrics: HTTPMetrics
-    let rooms: BodyRooms
+    let budgets: BodyBudgets
     let spool: Spool?
     private let addressRates = RateLimiter()
     private let sharedState = Mutex(Services())
@@ -39,7 +39,7 @@ package final class Backend: Sendable {
         self.content = content
         self.viewRules = Dictionary(uniqueKeysWithValues: content.viewRules.map { ($0.view, $0) })
         self.metrics = HTTPMetrics(routes: content.routes)
-        self.rooms = BodyRooms(configuration.limits, hasLogin: gate != nil)
+        self.budgets = BodyBudgets(configuration.limits, hasLogin: gate != nil)
         let limits = configuration.limits
         self.spool = configuration.spoolPath.map {
             Spool(path: $0, byteLimit: limits.spoolBytes, timeLimit: limits.commandTimeout)

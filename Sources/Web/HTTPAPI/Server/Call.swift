@@ -30,7 +30,7 @@ package struct Call: Sendable {
 
     /// Counts the request as a long wait for as long as the result lives.
     package func beginWait() throws(Problem) -> any Sendable {
-        guard let wait = self.client.seat.beginWait() else { throw .tooManyWaits }
+        guard let wait = self.client.permit.beginWait() else { throw .tooManyWaits }
         return wait
     }
 

@@ -12,11 +12,11 @@ final class ClientPresence: Sendable {
 
     private let state = Mutex(State())
     let peer: Peer
-    let seat: Seats.Seat
+    let permit: ConnectionLimiter.Permit
 
-    init(peer: Peer, seat: Seats.Seat) {
+    init(peer: Peer, permit: ConnectionLimiter.Permit) {
         self.peer = peer
-        self.seat = seat
+        self.permit = permit
     }
 
     /// Sets the task that handles the current request; nil when it has finished.

@@ -34,13 +34,13 @@ final class ConnectionHandler: ChannelDuplexHandler {
     let date: DateHeader
     let client: ClientPresence
     let isStream: Bool
-    let idleness: IdleWatch
+    let idleness: IdleTimer
     let executor: LoopExecutor
     let ended: EventLoopPromise<Void>
 
     var context: ChannelHandlerContext?
     var phase = Phase.idle {
-        didSet { if (oldValue == .working) != (phase == .working) { client.seat.set(isWorking: phase == .working) } }
+        didSet { if (oldValue == .working) != (phase == .working) { client.permit.set(isWorking: phase == .working) } }
     }
     var incoming: IncomingRequest?
     /// Receives the rest of the current request's body, if it is streamed.
@@ -78,7 +78,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
         self.date = date
         self.client = client
         self.isStream = isStream
-        self.idleness = IdleWatch(limit: responder.backend.configuration.limits.idleTimeout)
+        self.idleness = IdleTimer(limit: responder.backend.configuration.limits.idleTimeout)
         self.executor = LoopExecutor(ended.futureResult.eventLoop)
         self.ended = ended
     }
@@ -120,7 +120,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
-        self.lookAfterBody(context)
+        self.awaitBody(context)
         context.fireChannelReadComplete()
     }
 
@@ -198,8 +198,8 @@ final class ConnectionHandler: ChannelDuplexHandler {
             self.phase = .receiving
             self.isRequestOpen = true
             if let status = head.refusal { return self.refuseMalformed(status, context) }
-            let (head, room) = (head.inOriginForm, self.responder.backend.rooms.forRequests(of: self.client.peer))
-            self.incoming = IncomingRequest(head, target: self.responder.target(of: head), room: room)
+            let (head, budget) = (head.inOriginForm, self.responder.backend.budgets.forRequests(of: self.client.peer))
+            self.incoming = IncomingRequest(head, target: self.responder.target(of: head), budget: budget)
             if self.incoming?.isStreamed == true { self.work(refusing: nil, context) }
         case .body(let bytes):
             self.idleness.touch()
@@ -243,7 +243,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
             self.closeWhenWritten(context)
             return
         }
-        self.lookAfterBody(context)
+        self.awaitBody(context)
         if self.isReadHeld, context.channel.isWritable {
             self.isReadHeld = false
             context.read()
@@ -251,7 +251,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
     }
 
     /// Handles a body that did not arrive together with its head.
-    private func lookAfterBody(_ context: ChannelHandlerContext) {
+    private func awaitBody(_ context: ChannelHandlerContext) {
         guard self.phase == .receiving else { return }
         self.spoolBody(on: context.eventLoop)
         guard self.patience == nil, let incoming else { return }

@@ -14,7 +14,7 @@ final class HTTPConnections: Sendable {
     }
 
     /// Closes a connection or stream that exceeds the connection limit.
-    private final class TurnAway: ChannelInboundHandler {
+    private final class OverflowHandler: ChannelInboundHandler {
         typealias InboundIn = NIOAny
 
         func channelActive(context: ChannelHandlerContext) { context.close(promise: nil) }
@@ -23,14 +23,14 @@ final class HTTPConnections: Sendable {
     let responder: APIResponder
     private let limits: HTTPAPIConfiguration.Limits
     private let date = DateHeader()
-    private let seats: Seats
+    private let limiter: ConnectionLimiter
     /// Served in place of REST. Without TLS its clients use HTTP/2 with prior knowledge.
     private let other: (any StreamProtocol)?
 
     init(responder: APIResponder, limits: HTTPAPIConfiguration.Limits) {
         self.responder = responder
         self.limits = limits
-        self.seats = Seats(total: limits.connectionCount, perAddress: limits.connectionsPerAddress)
+        self.limiter = ConnectionLimiter(total: limits.connectionCount, perAddress: limits.connectionsPerAddress)
         self.other = nil
     }
 
@@ -39,13 +39,13 @@ final class HTTPConnections: Sendable {
         limits.streamCount = other.streamCount
         self.responder = api.responder
         self.limits = limits
-        self.seats = api.seats
+        self.limiter = api.limiter
         self.other = other
     }
 
     func setup(channel: any Channel) -> EventLoopFuture<Value> {
         channel.eventLoop.makeCompletedFuture {
-            guard let (client, ended) = try self.seat(channel, of: Peer(channel.remoteAddress)) else {
+            guard let (client, ended) = try self.permit(channel, of: Peer(channel.remoteAddress)) else {
                 return Value(channel: channel, client: nil, ended: channel.closeFuture)
             }
             if let tls = self.responder.backend.configuration.tls {
@@ -74,16 +74,16 @@ final class HTTPConnections: Sendable {
     /// Admits a connection or stream, which keeps its seat until the promise succeeds.
     ///
     /// - Returns: nil if it is rejected.
-    private func seat(_ channel: any Channel, of peer: Peer, within parent: Seats.Seat? = nil) throws
+    private func permit(_ channel: any Channel, of peer: Peer, within parent: ConnectionLimiter.Permit? = nil) throws
         -> (ClientPresence, EventLoopPromise<Void>)?
     {
-        guard let seat = self.seats.take(for: peer.network, within: parent, cutOff: { channel.cutOff() }) else {
-            try channel.pipeline.syncOperations.addHandler(TurnAway())
+        guard let permit = self.limiter.take(for: peer.network, within: parent, cutOff: { channel.cutOff() }) else {
+            try channel.pipeline.syncOperations.addHandler(OverflowHandler())
             return nil
         }
         let ended = channel.eventLoop.makePromise(of: Void.self)
-        ended.futureResult.whenComplete { _ in seat.giveUp() }
-        return (ClientPresence(peer: peer, seat: seat), ended)
+        ended.futureResult.whenComplete { _ in permit.giveUp() }
+        return (ClientPresence(peer: peer, permit: permit), ended)
     }
 
     private func handler(_ client: ClientPresence, _ ended: EventLoopPromise<Void>, isStream: Bool) -> ConnectionHandler
@@ -143,7 +143,7 @@ final class HTTPConnections: Sendable {
         ) { stream in
             stream.eventLoop.makeCompletedFuture {
                 let id = try stream.syncOptions?.getOption(HTTP2StreamChannelOptions.streamID) ?? .rootStream
-                guard let (own, ended) = try self.seat(stream, of: client.peer, within: client.seat) else { return }
+                guard let (own, ended) = try self.permit(stream, of: client.peer, within: client.permit) else { return }
                 streams.value.add(id, until: ended.futureResult)
                 if let initializer {
                     return try initializer(stream, ProtocolStream(responder: self.responder, client: own, ended: ended))

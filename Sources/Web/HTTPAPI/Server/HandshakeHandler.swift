@@ -5,14 +5,14 @@ import NIOTLS
 final class HandshakeHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
 
-    private let idleness: IdleWatch
+    private let idleness: IdleTimer
     private let ended: EventLoopPromise<Void>
     /// Nil once it was called.
     private var serve: ((_ isHTTP2: Bool) throws -> Void)?
 
     /// - Parameter serve: adds the HTTP handlers, which become responsible for `ended`.
     init(limit: Duration, ended: EventLoopPromise<Void>, serve: @escaping (_ isHTTP2: Bool) throws -> Void) {
-        self.idleness = IdleWatch(limit: limit)
+        self.idleness = IdleTimer(limit: limit)
         self.ended = ended
         self.serve = serve
     }

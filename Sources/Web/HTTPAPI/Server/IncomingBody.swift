@@ -6,16 +6,16 @@ struct IncomingBody: Sendable {
     /// What follows the blocks; all of the body after `load`.
     private(set) var bytes: [UInt8] = []
     /// The memory reservation for `bytes`.
-    private var share: BodyRoom.Share?
+    private var share: BodyBudget.Share?
     /// The spool is storing some of it, or has failed to.
     private var isMoving = false
 
     var isWhole: Bool { self.blocks.isEmpty }
 
     /// - Returns: false if the memory budget is exhausted.
-    mutating func append(_ part: ByteBuffer, room: BodyRoom) -> Bool {
+    mutating func append(_ part: ByteBuffer, budget: BodyBudget) -> Bool {
         let count = self.bytes.count + part.readableBytes
-        if self.share == nil, count > BodyRoom.freeBytes { self.share = BodyRoom.Share(of: room) }
+        if self.share == nil, count > BodyBudget.freeBytes { self.share = BodyBudget.Share(of: budget) }
         guard self.share?.resize(to: count) ?? true else { return false }
         self.bytes.append(contentsOf: part.readableBytesView)
         return true

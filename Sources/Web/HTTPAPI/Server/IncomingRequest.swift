@@ -7,10 +7,10 @@ struct IncomingRequest {
     let target: Target
     var body = IncomingBody()
     private var count = 0
-    private let room: BodyRoom
+    private let budget: BodyBudget
 
-    init(_ head: HTTPRequestHead, target: Target, room: BodyRoom) {
-        self.room = room
+    init(_ head: HTTPRequestHead, target: Target, budget: BodyBudget) {
+        self.budget = budget
         self.head = head
         self.target = target
     }
@@ -34,7 +34,7 @@ struct IncomingRequest {
         guard !isOverflow, count <= self.target.bodyLimit else { return .tooLarge(limit: self.target.bodyLimit) }
         self.count = count
         guard self.target.keepsBody else { return nil }
-        return self.body.append(part, room: self.room) ? nil : .noRoomForBody
+        return self.body.append(part, budget: self.budget) ? nil : .noRoomForBody
     }
 
     /// - Parameter refusal: why the rest of the body is not read; nil if it is complete.

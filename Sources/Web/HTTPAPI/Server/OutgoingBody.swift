@@ -9,11 +9,11 @@ final class OutgoingBody {
     private let loop: any EventLoop
     /// The unsent data is here or in `blocks`.
     private var bytes: ByteBuffer
-    private var share: BodyRoom.Share?
+    private var share: BodyBudget.Share?
     private var blocks = CircularBuffer<SpooledBody.Piece>(initialCapacity: 0)
     private var timer: Scheduled<Void>?
 
-    init(_ bytes: ByteBuffer, share: BodyRoom.Share?, spool: Spool?, on loop: any EventLoop) {
+    init(_ bytes: ByteBuffer, share: BodyBudget.Share?, spool: Spool?, on loop: any EventLoop) {
         self.loop = loop
         self.bytes = bytes
         self.share = share

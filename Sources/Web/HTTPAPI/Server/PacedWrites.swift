@@ -61,12 +61,12 @@ final class PacedWrites: ChannelDuplexHandler {
         guard !self.isPassingOn else { return }
         self.isPassingOn = true
         while !self.waiting.isEmpty, context.channel.isWritable, context.channel.isActive {
-            var room = Self.pieceBytes
-            while room > 0, var next = self.waiting.popFirst() {
-                let piece = next.bytes.readSlice(length: min(room, next.bytes.readableBytes)) ?? ByteBuffer()
+            var budget = Self.pieceBytes
+            while budget > 0, var next = self.waiting.popFirst() {
+                let piece = next.bytes.readSlice(length: min(budget, next.bytes.readableBytes)) ?? ByteBuffer()
                 let isWhole = next.bytes.readableBytes == 0
                 if !isWhole { self.waiting.prepend(next) }
-                room -= piece.readableBytes
+                budget -= piece.readableBytes
                 context.write(Self.wrapOutboundOut(piece), promise: isWhole ? next.promise : nil)
             }
             context.flush()

@@ -16,7 +16,7 @@ package struct Response: Sendable {
     /// Replaces `body` with a stream of known length.
     package var download: Download?
     /// Holds the memory reservation of a large body until it is written.
-    var share: BodyRoom.Share?
+    var share: BodyBudget.Share?
 
     package init(
         status: Int,

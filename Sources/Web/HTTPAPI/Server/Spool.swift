@@ -54,7 +54,7 @@ final class Spool: Sendable {
 
     /// - Parameter share: counts the bytes for as long as they are in memory here.
     /// - Returns: their blocks, in order; a future that fails with `Unavailable`.
-    func store(_ bytes: ByteBuffer, countedBy share: BodyRoom.Share?, on loop: any EventLoop)
+    func store(_ bytes: ByteBuffer, countedBy share: BodyBudget.Share?, on loop: any EventLoop)
         -> EventLoopFuture<[Block]>
     {
         self.perform(on: loop) {

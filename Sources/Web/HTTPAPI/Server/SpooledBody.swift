@@ -6,7 +6,7 @@ package struct SpooledBody: Sendable {
     /// At most one block of the response.
     enum Piece: Sendable {
         case spooled(Spool.Block)
-        case inMemory(ByteBuffer, BodyRoom.Share)
+        case inMemory(ByteBuffer, BodyBudget.Share)
 
         func read(on loop: any EventLoop) -> EventLoopFuture<ByteBuffer> {
             switch self {
@@ -21,12 +21,12 @@ package struct SpooledBody: Sendable {
     private(set) var count = 0
     /// Nil after the spool has failed.
     private var spool: Spool?
-    private let share: BodyRoom.Share
+    private let share: BodyBudget.Share
     private var bytesInMemory = 0
 
-    init(spool: Spool?, room: BodyRoom) {
+    init(spool: Spool?, budget: BodyBudget) {
         self.spool = spool
-        self.share = BodyRoom.Share(of: room)
+        self.share = BodyBudget.Share(of: budget)
     }
 
     package var isEmpty: Bool { self.count == 0 }

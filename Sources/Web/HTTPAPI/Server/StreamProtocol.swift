@@ -29,8 +29,8 @@ package struct ProtocolStream: Sendable {
     /// Whether the server has a login, and the connection has not shown valid credentials yet.
     package var isStranger: Bool { self.backend.gate != nil && !self.peer.isKnown }
 
-    package func roomForRequest() -> BodyRoom.Share { .init(of: self.backend.rooms.forRequests(of: self.peer)) }
-    package func roomForAnswer() -> BodyRoom.Share { .init(of: self.backend.rooms.forAnswers(to: self.peer)) }
+    package func roomForRequest() -> BodyBudget.Share { .init(of: self.backend.budgets.forRequests(of: self.peer)) }
+    package func roomForAnswer() -> BodyBudget.Share { .init(of: self.backend.budgets.forAnswers(to: self.peer)) }
 
     /// Starts the stream's one task, which runs on its event loop.
     package func start(_ work: @escaping @Sendable () async -> Void) {
@@ -61,17 +61,17 @@ package struct ProtocolStream: Sendable {
             content: IncomingBody(body),
             refusal: body.count > target.bodyLimit ? .tooLarge(limit: target.bodyLimit) : nil
         )
-        self.client.seat.set(isWorking: true)
-        defer { self.client.seat.set(isWorking: false) }
+        self.client.permit.set(isWorking: true)
+        defer { self.client.permit.set(isWorking: false) }
         return await self.responder.respond(to: request, from: self.client)
     }
 
     /// Runs a long wait outside of a route.
     package func waiting(_ body: () async -> Void) async throws(Problem) {
-        guard let wait = self.client.seat.beginWait() else { throw .tooManyWaits }
-        self.client.seat.set(isWorking: true)
+        guard let wait = self.client.permit.beginWait() else { throw .tooManyWaits }
+        self.client.permit.set(isWorking: true)
         await self.client.whilePresent(body)
-        self.client.seat.set(isWorking: false)
+        self.client.permit.set(isWorking: false)
         withExtendedLifetime(wait) {}
     }
 }

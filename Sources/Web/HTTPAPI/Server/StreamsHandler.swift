@@ -7,7 +7,7 @@ final class StreamsHandler: ChannelInboundHandler {
     typealias InboundIn = HTTP2Frame
     typealias OutboundOut = HTTP2Frame
 
-    private let idleness: IdleWatch
+    private let idleness: IdleTimer
     private let ended: EventLoopPromise<Void>
     /// Nil once the connection is closed.
     private var context: ChannelHandlerContext?
@@ -17,7 +17,7 @@ final class StreamsHandler: ChannelInboundHandler {
     private var isLeaving = false
 
     init(idleTimeout: Duration, ended: EventLoopPromise<Void>) {
-        self.idleness = IdleWatch(limit: idleTimeout)
+        self.idleness = IdleTimer(limit: idleTimeout)
         self.ended = ended
     }
 

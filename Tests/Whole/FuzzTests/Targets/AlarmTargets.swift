@@ -30,7 +30,7 @@ extension FuzzTarget {
             var monitor = HealthMonitor(node: NodeID(1), policy: AlarmPolicy(), now: 0)
             for now in (1...20).map({ WallTime($0 * 300) }) {
                 monitor.receive(heartbeat, from: NodeID(2), now: now)
-                _ = monitor.tick(facts, shared: SharedAlarms(book: AlarmBook(), isCurrent: false), now: now)
+                _ = monitor.tick(facts, shared: SharedAlarms(book: AlarmRegistry(), isCurrent: false), now: now)
             }
             var writer = ByteWriter()
             heartbeat.write(to: &writer)
@@ -56,7 +56,7 @@ extension FuzzTarget {
             return [writer.bytes]
         },
         run: { input in
-            var (reader, book) = (ByteReader(input), AlarmBook())
+            var (reader, book) = (ByteReader(input), AlarmRegistry())
             while let change = try? AlarmChange(from: &reader) {
                 try? book.apply(change, at: 1)
                 let once = book

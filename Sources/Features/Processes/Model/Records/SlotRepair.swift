@@ -26,7 +26,7 @@ package struct SlotRepair {
             for run in table.runs { repair.newest?.learn(run) }
         }
         for (group, _) in ordered { try repair.noteMove(of: group, in: states) }
-        for (group, state) in ordered { try repair.mend(state, of: group) }
+        for (group, state) in ordered { try repair.repair(state, of: group) }
         try restartQueues(in: states)
     }
 
@@ -98,7 +98,7 @@ package struct SlotRepair {
         return nil
     }
 
-    private func mend(_ state: any GroupState, of group: GroupID) throws {
+    private func repair(_ state: any GroupState, of group: GroupID) throws {
         // A group that is being added learns of slots later.
         guard try state.slotTable() != nil else { return }
         // Group 0 must learn of a move only when the old rows are gone, and a target only when it has the new ones.

@@ -1,0 +1,123 @@
+import Dispatch
+import Gateway
+import Logging
+import Outcomes
+import Schedules
+import StateMachine
+
+/// Looks at the folder of one schedule, once a second: network folders announce no changes. `.work` is its only memory,
+/// so after a crash it goes on with what is there (`docs/internals/schedules.md`).
+struct FolderPoller {
+    /// A schedule that takes files.
+    struct Subject: Hashable, Sendable {
+        var schedule: ScheduleAddress
+        var trigger: FileTrigger
+        var isPaused: Bool
+    }
+
+    /// Files in `.work` at a time.
+    private static let claimLimit = 200
+    /// For how long a problem may last before the schedule counts as broken.
+    private static let patience = Duration.seconds(60)
+
+    private let subject: Subject
+    private let path: String
+    private let commands: any CommandGateway
+    private let logger: Logger
+    /// Of its own, so that a share that hangs holds up no other.
+    private let queue = DispatchQueue(label: "drop-folder")
+    private let began = ContinuousClock.now
+    private var settling = FileSettling()
+    /// Each file is read once.
+    private var offers: [DropFolder.Claim: OfferFile] = [:]
+    /// The files in `.work` that the last look could not read or move. They do not count towards `claimLimit`.
+    private var stuckCount = 0
+    /// What the schedule was last told.
+    private var reported: (problem: String, at: ContinuousClock.Instant)?
+
+    init(_ subject: Subject, root: String, commands: any CommandGateway, logger: Logger) {
+        let schedule = subject.schedule
+        // No name begins with an at sign, so no tenant reaches another's folders.
+        path = "\(root)/\(schedule.tenantID == defaultTenantID ? "" : "@\(schedule.tenantID)/")\(schedule.name)"
+        (self.subject, self.commands, self.logger) = (subject, commands, logger)
+    }
+
+    /// Until its task is cancelled.
+    mutating func run() async {
+        var (trouble, lastWorked) = (String?.none, ContinuousClock.now)
+        repeat {
+            do {
+                try await inspect()
+                (trouble, lastWorked) = (nil, .now)
+            } catch  where "\(error)" != trouble {
+                trouble = "\(error)"
+                logger.warning("cannot process a drop folder", metadata: ["folder": "\(path)", "error": "\(error)"])
+            } catch {}
+            await report(trouble.map { "in \(path): \($0)" }, isLasting: .now - lastWorked >= Self.patience)
+        } while (try? await Task.sleep(for: .seconds(1))) != nil
+    }
+
+    /// Shows a problem on the schedule. A report that is lost is soon repeated, and one that is not withdrawn lapses.
+    private mutating func report(_ problem: String?, isLasting: Bool) async {
+        let isDue = reported.map { .now - $0.at >= .seconds(ReportFolder.lifetimeSeconds / 3) } ?? false
+        guard problem != reported?.problem || isDue else { return }
+        reported = problem.map { ($0, .now) }
+        let report = ReportFolder(subject.schedule, problem: problem, isLasting: isLasting)
+        _ = await commands.submit(Command(report), options: RequestOptions())
+    }
+
+    private func blocking<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
+        try await withCheckedThrowingContinuation { continuation in
+            queue.async { continuation.resume(with: Result { try body() }) }
+        }
+    }
+
+    private mutating func inspect() async throws {
+        let (path, trigger) = (path, subject.trigger)
+        let folder = try await blocking { try DropFolder(path) }
+        // One file that cannot be moved or read must not hold up the others.
+        var failure: (any Error)?
+        if !subject.isPaused {
+            let (waiting, claimed) = try await blocking {
+                (try folder.waiting(matching: trigger.pattern), try folder.claims())
+            }
+            let now = Int64((ContinuousClock.now - began) / .milliseconds(1))
+            var room = Self.claimLimit + stuckCount - claimed.count
+            failure = waiting.failure
+            for name in settling.settled(waiting.found, for: trigger, now: now) where room > 0 {
+                do {
+                    try await blocking { try folder.claim(name) }
+                    room -= 1
+                } catch {
+                    failure = failure ?? error
+                }
+            }
+        }
+        let claims = try await blocking { try folder.claims() }
+        offers = offers.filter { [known = Set(claims)] in known.contains($0.key) }
+        stuckCount = 0
+        for claim in claims where !Task.isCancelled {
+            do {
+                guard try await follow(claim, in: folder) else { break }
+            } catch {
+                failure = failure ?? error
+                stuckCount += 1
+            }
+        }
+        if let failure { throw failure }
+    }
+
+    /// - Returns: false if the group does not answer; the next look asks again, in the same order.
+    private mutating func follow(_ claim: DropFolder.Claim, in folder: DropFolder) async throws -> Bool {
+        let schedule = subject.schedule
+        if offers[claim] == nil { offers[claim] = try await blocking { try folder.offer(of: claim, to: schedule) } }
+        guard let offer = offers[claim] else { return true }
+        guard case .answered(let answer) = await commands.submit(Command(offer), options: RequestOptions()) else {
+            return false
+        }
+        if let verdict = answer.as(FileVerdict.self), verdict.place != .wait {
+            try await blocking { try folder.settle(claim, failure: verdict.reason) }
+        }
+        return true
+    }
+}
