@@ -203,17 +203,6 @@ package final class Database {
     /// Pages in the WAL after the last commit. Counted only if `autocheckpointPages` is 0.
     package var walPages: Int { self.observer.walPages }
 
-    /// Lets the database file grow and shrink in steps of this many bytes.
-    package func setChunkBytes(_ count: Int) throws {
-        var value = Int32(clamping: count)
-        try self.fileControl(SQLITE_FCNTL_CHUNK_SIZE, &value)
-    }
-
-    private func fileControl(_ operation: Int32, _ value: inout Int32) throws {
-        let code = sqlite3_file_control(self.connection.handle, "main", operation, &value)
-        try self.connection.check(code, "file control \(operation)")
-    }
-
     // MARK: Limits
 
     /// Frees the parsed schema. The next statement that needs it reads it again, and prepared statements recompile

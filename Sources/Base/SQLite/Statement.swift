@@ -99,9 +99,6 @@ package final class Statement {
         try self.bind(index, bytes)
     }
 
-    /// Resets every parameter to NULL.
-    package func clearBindings() { sqlite3_clear_bindings(self.handle) }
-
     // MARK: Running
 
     /// Advances to the next row. Returns false at the end; the statement can then run again after `reset`.

@@ -81,12 +81,6 @@ package final class DataFolder: Sendable {
         )
     }
 
-    package func stateFolder(_ group: GroupID) throws -> String {
-        let folder = "\(path)/state/\(group)"
-        try DataFolder.makeFolder(folder)
-        return folder
-    }
-
     /// The available and total bytes of the file system.
     package func space() -> (available: UInt64, total: UInt64)? { Self.space(at: path) }
 

@@ -19,8 +19,6 @@ final class SimulatedClients {
     private(set) var pending = 0
     /// The keys of the created instances, by business ID.
     private var created: [String: Key] = [:]
-    /// Names of instances that wait for a message.
-    private var correlationKeys: [String] = []
     private var attempts = 0
 
     init(_ world: NodeWorld) {

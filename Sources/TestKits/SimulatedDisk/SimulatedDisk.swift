@@ -134,11 +134,6 @@ package final class SimulatedDisk: @unchecked Sendable {
     /// Removes a file outside SQLite, and syncs the folder.
     package func delete(_ path: String) { self.state.withLock { $0.perform(.delete(path, isDurable: true)) } }
 
-    /// Sets what SQLite's date functions see.
-    package func setTime(millisecondsSince1970: Int64) {
-        self.state.withLock { $0.milliseconds = millisecondsSince1970 }
-    }
-
     /// How often an operation was asked for.
     package func operationCount(_ kind: OperationKind) -> Int { self.state.withLock { $0.counts[kind] ?? 0 } }
 }

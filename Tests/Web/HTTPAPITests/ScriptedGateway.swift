@@ -55,7 +55,6 @@ final class ScriptedGateway: CommandGateway, QueryGateway, StatusGateway, Cluste
         var searches: [SearchRequest] = []
         var consistencies: [ReadConsistency] = []
         var wishes: [Wish] = []
-        var cancellations = 0
     }
 
     private let state: Mutex<State>

@@ -127,6 +127,4 @@ package struct LoadPlan: Hashable, Sendable {
     package var registerPause: Double
     /// Variables of instances that are there before the load begins, and wait all the time.
     package var ballastMegabytes = 0
-
-    package var totalPerSecond: Double { self.instancesPerSecond.values.reduce(0, +) }
 }

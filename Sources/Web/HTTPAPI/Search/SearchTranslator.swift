@@ -3,7 +3,6 @@ package import StateMachine
 
 /// Turns the body of a search into what the query gateway understands, refusing whatever is not documented.
 package struct SearchTranslator {
-    static let defaultLimit = 100
     private static let pageLimits: ClosedRange<Int64> = 1...10_000
     private static let offsetLimit = Int64(Int32.max)
     /// Conditions of one search, in all alternatives together.

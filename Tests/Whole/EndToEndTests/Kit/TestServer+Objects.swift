@@ -55,12 +55,6 @@ extension TestServer {
         }
     }
 
-    func untilMetric(_ line: String) async throws {
-        _ = try await eventually(line, within: .seconds(90)) {
-            try await send(.get("/metrics")).text.contains("\nthalweg_object_\(line)\n") ? true : nil
-        }
-    }
-
     static func flipBit(in path: String) throws {
         var bytes = try Files.read(path)
         bytes[bytes.count / 2] ^= 1
