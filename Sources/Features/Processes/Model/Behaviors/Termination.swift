@@ -1,16 +1,16 @@
 import BPMNModel
 
 extension ElementInstanceRecord {
-    /// Whether what is inside goes on: it is not being ended, and no event sub-process has taken over. What has not
-    /// ended yet where nothing goes on must not end or interrupt anything else.
+    /// Whether its children may continue: it is not ending, and no event sub-process has interrupted it. Otherwise its
+    /// remaining children must not end or interrupt anything else.
     var letsInsideGoOn: Bool { state == .activated && interruptedBy == nil }
 
-    /// The same for one thing inside, which may be the event sub-process that has taken over.
+    /// The same for one child, which may be the interrupting event sub-process.
     func letsGoOn(_ inner: Key) -> Bool { letsInsideGoOn || state == .activated && interruptedBy == inner }
 }
 
 extension Lifecycle {
-    /// Ends an element instance and all it contains. What is too much for one step goes on in the next.
+    /// Terminates an element instance and its contents, in several steps if there are many.
     func terminate(_ key: Key) throws {
         guard let record = try state.elementInstance(key), !record.state.isFinal else { return }
         try liftQuarantine(ofInstance: record.processInstanceKey)
@@ -33,7 +33,7 @@ extension Lifecycle {
         if active.record.state != .terminating {
             try emit(ElementChanged(key: active.key, state: .terminating))
             try triggers.closeTriggers(of: active)
-            // It may take long until all inside has ended: meanwhile nobody is to work for it.
+            // Terminating the children may take long. Meanwhile no worker should work for the scope.
             try dropWork(of: active.record)
         }
         try dropFlows(of: active.record, instance: active.instance)
@@ -43,7 +43,7 @@ extension Lifecycle {
     /// Ends everything inside a scope that completes because of a terminate end event, or everything but the event
     /// sub-process that interrupts it.
     ///
-    /// - Parameter last: the child up to which all have been told; then the scope may be terminating itself.
+    /// - Parameter last: the last child that an earlier step handled; then the scope may be terminating itself.
     func terminateChildren(of scope: Key, after last: Key? = nil) throws {
         guard let record = try state.elementInstance(scope) else { return }
         let interruptor = record.state == .activated ? record.interruptedBy : nil
@@ -52,8 +52,8 @@ extension Lifecycle {
         try enqueueTermination(ofChildrenOf: record, except: interruptor, after: last)
     }
 
-    /// Has as many children end as one step may look at. The next step goes on behind them: those that listeners hold
-    /// up stay, and are not looked at again.
+    /// Terminates one page of children. The next step continues after them, so children that listeners delay are not
+    /// read again.
     private func enqueueTermination(
         ofChildrenOf scope: ElementInstanceRecord,
         except kept: Key? = nil,
@@ -61,7 +61,7 @@ extension Lifecycle {
     ) throws {
         let limit = environment.limits.childrenPerStep
         let page = try state.activeChildren(scope: scope.key, after: last, limit: limit)
-        // What is terminating already is on its way, or somebody who listens holds it up.
+        // A child that is terminating needs no further step, even if a listener delays it.
         for child in page where child.key != kept && child.state != .terminating { enqueue(.terminate(child.key)) }
         if page.count == limit, let last = page.last {
             enqueue(.terminateFurther(scope: scope.key, after: last.key))
@@ -84,7 +84,7 @@ extension Lifecycle {
         enqueue(.terminate(called))
     }
 
-    /// Marks the element TERMINATED and goes on with what interrupted it.
+    /// Marks the element TERMINATED, and continues with the event that interrupted it.
     func finishTermination(_ active: ActiveElement) throws {
         guard let record = try state.elementInstance(active.key), !record.state.isFinal else { return }
         guard try loops.dropLoop(record), try regions.finishesAbort(of: active) else { return }
@@ -108,12 +108,12 @@ extension Lifecycle {
             return
         }
         if let next = record.interruptedBy { enqueue(.complete(next)) }
-        // Also when an event goes on: it may have been terminated with the scope.
+        // Also after an interrupting event, which may have been terminated with the scope.
         enqueue(.childEnded(scope: scope))
         try rewinds.continueRewinds(in: scope)
     }
 
-    /// Takes back what an element instance waits for while it goes on itself, and what was wrong with that.
+    /// Cancels the job or user task of an element instance that stays active, and resolves its incident.
     func dropWork(of record: ElementInstanceRecord) throws {
         try cancelWork(of: record)
         if let incident = try state.elementInstance(record.key)?.incidentKey {
@@ -121,7 +121,7 @@ extension Lifecycle {
         }
     }
 
-    /// Takes back the job or user task of an element instance.
+    /// Cancels the job or user task of an element instance.
     private func cancelWork(of record: ElementInstanceRecord) throws {
         guard let target = record.waitsFor else { return }
         if let job = try state.job(target) {

@@ -247,7 +247,7 @@ extension Command.CompleteTaskListener {
 // MARK: User tasks
 
 extension Command.AssignUserTask {
-    /// To claim a task is to assign it to oneself, without taking it from somebody else.
+    /// Claiming assigns a task to the caller, without taking it from another user.
     func authorize(_ access: Access, in state: any GroupState) throws {
         let holder = try state.userTask(key)?.assignee
         let isClaim = access.isNamed(assignee) && (!allowOverride || holder.map(access.isNamed) ?? true)

@@ -114,7 +114,7 @@ extension Answer {
         /// The action's name, as given by the client.
         package var action = ""
         package var attributes = UserTaskAttributes()
-        /// Those that differ, by their names in the API.
+        /// The attributes that differ, by their names in the API.
         package var changedNames: [String] = []
         package var formKey: Key?
     }

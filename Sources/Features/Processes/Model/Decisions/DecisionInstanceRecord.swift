@@ -6,7 +6,7 @@ package import Records
 package struct DecisionInstanceRecord: Hashable, Sendable {
     package var key = Key(0)
     package var evaluationKey = Key(0)
-    /// What the API identifies it by: the evaluation's key, a dash, and its number in the evaluation, from 1.
+    /// Its id in the API: the evaluation's key, a dash, and its number in the evaluation, from 1.
     package var instanceKey = ""
     package var definitionKey = Key(0)
     package var decisionID = ""

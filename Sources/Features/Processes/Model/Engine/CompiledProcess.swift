@@ -6,7 +6,7 @@ import Records
 final class CompiledProcess {
     let definition: DefinitionRecord
     let model: ProcessModel
-    /// Whether the state says which numbers its elements and flows have. Instances begin only then.
+    /// Whether the numbers of its elements and flows are stored. No instance starts before that.
     fileprivate(set) var isLaidOut: Bool
     /// False while no instance has runtime instructions, which spares all others the look-up.
     var mayHaveInstructions = false
@@ -14,19 +14,19 @@ final class CompiledProcess {
     var adHocDescriptions: [Int: [UInt8]] = [:]
     /// `sharedJoins(in:)` of those that were asked for.
     var knownSharedJoins: [Int: Set<Int>] = [:]
-    /// For the definition that its instances were last changed to: what is the same for all of them.
+    /// The comparison with the definition that its instances were last changed to, which is the same for all of them.
     var lastComparison: ModelComparison?
     private var expressions: [TextID: FEELExpression] = [:]
     /// For each scope: the positions of the gateways and activities directly inside at which flows may wait for others.
     let joiningGateways: [Int: [Int]]
-    /// For each scope: the positions of those among them that decide by themselves when they go on.
+    /// For each scope: those among them that have their own rule for when to continue.
     let synchronizingGateways: [Int: [Int]]
-    /// The model's elements; in the place of an activity that is done more than once, what one of its instances is.
+    /// The model's elements, with each looping activity replaced by its inner instance.
     private let elements: [Element]
     /// For each such activity: the element that holds its instances.
     private let loopBodies: [Int: Element]
     private let compensable: Set<Int>
-    /// For each sub-process that undoes itself: the event sub-process inside that does so.
+    /// For each sub-process with a compensation event sub-process: that event sub-process.
     let compensationSubProcesses: [Int: Int]
     private var upstream: [WaysIn: Set<Int>] = [:]
     /// For each scope: the start events of the event sub-processes directly inside, in the order of the file.
@@ -86,7 +86,7 @@ final class CompiledProcess {
     /// Whether completing an element leaves something that can be undone: its own work, or work inside of it.
     func isCompensable(_ index: Int) -> Bool { compensable.contains(index) }
 
-    /// What instances of a kind do at a place of the model. It is lent, because each step asks many times.
+    /// The element at an index, as instances of this kind see it. Borrowed, because each step reads it many times.
     subscript(index: Int, as kind: ElementKind) -> Element {
         @inline(__always) _read {
             if kind == .adHocSubProcessInnerInstance || kind == .multiInstanceBody {
@@ -116,7 +116,7 @@ final class CompiledProcess {
 
     private static var upstreamLimit: Int { 64 }
 
-    /// The elements from which something can come to a gateway on some of its incoming flows, without passing it.
+    /// The elements from which a token can reach some incoming flows of a gateway without passing it.
     func upstream(of gateway: Int, on flows: [Int32]) -> Set<Int> {
         let ways = WaysIn(gateway: gateway, flows: flows)
         if let known = upstream[ways] { return known }
@@ -237,7 +237,7 @@ final class DefinitionCache {
         return found
     }
 
-    /// Definitions come or go in the open transaction; a rollback makes that wrong as well.
+    /// The open transaction has added or deleted definitions; a rollback also invalidates the cache.
     func forgetLatest() {
         latest.removeAll()
         hasNewSinceMark = true

@@ -87,13 +87,13 @@ package struct EngineLimits: Hashable, Sendable {
     package var activationEventBytes = 1 << 20
     /// Bytes of one variable's name.
     package var variableNameBytes = 32_768
-    /// How long a timer of a quarantined instance is put off, in milliseconds.
+    /// How long a timer of a quarantined instance is postponed, in milliseconds.
     package var quarantineDelay: Int64 = 60_000
 
     /// Bytes that are recorded of one evaluation of a decision, and of one value in it.
     package var decisionTraceBytes = 512 << 10
     package var decisionValueBytes = 16 << 10
-    /// Bytes of decision instances outside of processes that are kept. The oldest make room for new ones.
+    /// Bytes of decision instances outside of processes that are kept. The oldest are dropped first.
     package var standaloneDecisionBytes: Int64 = 64 << 20
 
     /// Cluster variables of all tenants, and the bytes of their names, values and metadata.
@@ -111,7 +111,7 @@ package struct EngineLimits: Hashable, Sendable {
     package var batchRetention: Int64 = 7 * 24 * 60 * 60_000
     /// Items that one command marks or removes.
     package var batchRowsPerStep = 500
-    /// How long it is known which ended instances were deleted, in milliseconds: longer than any member keeps them.
+    /// How long the deletion of an ended instance is remembered, in milliseconds: longer than any member keeps it.
     package var deletionRetention: Int64 = 62 * 24 * 60 * 60_000
     /// Characters of what is kept of a failure.
     package var batchErrorLength = 1_000
@@ -119,7 +119,7 @@ package struct EngineLimits: Hashable, Sendable {
     package init() {}
 }
 
-/// What the engine is given from outside: everything that is not state.
+/// The engine's dependencies other than the state.
 package struct EngineEnvironment: Sendable {
     package var modelReader: any ModelReader
     package var timeZoneRules: any TimeZoneRules
@@ -146,7 +146,7 @@ package struct EngineEnvironment: Sendable {
     }
 }
 
-/// A step of an instance that cannot go on: it becomes an incident.
+/// A failed step of an instance, which becomes an incident.
 struct StepFailure: Error, Hashable {
     var type: IncidentType
     var message: String

@@ -26,7 +26,7 @@ package final class Execution {
     let group: GroupID
     /// Group time, milliseconds since 1970.
     let now: GroupTime
-    /// Bytes of variables written so far: what makes the events of a command large.
+    /// Bytes of variables written so far, which dominate the size of a command's events.
     private var contentBytes = 0
     /// Steps of instances taken, and steps of the expressions in them.
     private var stepCount = 0
@@ -59,10 +59,10 @@ package final class Execution {
         steps.reserveCapacity(8)
     }
 
-    /// Does something and works off the steps that follow from it.
+    /// Runs `body`, then the steps that follow from it.
     static func run<Value>(in transaction: Transaction, _ body: (Execution) throws -> Value) throws -> Value {
         let execution = try Execution(transaction)
-        // Whoever is refused has taken time as well.
+        // A rejected command has cost work too.
         defer {
             transaction.work = max(
                 1,
@@ -100,10 +100,10 @@ package final class Execution {
 
     func enqueue(_ step: Step) { steps.append(step) }
 
-    /// Puts steps before all that wait.
+    /// Puts steps at the front of the queue.
     func enqueueNext(_ next: [Step]) { steps.insert(contentsOf: next, at: nextStep) }
 
-    /// Takes flows that are still on their way inside a scope out of the queue and returns how many there were.
+    /// Removes a scope's pending tokens from the queue, and returns how many there were.
     func dropPendingEntries(into scope: Key) -> Int32 {
         let kept = steps[nextStep...].filter { if case .enter(_, _, scope) = $0 { false } else { true } }
         let count = steps.count - nextStep - kept.count
@@ -122,7 +122,7 @@ package final class Execution {
         }
     }
 
-    /// Hands out the steps that this command has held for an instance; none of them is stored then.
+    /// Removes and returns the steps that this command has held for an instance.
     func takeHeld(of instance: Key) -> [Step] {
         guard let place = held.firstIndex(where: { $0.instance == instance }) else { return [] }
         return held.remove(at: place).steps
@@ -136,17 +136,17 @@ package final class Execution {
     }
 
     private func run() throws {
-        try workOff()
+        try runSteps()
         if !held.isEmpty { try storeHeld() }
         if haveIncidentsChanged { try remoteStarts.reportIncidents() }
         for (target, content) in closingTransfers { try transfers.tell(target, content) }
     }
 
-    /// Works off the steps. A chain that is too long is stored and goes on in a later batch.
-    private func workOff() throws {
+    /// Runs the queued steps. Those beyond the command's limits are stored as continuations.
+    private func runSteps() throws {
         try conditions.askConditions()
         while nextStep < steps.count {
-            if hasDoneEnough { return try storeRest() }
+            if hasReachedLimit { return try storeContinuations() }
             let step = steps[nextStep]
             nextStep += 1
             stepCount += 1
@@ -155,7 +155,7 @@ package final class Execution {
         }
     }
 
-    /// Works off the steps so far, for a command that does more afterwards.
+    /// Runs the queued steps now, for a command that does more afterwards.
     ///
     /// - Returns: false if there are more than `limit`.
     func settle(within limit: Int) throws -> Bool {
@@ -168,7 +168,7 @@ package final class Execution {
         return nextStep == steps.count
     }
 
-    /// Notes that a step did as much as several.
+    /// Counts a step that did the work of several.
     func count(furtherSteps count: Int) { stepCount += count }
 
     /// Counts the work of an expression, or work that costs as much.
@@ -178,16 +178,16 @@ package final class Execution {
     func tellLast(_ target: GroupID, _ content: Transfer) { closingTransfers.append((target, content)) }
 
     /// Whether this command has used its share, so that other commands run first.
-    private var hasDoneEnough: Bool {
+    private var hasReachedLimit: Bool {
         let limits = environment.limits
         guard stepCount > 0 else { return false }
         return stepCount >= limits.stepsPerCommand || contentBytes > limits.contentBytesPerCommand
             || expressionSteps > limits.expressionStepsPerCommand
     }
 
-    /// Stores what is left to do: apart for each tree of instances, so that none waits for another's budget or
-    /// quarantine, and in pieces that are not written anew each time one of them goes on.
-    private func storeRest() throws {
+    /// Stores the remaining steps: separately for each tree of instances, so that none waits for another's budget or
+    /// quarantine, and in pieces, so that continuing one does not rewrite the others.
+    private func storeContinuations() throws {
         var owners: [StepOwner] = []
         var rest: [StepOwner: [Step]] = [:]
         for step in steps[nextStep...] {
@@ -214,7 +214,7 @@ package final class Execution {
         }
     }
 
-    /// Whose step it is, and whose budget pays; 0 for nobody.
+    /// The tree that a step belongs to, and the tree whose budget pays for it; 0 for none.
     private struct StepOwner: Hashable {
         var root: Key
         var payer: Key
@@ -230,7 +230,7 @@ package final class Execution {
         return StepOwner(root: root, payer: try origin(of: root))
     }
 
-    /// Says that an instance has begun work that surely ends.
+    /// Adds to an instance's budget for work that is known to be finite.
     func allowWork(_ units: Int64, for instance: InstanceContext) throws {
         guard units > 0 else { return }
         let payer = Payer.tree(try origin(of: instance.record.rootInstanceKey))
@@ -251,10 +251,10 @@ package final class Execution {
         if transaction.payer?.root != nil { transaction.isFree = true }
     }
 
-    /// The root from which a chain of signals came that started this one; the root itself if none did.
+    /// The root instance that began the chain of signals that started this one; otherwise the root itself.
     func origin(of root: Key) throws -> Key { try record(ofInstance: root)?.originKey ?? root }
 
-    /// The root of the tree a step belongs to; 0 if what it is about is gone.
+    /// The root of the tree that a step belongs to; 0 if its subject no longer exists.
     private func root(of step: Step) throws -> Key {
         let instance: Key?
         switch step {
@@ -321,7 +321,7 @@ package final class Execution {
         return context
     }
 
-    /// Why nothing of an instance may be executed: its own quarantine, or that of its whole tree.
+    /// The reason for the quarantine of an instance or of its whole tree.
     private func quarantineReason(_ record: ProcessInstanceRecord) -> String? {
         guard !quarantined.isEmpty else { return nil }
         let found =
@@ -330,12 +330,12 @@ package final class Execution {
         return found.map { $0.reason.hasSuffix(".") ? $0.reason : $0.reason + "." }
     }
 
-    /// What is put aside under a subject.
+    /// The quarantine of a subject, if any.
     func quarantine(under subject: @autoclosure () -> String) -> QuarantineRecord? {
         quarantined.isEmpty ? nil : quarantined[TextID(subject())]
     }
 
-    /// Lets an instance that is being ended go on to its end.
+    /// Lifts an instance's quarantine, so that it can be terminated.
     func liftQuarantine(ofInstance key: Key) throws {
         guard !quarantined.isEmpty else { return }
         for subject in [QuarantineSubject.text(ofInstance: key), QuarantineSubject.text(ofTree: key)]
@@ -344,8 +344,8 @@ package final class Execution {
         }
     }
 
-    /// Lifts what ends with something that happens now: `process:` and an id for a new version, `message:` and a name
-    /// for a new start event.
+    /// Lifts the quarantines that a deployment ends: `process:` and an id for a new version, `message:` and a name for
+    /// a new start event.
     func liftQuarantines(endingWith occasion: String) throws {
         guard !quarantined.isEmpty else { return }
         let lifted = quarantined.values.filter { $0.liftedBy?.hasSameBytes(as: occasion) ?? false }
@@ -365,7 +365,7 @@ package final class Execution {
         }
     }
 
-    /// Has the state say which numbers the elements and flows of a process have, before anything refers to them.
+    /// Stores the numbers of a process's elements and flows, before any event refers to them.
     func layOut(_ process: CompiledProcess) throws {
         guard !process.isLaidOut else { return }
         let layout = ProcessLayoutRecord(
@@ -412,7 +412,7 @@ struct ActiveElement {
     let instance: InstanceContext
     /// Not yet in the state: the event that enters it is still to come.
     var isNew: Bool
-    /// Flows on their way to it that entering uses up.
+    /// The pending tokens that entering it consumes.
     var consumedFlows: Int32 = 0
 
     var element: Element {
@@ -425,9 +425,9 @@ struct ActiveElement {
 
     /// Start events of the event sub-processes directly inside.
     var eventSubProcessStarts: [Int] {
-        // What holds instances together has the place of the sub-process, but is not around its inside.
+        // A loop's body has the sub-process's index, but is not the scope of its contents.
         record.kind.traits.role == .wrapper ? [] : instance.process.eventSubProcessStarts[index] ?? []
     }
-    /// What is waited for as long as it is active, beside what it is there for.
+    /// The boundary events and event sub-processes that can be triggered while it is active.
     var attachedEvents: [Int] { element.boundaryEvents + eventSubProcessStarts }
 }

@@ -143,7 +143,7 @@ struct Receipts: EnginePart, UsesDeployments, UsesJobs, UsesTransfers, UsesUserT
             return try deployment(key, definitions, transfer, tenantID: tenantID)
         }
         if let transfer = receipt.transfer {
-            return try transfers.isOnItsWay(transfer) ? .pending(awaitedInstance: nil) : .answered(.done)
+            return try transfers.isPending(transfer) ? .pending(awaitedInstance: nil) : .answered(.done)
         }
         if let target = receipt.redirection { return .redirected(to: target) }
         if let task = receipt.changedTaskKey { return try userTasks.repetition(ofChange: task) }
@@ -172,7 +172,7 @@ struct Receipts: EnginePart, UsesDeployments, UsesJobs, UsesTransfers, UsesUserT
         _ transfer: Int64?,
         tenantID: String
     ) throws -> Repetition {
-        if let transfer, try transfers.isOnItsWay(transfer) { return .pending(awaitedInstance: nil) }
+        if let transfer, try transfers.isPending(transfer) { return .pending(awaitedInstance: nil) }
         // Their keys come after those of the processes.
         let files = try definitions.compactMap { try state.fileVersion($0) }
         let processes = try definitions.dropLast(files.count).map { deployments.deployed(try process($0).definition) }

@@ -19,7 +19,7 @@ final class Retransmission {
     private var ends: [GroupID: Int64] = [:]
     /// The last group that a wave has reached; nil when it has reached all.
     private var reached: GroupID?
-    /// How many transfers that wave brings to each group at most.
+    /// The maximum number of transfers that this wave sends to each group.
     private var waveLimit = 0
 
     /// The oldest transfers to the next groups that are missing some, at most `limit` to each. Groups are served in a

@@ -126,12 +126,12 @@ enum EventBehaviors {
     ]
 
     /// The other kinds of deferred work.
-    private static let resumedApart: [any Resumable.Type] = [
+    private static let otherResumables: [any Resumable.Type] = [
         LoopBehavior.self, CompensationEvent.self, VariableChanges.self, KeptSignal.self,
     ]
 
     static let resumable = {
-        let kinds = waiting.compactMap { $0 as? any Resumable.Type } + resumedApart
+        let kinds = waiting.compactMap { $0 as? any Resumable.Type } + otherResumables
         precondition(Set(kinds.map { $0.number }) == Step.resumableEvents, "Update Step.resumableEvents")
         return Dictionary(uniqueKeysWithValues: kinds.map { ($0.number, $0) })
     }()

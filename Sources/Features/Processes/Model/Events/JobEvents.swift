@@ -153,7 +153,7 @@ package struct UserTaskChangeWent: EventKind, FieldCoded {
     }
 }
 
-/// It has happened, or was denied.
+/// The change was applied or denied.
 package struct UserTaskChangeEnded: RemovesRow {
     package typealias Row = UserTaskChangeRecord
     package static let number: UInt64 = 407

@@ -123,7 +123,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         return start
     }
 
-    /// Creates an instance whose flows to `starts` are on their way.
+    /// Creates an instance with a token for each of `starts`.
     func createInstance(
         _ record: ProcessInstanceRecord,
         process: CompiledProcess,
@@ -136,8 +136,8 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         for start in starts { enqueue(.enter(element: Int32(start), flow: nil, scope: record.key)) }
     }
 
-    /// Creates the rows of an instance. It is ACTIVATING if event sub-processes are to wait in it, which may ask for
-    /// its first variables, or if somebody listens to its start.
+    /// Creates the rows of an instance. It stays ACTIVATING if it has start listeners, or event sub-processes, whose
+    /// triggers may read its first variables.
     private func beginInstance(
         _ record: ProcessInstanceRecord,
         process: CompiledProcess,
@@ -218,8 +218,8 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         return key
     }
 
-    /// Leaves an event-based gateway that has begun an instance: by the flow to what has happened, and to all others if
-    /// they are waited for as well.
+    /// Leaves an event-based gateway that has started an instance: by the flow to the event that occurred, and by all
+    /// others if it waits for them too.
     private func pass(_ gateway: Int, to event: Int, in root: ActiveElement) throws {
         var active = lifecycle.newElement(gateway, scope: root.key, instance: root.instance, consumedFlows: 0)
         let flows = active.element.outgoing.filter {
@@ -280,7 +280,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         )
     }
 
-    /// Sets variables from outside. Who listens to changes of a user task is asked first.
+    /// Sets variables for a client. The update listeners of a user task are asked first.
     func setVariables(_ command: Command.SetVariables, as request: RequestID) throws -> Answer? {
         guard let record = try state.elementInstance(command.scope), !record.state.isFinal else {
             throw Rejection(
@@ -289,7 +289,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
             )
         }
         try variables.checkNames(command.variables)
-        // The data of a suspended instance may be repaired, but its user tasks rest.
+        // The variables of a suspended instance may be repaired, but its user tasks cannot be changed.
         let instance = try instance(record.processInstanceKey)
         let restsWithInstance = record.kind == .userTask
         if restsWithInstance { try suspensions.checkIsRunning(instance) }

@@ -9,8 +9,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
 {
     let core: Core<Self>
 
-    /// Hands out jobs, those of the highest priority first, and of these the oldest. What the answer, or the events of
-    /// it, have no room for stays activatable.
+    /// Activates jobs by priority, then by age. Those that do not fit into the response or its events stay activatable.
     func activateJobs(_ command: Command.ActivateJobs) throws -> Answer {
         let limits = environment.limits
         // Each activation is an event with the worker's name and a place in the receipt.
@@ -18,9 +17,9 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         let most = min(Int(command.limit), limits.jobsPerActivation, max(1, limits.activationEventBytes / eventBytes))
         var jobs: [Answer.ActivatedJob] = []
         var bytesLeft = limits.activationBytes
-        var (seen, page, hasRoom) = (0, Self.firstJobs, true)
+        var (seen, page, hasRoom) = (0, Self.firstPageSize, true)
         while seen < most, hasRoom {
-            // Those before are no longer activatable. Of many with long variables only few are looked at.
+            // Earlier pages are no longer activatable. Small pages avoid reading many jobs with large variables.
             let wanted = min(page, most - seen)
             let found = try activatableJobs(command, limit: wanted)
             for job in found where hasRoom { hasRoom = try activate(job, command, &jobs, &bytesLeft) }
@@ -40,7 +39,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         let first = try state.activatableJobs(
             type: command.type,
             tenantIDs: command.tenantIDs,
-            limit: Self.siftedJobs
+            limit: Self.jobScanLimit
         )
         var granted: [JobRecord] = []
         for job in first where granted.count < limit {
@@ -58,11 +57,11 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
     }
 
     /// Jobs have no index by process: for a grant on some processes, only so many of a type are looked through.
-    private static var siftedJobs: Int { 1_000 }
+    private static var jobScanLimit: Int { 1_000 }
 
-    /// Hands out a job if there is room for it, or makes an incident of it if there never will be.
+    /// Activates a job if it fits into the response, or raises an incident if it never can.
     ///
-    /// - Returns: whether there may be room for more.
+    /// - Returns: whether more jobs may fit.
     private func activate(
         _ job: JobRecord,
         _ command: Command.ActivateJobs,
@@ -89,7 +88,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
             deadline: now.later(by: min(command.timeoutMilliseconds, policy?.timeout ?? .max)),
             command: command
         )
-        // The first one fits with whatever else there is to say of it.
+        // The first job may exceed the limit by its metadata.
         bytesLeft -= size + handed.frameBytes
         if bytesLeft < 0, !jobs.isEmpty { return false }
         try emit(JobActivated(key: job.key, worker: command.worker, deadline: handed.deadline, time: now))
@@ -97,13 +96,13 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         return true
     }
 
-    /// How many jobs are looked at first; then four times as many, and so on.
-    private static var firstJobs: Int { 16 }
+    /// The size of the first page of jobs; each further page is four times as large.
+    private static var firstPageSize: Int { 16 }
 
-    /// What the event of an activation and its place in the receipt take at most, beside the worker's name.
+    /// The maximum size of an activation's event and receipt entry, without the worker's name.
     private static var activationEventBytes: Int { 64 }
 
-    /// What a worker is told of a job that it has.
+    /// An activated job as its worker receives it.
     func handed(
         _ job: JobRecord,
         record: ProcessInstanceRecord,
@@ -138,7 +137,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         )
     }
 
-    /// What a listener is told of the user task.
+    /// The user task as a listener receives it.
     private func listenedTask(of job: JobRecord) throws -> Answer.ListenedTask? {
         guard let element = try state.elementInstance(job.elementInstanceKey), let task = element.waitsFor,
             let change = try state.userTaskChange(of: element.key)
@@ -152,7 +151,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         )
     }
 
-    /// A job whose variables fit into no answer becomes an incident instead of blocking those behind it.
+    /// A job whose variables fit into no response becomes an incident, so that it does not block later jobs.
     private func parkOversized(_ job: JobRecord, element: ElementInstanceRecord, size: Int) throws {
         var changed = job
         changed.state = .failed
@@ -341,7 +340,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         try offerAgain(job)
     }
 
-    /// Takes an activation back that reached nobody; a later activation stays.
+    /// Undoes an activation that reached no worker. A later activation is kept.
     func returnJob(_ key: Key, activation: Int32) throws {
         guard var job = try state.job(key), job.state == .activated, job.activations == activation else { return }
         job.worker = ""

@@ -121,14 +121,14 @@ extension Messages {
             try messageDeliveries.returnToSlot(turn)
         } else if try state.queueHeads(of: turn).contains(where: \.isCopy) {
             try takeBack(turn, mayAct: true)
-        } else if try !waitsForQueue(turn.waiter), try !giveOutKept(&turn) {
-            try giveOutHeld(turn)
+        } else if try !waitsForQueue(turn.waiter), try !offerBuffered(&turn) {
+            try offerHeld(turn)
         }
         return true
     }
 
     /// - Returns: whether a buffered message was correlated, or sent to a remote subscription.
-    private func giveOutKept(_ turn: inout MessageDeliveryRecord) throws -> Bool {
+    private func offerBuffered(_ turn: inout MessageDeliveryRecord) throws -> Bool {
         guard let after = turn.keptAfter else { return false }
         guard let kept = try keptMessages(for: turn.waiter, after: after).messages.first else {
             turn.keptAfter = nil
@@ -154,7 +154,7 @@ extension Messages {
     }
 
     /// A held message is offered even if it has expired since: it came in time.
-    private func giveOutHeld(_ turn: MessageDeliveryRecord) throws {
+    private func offerHeld(_ turn: MessageDeliveryRecord) throws {
         guard var held = try state.firstHeld(behind: turn) else { return }
         try removeFromQueue(held)
         held.isHeld = false

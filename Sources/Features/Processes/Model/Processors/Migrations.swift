@@ -95,7 +95,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
         }
         guard heldUp.isEmpty else { return }
         for record in elements.records {
-            let isOnItsWay =
+            let isPending =
                 switch record.state {
                 case .activated: record.activeChildren != elements.childCount(of: record.key)
                 case .activating where record.waitsForItsTurn: false
@@ -104,7 +104,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
                         && !state.isWaitingForLock(record.key)
                 case .terminating, .completed, .terminated: true
                 }
-            guard isOnItsWay else { continue }
+            guard isPending else { continue }
             faults.add(
                 "process instance \(instance.key) to wait for something from outside, but '\(record.elementID)' is "
                     + "going on at this moment; try again"

@@ -54,7 +54,7 @@ struct Modifications: EnginePart, UsesLifecycle, UsesPlacements, UsesSuspensions
         for document in placements.flatMap(\.variables) { try variables.checkNames(document.variables) }
         let endedKeys = Set(ended.map(\.key))
         for placement in placements { try self.placements.place(placement, in: instance, &elements, ended: endedKeys) }
-        for key in try uppermost(ended, elements, in: instance) { try lifecycle.terminate(key) }
+        for key in try outermost(ended, elements, in: instance) { try lifecycle.terminate(key) }
         return .done
     }
 
@@ -150,7 +150,7 @@ struct Modifications: EnginePart, UsesLifecycle, UsesPlacements, UsesSuspensions
     }
 
     /// The outermost element instances to terminate, including the scopes that would become empty.
-    private func uppermost(
+    private func outermost(
         _ ended: [ElementInstanceRecord],
         _ elements: ActiveElements,
         in instance: InstanceContext

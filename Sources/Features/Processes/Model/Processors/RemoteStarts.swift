@@ -32,7 +32,7 @@ extension Engine {
         try Execution(transaction).authorization.authorize(planned: creation, unknown: unknown, cancels: cancels)
     }
 
-    /// Has another group cancel one of its instances, unless that has ended by then.
+    /// Asks another group to cancel one of its instances, unless that has ended by then.
     package static func cancel(_ instance: Key, inGroup group: GroupID, from transaction: Transaction) throws {
         try Execution(transaction).transfers.tell(group, .cancellation(instance))
     }
@@ -53,8 +53,8 @@ struct RemoteStarts: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, Us
 {
     let core: Core<Self>
 
-    /// Nobody waits for an answer.
-    private static let nobody = RequestID.gateway(GatewayID(.local, incarnation: 0), sequence: 0)
+    /// The request id of a start whose response is not needed.
+    private static let noCaller = RequestID.gateway(GatewayID(.local, incarnation: 0), sequence: 0)
 
     // MARK: In the first group
 
@@ -139,7 +139,7 @@ struct RemoteStarts: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, Us
         if let reason = mayAct ? start.refusal : Self.crashReason(in: group) {
             return try report(.refused(run: start.key, reason: reason, isQuarantined: !mayAct))
         }
-        guard let created = try instances.process(start.creation, request: Self.nobody)?.createdInstance else {
+        guard let created = try instances.process(start.creation, request: Self.noCaller)?.createdInstance else {
             throw ExecutionFault("Expected an instance for run \(start.key), but got another answer")
         }
         // Its steps are still to come, so this precedes the reports on its incidents and its end.

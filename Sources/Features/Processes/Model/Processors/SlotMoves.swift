@@ -52,7 +52,7 @@ extension Slots {
             changes: limits.slotChangesPerStep
         )
         var changes: [SlotChange] = []
-        while record.isCopying == present.isCopying, try goThroughTable(&record, &budget, &changes) {
+        while record.isCopying == present.isCopying, try scanTable(&record, &budget, &changes) {
             guard let next = SlotMoveRecord.Phase(rawValue: record.phase.rawValue + 1) else {
                 try changeSlots(by: SlotMoveEnded(record.id))
                 // Only now may the slots come back: no old row of theirs is left.
@@ -74,7 +74,7 @@ extension Slots {
     /// Copies or clears what belongs to the slots in the table of the phase.
     ///
     /// - Returns: whether its end was reached.
-    private func goThroughTable(
+    private func scanTable(
         _ record: inout SlotMoveRecord,
         _ budget: inout Budget,
         _ changes: inout [SlotChange]

@@ -112,7 +112,7 @@ struct Slots: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, UsesMessa
                 guard run.group != group else { return false }
                 try changeSlots(by: SlotsAssigned(run))
             }
-            try tellAgain(change, mayAct: mayAct)
+            try resend(change, mayAct: mayAct)
         case .copy(let changes): for change in changes { try keep(change) }
         case .handOver(let run), .moved(let run): try changeSlots(by: SlotsAssigned(run))
         case .watch(let hashes): for hash in hashes { try messages.watch(hash) }
@@ -123,7 +123,7 @@ struct Slots: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, UsesMessa
     }
 
     /// Later changes may have reached the slot meanwhile, so this sends the current state instead of the bounced one.
-    private func tellAgain(_ change: SlotChange, mayAct: Bool) throws {
+    private func resend(_ change: SlotChange, mayAct: Bool) throws {
         switch change {
         case .waits(let waiter, let isNew):
             // Its end is sent as a separate change.

@@ -114,7 +114,7 @@ struct Transfers: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations,
         for (command, target) in try retransmission.continueWave(after: targetGroup, from: group, in: state) {
             release(.forward(command, to: target))
         }
-        if try state.isAwaited(record) { try answerUnlessOnItsWay(record) }
+        if try state.isAwaited(record) { try answerUnlessPending(record) }
     }
 
     /// Stops waiting for a group that has no leader. Its transfers stay in the outbox (`docs/internals/groups.md`).
@@ -124,16 +124,16 @@ struct Transfers: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations,
             .filter { try $0.sequence <= sequence && state.isAwaited($0) }
         guard let last = awaited.last else { return }
         try emit(GroupPassedOver(targetGroup: target, sequence: last.sequence))
-        for record in awaited { try answerUnlessOnItsWay(record) }
+        for record in awaited { try answerUnlessPending(record) }
     }
 
-    private func answerUnlessOnItsWay(_ record: OutboxRecord) throws {
-        guard let request = record.awaitingRequest, try !isOnItsWay(record.sequence) else { return }
+    private func answerUnlessPending(_ record: OutboxRecord) throws {
+        guard let request = record.awaitingRequest, try !isPending(record.sequence) else { return }
         release(.answer(request, record.deployment.map { .deployed($0) } ?? .done))
     }
 
     /// Whether some group of instances has neither acknowledged this transfer nor been skipped.
-    func isOnItsWay(_ sequence: Int64) throws -> Bool {
+    func isPending(_ sequence: Int64) throws -> Bool {
         guard group == EngineGroups.cluster else { return false }
         // The last group is reached last, so most acknowledgements need not scan all groups.
         let newest = try state.rows(OutboxRecord.self).scan(isReversed: true, limit: 4)

@@ -21,7 +21,7 @@ package enum EngineRecords {
         DecisionInstanceRecord.self, LeaseSecretRecord.self,
     ]
 
-    /// What of them can be searched.
+    /// The searchable views of these records.
     package static let views: [View] = [
         .processDefinition, .processInstance, .elementInstance, .job, .incident, .variable, .userTask,
         .signalSubscription, .messageSubscription, .correlatedSubscription, .conditionSubscription, .processLayout,

@@ -44,7 +44,7 @@ extension OutboxRecord: Record {
     }
 }
 
-/// What groups send to each other.
+/// A message from one group to another.
 package enum Transfer: Hashable, Sendable {
     /// Definitions with their resource, to be kept by the target as well.
     case definitions([DefinitionRecord], resources: [ResourceRecord])

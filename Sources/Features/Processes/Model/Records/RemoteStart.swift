@@ -30,7 +30,7 @@ extension RemoteStart: FieldCoded {
     }
 }
 
-/// What the first group of instances learns about a run that it has sent away.
+/// A report to the first group of instances about a run that it started in another group.
 package enum RunReport: Hashable, Sendable {
     case started(run: Key, instance: Key)
     /// `isQuarantined` says that the attempt crashed the server, as the next one probably would.

@@ -53,7 +53,7 @@ extension RemoteSubscriptionRecord: Record {
 }
 
 extension RecordStore {
-    /// What is known here of a subscription in another group.
+    /// The local copy of a subscription in another group.
     package func remoteSubscription(of subscription: Key) throws -> RemoteSubscriptionRecord? {
         try rows(RemoteSubscriptionRecord.self).scan(
             RemoteSubscriptionRecord.subscription,

@@ -12,7 +12,7 @@ package struct UserTaskChangeRecord: Hashable, Sendable {
     package var action = ""
     /// The attributes that it will have.
     package var attributes = UserTaskAttributes()
-    /// Those of them that differ, by their names in the API.
+    /// The attributes that differ, by their names in the API.
     package var changedNames: [String] = []
     /// The variables to complete the task with, or to set on it.
     package var variables = VariableDocument()

@@ -21,10 +21,10 @@ extension RuleMigrations {
             migration.progress.failureStop = migration.maxFailures.map { progress.counts.failures + $0 }
         }
         migration.progress.pause = .none
-        try giveTurn(migration)
+        try assignTurn(migration)
     }
 
-    private func giveTurn(_ migration: RuleMigrationRecord) throws {
+    private func assignTurn(_ migration: RuleMigrationRecord) throws {
         let (key, progress) = (migration.operationKey, migration.progress)
         try emit(RuleMigrationAdvanced(key: key, progress: progress))
         var turn = MigrationTurn(rate: migration.rate)
@@ -53,7 +53,7 @@ extension RuleMigrations {
         } else if let stop = progress.migrationStop, progress.counts[.migrated] >= stop {
             migration.progress.pause = .canary
         } else {
-            return try giveTurn(migration)
+            return try assignTurn(migration)
         }
         try emit(RuleMigrationAdvanced(key: key, progress: migration.progress))
         if operation.state == .active { _ = try batchOperations.controlBatchOperation(key, .suspend) }
