@@ -109,8 +109,8 @@ extension [MappingInstruction] {
 ///
 /// Permissions that depend on the state of an instance. They are checked in the transaction that makes the change, in
 /// addition to the caller's ordinary permissions.
-struct InstanceAuthorization: EnginePart, EmitsEvents, UsesTransaction, CallsBehaviors, UsesChangeCache, UsesInstances,
-    UsesMappings
+struct InstanceAuthorization: EnginePart, EmitsEvents, UsesTransaction, UsesChangeCache, UsesExpressions, UsesInstances,
+    UsesMappings, UsesPlacements
 {
     let core: Core<Self>
 
@@ -174,7 +174,7 @@ struct InstanceAuthorization: EnginePart, EmitsEvents, UsesTransaction, CallsBeh
         var variables = creation.variables
         // An input may be among the unknown ones. Invalid inputs fail each start anyway.
         do { variables = try mappings.withInputs(variables, of: process) } catch is StepFailure {}
-        let facts = InstanceFacts(starting: process, with: variables, in: execution)
+        let facts = InstanceFacts(starting: process, with: variables, in: self)
         _ = try Self.allowing(.start, by: authorization, for: access, facts) { source in
             try !changeCache.condition(source).mentions(unknown) && facts.holds(source)
         }
@@ -256,7 +256,7 @@ struct InstanceAuthorization: EnginePart, EmitsEvents, UsesTransaction, CallsBeh
         guard let authorization = instance.process.model.authorization else { return }
         var decisions: [AuthorizationDecisionRecord] = []
         for action in actions where !action.objects.isEmpty {
-            let facts = InstanceFacts(of: instance, in: execution)
+            let facts = InstanceFacts(of: instance, in: self)
             var decision = AuthorizationDecisionRecord(processInstanceKey: instance.key, time: now)
             (decision.actorID, decision.action) = (access.subject, action.word)
             decision.rules = try Self.allowing(action, by: authorization, for: access, facts, isTrue: facts.holds)

@@ -44,7 +44,7 @@ struct InstanceCondition {
 final class InstanceFacts: FEELScope {
     static let allName = "input"
 
-    private let execution: Execution
+    private let authorization: InstanceAuthorization
     private let model: ProcessModel
     private let instance: Key
     /// The first variables of an instance that does not exist yet.
@@ -57,18 +57,29 @@ final class InstanceFacts: FEELScope {
     private(set) var completed: [String]?
     private(set) var variablesRead = FEELContext()
 
-    convenience init(of instance: InstanceContext, in execution: Execution) {
-        self.init(instance.process, instance: instance.key, planned: nil, execution)
+    convenience init(of instance: InstanceContext, in authorization: InstanceAuthorization) {
+        self.init(instance.process, instance: instance.key, planned: nil, authorization)
     }
 
-    convenience init(starting process: CompiledProcess, with variables: VariableDocument, in execution: Execution) {
-        self.init(process, instance: Key(0), planned: variables, execution)
+    convenience init(
+        starting process: CompiledProcess,
+        with variables: VariableDocument,
+        in authorization: InstanceAuthorization
+    ) {
+        self.init(process, instance: Key(0), planned: variables, authorization)
     }
 
-    private init(_ process: CompiledProcess, instance: Key, planned: VariableDocument?, _ execution: Execution) {
-        (self.execution, self.model, self.instance, self.planned) = (execution, process.model, instance, planned)
+    private init(
+        _ process: CompiledProcess,
+        instance: Key,
+        planned: VariableDocument?,
+        _ authorization: InstanceAuthorization
+    ) {
+        (self.authorization, self.model, self.instance, self.planned) = (
+            authorization, process.model, instance, planned
+        )
         variables = VariableLookup(
-            expressions: execution.expressions,
+            expressions: authorization.expressions,
             chain: [instance],
             instance: instance,
             tenantID: process.definition.tenantID,
@@ -78,17 +89,17 @@ final class InstanceFacts: FEELScope {
 
     /// A condition that exceeds a limit has the value null.
     func evaluate(_ source: String) throws -> (value: FEELValue, warning: String?) {
-        let condition = try execution.changeCache.condition(source)
+        let condition = try authorization.changeCache.condition(source)
         (self.condition, hiddenName) = (condition, nil)
-        let environment = execution.expressions.expressionEnvironment(condition.expression.usesRandomness)
+        let environment = authorization.expressions.expressionEnvironment(condition.expression.usesRandomness)
         let result: FEELResult
         do {
             result = try condition.expression.evaluate(self, environment: environment)
         } catch {
-            execution.charge(expressionSteps: execution.environment.limits.expressionSteps)
+            authorization.charge(expressionSteps: authorization.environment.limits.expressionSteps)
             return (.null, "\(error)")
         }
-        execution.charge(expressionSteps: result.steps)
+        authorization.charge(expressionSteps: result.steps)
         if let failure = failure ?? variables.failure { throw failure }
         if let hiddenName {
             return (.null, "A variable has an entry '\(hiddenName)', which hides that name in a filter")
@@ -124,7 +135,7 @@ final class InstanceFacts: FEELScope {
 
     private func allVariables() throws -> [VariableDocument.Entry] {
         if let planned { return planned.entries }
-        return try execution.state.variables(scope: instance, processInstance: instance)
+        return try authorization.state.variables(scope: instance, processInstance: instance)
             .map { VariableDocument.Entry(name: $0.name, value: $0.value) }
     }
 
@@ -147,7 +158,7 @@ final class InstanceFacts: FEELScope {
 
     private func function(_ name: String) throws -> FEELFunction {
         guard name != "actor" else {
-            let subject = execution.transaction.access?.subject
+            let subject = authorization.transaction.access?.subject
             return FEELFunction(parameters: []) { _, _ in subject.map { .string($0) } ?? .null }
         }
         let ids = Set(try name == "completed" ? completedIDs() : activeIDs())
@@ -165,8 +176,8 @@ final class InstanceFacts: FEELScope {
 
     private func activeIDs() throws -> [String] {
         if let active { return active }
-        let records = try execution.placements.activeElements(of: instance).records.dropFirst()
-        execution.charge(expressionSteps: records.count)
+        let records = try authorization.placements.activeElements(of: instance).records.dropFirst()
+        authorization.charge(expressionSteps: records.count)
         let ids = Set(records.filter { $0.state != .terminating }.map(\.elementID)).sorted()
         active = ids
         return ids
@@ -174,8 +185,8 @@ final class InstanceFacts: FEELScope {
 
     private func completedIDs() throws -> [String] {
         if let completed { return completed }
-        let records = try execution.placements.recentElements(of: instance)
-        execution.charge(expressionSteps: records.count)
+        let records = try authorization.placements.recentElements(of: instance)
+        authorization.charge(expressionSteps: records.count)
         let ids = Set(records.filter { $0.state == .completed }.map(\.elementID)).sorted()
         completed = ids
         return ids

@@ -112,8 +112,7 @@ extension UsesTransaction {
     var transaction: Transaction { core.execution.transaction }
 }
 
-/// A part that hands the execution to an element behaviour, an event behaviour or a command. It does not call the
-/// execution itself.
+/// A part that hands the execution to element and event behaviours. It does not call the execution itself.
 protocol CallsBehaviors: EnginePart {}
 
 extension CallsBehaviors {

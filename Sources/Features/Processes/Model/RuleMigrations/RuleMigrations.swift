@@ -7,8 +7,8 @@ import Records
 ///
 /// Migrations by rule. Each instance is matched, checked, authorized and migrated in one transaction, so none is ever
 /// suspended and the condition sees the state that is migrated.
-struct RuleMigrations: EnginePart, EmitsEvents, UsesTransaction, CallsBehaviors, UsesBatchOperations, UsesChangeCache,
-    UsesChangeChecks, UsesExpressions, UsesInstanceAuthorization, UsesModelChanges, UsesTransfers
+struct RuleMigrations: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations, UsesChangeCache, UsesChangeChecks,
+    UsesExpressions, UsesInstanceAuthorization, UsesModelChanges, UsesTransfers
 {
     let core: Core<Self>
 
@@ -97,7 +97,7 @@ struct RuleMigrations: EnginePart, EmitsEvents, UsesTransaction, CallsBehaviors,
         guard instance.process.definition.processID.hasSameBytes(as: migration.request.processID) else {
             return verdict
         }
-        let facts = InstanceFacts(of: instance, in: execution)
+        let facts = InstanceFacts(of: instance, in: authorization)
         for (place, rule) in migration.rules.enumerated() {
             let (value, warning) = try facts.evaluate(rule.condition)
             guard case .boolean(let holds) = value else {

@@ -119,11 +119,11 @@ extension Rewinds {
         case .repetition:
             try authorization.authorize(.repeatNode, on: instance)
             try repeatNode(
-                try RewindPlan(to: command.elementID, in: try modifications.changeable(record.key), execution)
+                try RewindPlan(to: command.elementID, in: try modifications.changeable(record.key), self)
             )
         case .rewind:
             try authorization.authorize(.rewind, on: instance)
-            let plan = try RewindPlan(to: command.elementID, in: try modifications.changeable(record.key), execution)
+            let plan = try RewindPlan(to: command.elementID, in: try modifications.changeable(record.key), self)
             try rewind(plan, compensates: command.compensates)
         case .rebinding:
             try authorization.authorize(.rebind, on: instance)

@@ -21,17 +21,17 @@ struct RewindPlan {
     private var model: ProcessModel { instance.process.model }
 
     /// - Throws: a rejection, unless the element has run in a scope that is still active.
-    init(to elementID: String, in instance: InstanceContext, _ execution: Execution) throws {
+    init(to elementID: String, in instance: InstanceContext, _ rewinds: Rewinds) throws {
         self.instance = instance
-        target = try execution.placements.placeable(elementID, of: instance.process)
+        target = try rewinds.placements.placeable(elementID, of: instance.process)
         try Self.check(target, in: instance.process.model)
-        elements = try execution.placements.activeElements(of: instance.key)
-        let history = try execution.placements.recentElements(of: instance.key)
+        elements = try rewinds.placements.activeElements(of: instance.key)
+        let history = try rewinds.placements.recentElements(of: instance.key)
         let isLoop = instance.element(target).loop != nil
         let last = try history.first { record in
             guard record.elementID.hasSameBytes(as: elementID) else { return false }
             guard !isLoop || record.kind == .multiInstanceBody else { return false }
-            return try execution.rewinds.reentry(record.key)?.isRepetition != true
+            return try rewinds.reentry(record.key)?.isRepetition != true
         }
         guard let last else {
             throw Rejection(
@@ -47,7 +47,7 @@ struct RewindPlan {
             )
         }
         (start, scope) = (last, around)
-        try trace(history.filter { $0.key >= last.key && $0.scopeKey == scopeKey }, execution)
+        try trace(history.filter { $0.key >= last.key && $0.scopeKey == scopeKey }, rewinds)
     }
 
     private static func check(_ target: Int, in model: ProcessModel) throws {
@@ -69,7 +69,7 @@ struct RewindPlan {
     }
 
     /// - Parameter later: the element instances in the scope from `start` on.
-    private mutating func trace(_ later: [ElementInstanceRecord], _ execution: Execution) throws {
+    private mutating func trace(_ later: [ElementInstanceRecord], _ rewinds: Rewinds) throws {
         let (model, process) = (self.model, instance.process)
         let visited = Set(later.compactMap { model.index(of: $0.elementID) })
         let before = process.upstream(of: target, on: model.elements[target].incoming.map { Int32($0) })
@@ -84,12 +84,12 @@ struct RewindPlan {
         }
         undone = later.filter { model.index(of: $0.elementID).map { following.contains($0) } ?? false }
         let undoneKeys = Set(undone.map(\.key))
-        let waiting = try execution.state.takenFlows(scope: scope.key)
+        let waiting = try rewinds.state.takenFlows(scope: scope.key)
         withdrawn = waiting.filter { $0.flow >= 0 && following.contains(model.flows[Int($0.flow)].source) }
         let kept = waiting.filter { !withdrawn.contains($0) }
         var remaining = Set(kept.map { Int($0.gateway) })
         for record in elements.records where record.scopeKey == scope.key && !undoneKeys.contains(record.key) {
-            guard try execution.rewinds.reentry(record.key)?.isRepetition != true else { continue }
+            guard try rewinds.reentry(record.key)?.isRepetition != true else { continue }
             remaining.insert(try process.place(of: record.elementID))
         }
         isAhead = withdrawn.isEmpty && undone.allSatisfy(\.state.isFinal) && !remaining.isDisjoint(with: before)

@@ -5,9 +5,9 @@ import Records
 ///
 /// Rewinds a running instance. The target is entered at once and stays ACTIVATING, which keeps its scope alive, until
 /// the interrupted work has ended and the compensation handlers have run inside it.
-struct Rewinds: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBehaviors, UsesChangeCache,
-    UsesCompensations, UsesInstanceAuthorization, UsesInstances, UsesLifecycle, UsesModelChanges, UsesModifications,
-    UsesPlacements, UsesRegions, UsesServiceNodes
+struct Rewinds: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesChangeCache, UsesCompensations,
+    UsesInstanceAuthorization, UsesInstances, UsesLifecycle, UsesModelChanges, UsesModifications, UsesPlacements,
+    UsesRegions, UsesServiceNodes
 {
     let core: Core<Self>
 
