@@ -999,11 +999,7 @@ let targets: [Target] = [
         "Tools/thalweg",
         uses: [
             "AlarmsFeature", "Authentication", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient",
-            "ConnectorsFeature", "DoctorFeature", "Drills", "EventsFeature", "FeatureKit", "FleetFeature", "FTPS",
-            "Gateway", "GRPCGateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures", "LakeFeature", "LegacyImport",
-            "Node", "ObjectsFeature", "OutboundHTTP", "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature",
-            "SchedulesFeature", "StateMachine", "SubscriptionsFeature", "TracingFeature", argumentParser, lifecycle,
-            logging, nioCore, nioPosix, unixSignals,
+            "ConnectorsFeature", "DoctorFeature", "Drills", "EventsFeature", "FeatureKit", "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures", "JSON", "LakeFeature", "LegacyImport", "Node", "ObjectsFeature", "OutboundHTTP", "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature", "SchedulesFeature", "StateMachine", "SubscriptionsFeature", "TracingFeature", argumentParser, lifecycle, logging, nioCore, nioPosix, unixSignals,
         ]
     ),
     .program(

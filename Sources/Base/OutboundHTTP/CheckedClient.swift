@@ -135,7 +135,7 @@ package actor CheckedClient {
         let hint = (300..<400).contains(status) ? "; redirects are not followed, so configure the final address" : ""
         var failure = DeliveryFailure("the receiver answered \(status)\(hint)")
         failure.status = status
-        failure.retryAfter = response.headers.first(name: "Retry-After").flatMap { UInt32($0) }.map { .seconds($0) }
+        failure.retryAfter = response.headers.retryAfter
         throw failure
     }
 

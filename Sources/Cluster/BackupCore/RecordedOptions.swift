@@ -5,12 +5,6 @@ package struct RecordedOptions: Hashable, Sendable {
     /// In a backup.
     package static let fileName = "options"
 
-    /// Options that name files or folders, whose content no backup has.
-    private static let pathOptions: Set = [
-        "--alarms", "--backup-dir", "--drop-folder", "--oidc-client-secret-file", "--oidc-keys",
-        "--runner-allow-command", "--runner-allow-folder", "--runner-trust", "--secrets-key-file", "--tls-cert",
-        "--tls-client-ca", "--tls-key",
-    ]
     /// Options that the restored data decides, or that concern one process only.
     private static let unrecorded: Set = ["--data", "--groups", "--stop-at-end-of-input"]
     private static let clusterOptions: Set = ["--election-priority", "--require-cluster", "--site"]
@@ -23,7 +17,8 @@ package struct RecordedOptions: Hashable, Sendable {
     /// - Parameters:
     ///   - arguments: those after `serve`.
     ///   - folder: the working directory, for relative paths.
-    package init(arguments: [String], folder: String) {
+    ///   - pathOptions: the options that name files or folders.
+    package init(arguments: [String], folder: String, pathOptions: Set<String>) {
         var given: [[String]] = []
         for word in arguments {
             if word.hasPrefix("--") {
@@ -40,9 +35,8 @@ package struct RecordedOptions: Hashable, Sendable {
             if values.contains(where: { Self.isURL($0) && ($0.contains("@") || $0.contains("?")) }) {
                 withheld.append(name)
             } else {
-                options.append(
-                    [name] + values.map { Self.isPath($0, of: name) && !$0.hasPrefix("/") ? "\(folder)/\($0)" : $0 }
-                )
+                let isPath = pathOptions.contains(name)
+                options.append([name] + values.map { isPath && Self.isRelative($0) ? "\(folder)/\($0)" : $0 })
             }
         }
     }
@@ -67,7 +61,9 @@ package struct RecordedOptions: Hashable, Sendable {
     }
 
     /// The `thalweg.env` of a restored node, and what the operator has to supply beside it.
-    package func configuration(data: String, isCluster: Bool) -> (text: String, toSupply: [String]) {
+    package func configuration(data: String, isCluster: Bool, pathOptions: Set<String>)
+        -> (text: String, toSupply: [String])
+    {
         var (host, port) = ("127.0.0.1", "8080")
         var words: [String] = []
         var toSupply = withheld.map { "\($0): not recorded, because its URL may hold a secret" }
@@ -77,8 +73,10 @@ package struct RecordedOptions: Hashable, Sendable {
                 toSupply.append("\(text): left out, because it needs quoting")
                 continue
             }
-            if option.dropFirst().contains(where: { Self.isPath($0, of: name) }) {
-                toSupply.append("\(text): not part of the backup")
+            if pathOptions.contains(name), !option.dropFirst().allSatisfy(Self.isURL) {
+                // Release 0.2.0 recorded some paths as they were given.
+                let hint = option.dropFirst().contains(where: Self.isRelative) ? "; make this path absolute" : ""
+                toSupply.append("\(text): not part of the backup\(hint)")
             }
             switch (name, option.dropFirst().last) {
             case ("--host", let value?): host = value
@@ -97,9 +95,11 @@ package struct RecordedOptions: Hashable, Sendable {
         return (text, toSupply)
     }
 
-    private static func isURL(_ value: String) -> Bool { value.drop { $0.isLetter }.hasPrefix("://") }
+    private static func isURL(_ value: String) -> Bool {
+        value.drop { $0.isLetter || $0.isNumber }.hasPrefix("://")
+    }
 
-    private static func isPath(_ value: String, of name: String) -> Bool { pathOptions.contains(name) && !isURL(value) }
+    private static func isRelative(_ path: String) -> Bool { !path.hasPrefix("/") && !isURL(path) }
 
     /// Whether systemd reads it back as the same single word.
     private static func isPlain(_ word: String) -> Bool {

@@ -27,6 +27,8 @@ final class HistoryRunner: Sendable {
         var replacement: (live: StateFile, folder: HistoryFolder, generation: UInt64)?
         /// The generation of the state that the history belongs to.
         var generation: UInt64
+        /// The partitions that wait for a round of the `ExpiryGate`.
+        var expiring: (partitions: [HistoryFolder.Partition], round: Int)?
     }
 
     /// `@unchecked Sendable`: used under the lock of `work` alone.
@@ -49,6 +51,7 @@ final class HistoryRunner: Sendable {
     private let log: any DurableLog
     private let clock: NodeClock
     private let damages: DamageMonitor
+    private let gate: ExpiryGate
     private let logger: Logger
     private let state: Mutex<State>
     private let queue: DispatchQueue
@@ -62,6 +65,7 @@ final class HistoryRunner: Sendable {
         queue: DispatchQueue,
         clock: NodeClock,
         _ damages: DamageMonitor,
+        _ gate: ExpiryGate,
         logger: Logger
     ) {
         state = Mutex(State(generation: generation))
@@ -70,6 +74,7 @@ final class HistoryRunner: Sendable {
         self.queue = queue
         self.clock = clock
         self.damages = damages
+        self.gate = gate
         self.logger = logger
     }
 
@@ -184,9 +189,25 @@ final class HistoryRunner: Sendable {
         guard !archiver.isNew else { return false }
         try moveInstances(archiver, snapshot, now: now)
         // Group time stands still in an idle group, so also expire by the wall clock.
-        try archiver.dropExpired(now: max(snapshot.groupTime, GroupTime(by: clock.now)), readers: readers)
+        let isExpiring = try expire(archiver, now: max(snapshot.groupTime, GroupTime(by: clock.now)), readers: readers)
         // Erase last, so that its failure does not block the other steps.
-        return try eraser.erase() > 0 || eraser.hasWorkLeft
+        return try eraser.erase() > 0 || eraser.hasWorkLeft || isExpiring
+    }
+
+    /// Deletes expired partitions once the node's services have had their chance to read them.
+    ///
+    /// - Returns: whether some still wait.
+    private func expire(_ archiver: HistoryArchiver, now: GroupTime, readers: ReaderPool) throws -> Bool {
+        var due = try archiver.expired(now: now)
+        if let waiting = state.withLock({ $0.expiring }) {
+            guard gate.hasFinished(waiting.round) else { return true }
+            let announced = Array(due.prefix { waiting.partitions.contains($0) })
+            try archiver.drop(announced, now: now, readers: readers)
+            due.removeFirst(announced.count)
+        }
+        let next = due.isEmpty ? nil : (partitions: due, round: gate.request())
+        state.withLock { $0.expiring = next }
+        return next != nil
     }
 
     /// Archives ended instances, and tells the group that they may leave the state.

@@ -21,6 +21,7 @@ struct NodeBase: Sendable {
     let crashFile: CrashFile
     let blame: CrashTracker
     let damages: DamageMonitor
+    let expiry = ExpiryGate()
     /// For blocking reads of the states.
     let queryThreads = NIOThreadPool(numberOfThreads: 4)
     let logger: Logger

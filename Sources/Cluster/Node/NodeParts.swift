@@ -135,6 +135,7 @@ struct NodeParts: Sendable {
         scan.start()
         if let placement { Task { await placement.run() } }
         for service in services { service.start() }
+        base.expiry.start(services)
     }
 
     var replicaAccess: ReplicaAccess { ReplicaAccess(base: base, files: files, services: services.registered) }
@@ -142,6 +143,7 @@ struct NodeParts: Sendable {
     /// Shuts down gracefully: commands, the current batch, the history, the connections, the files.
     func stop() async {
         await placement?.stop()
+        base.expiry.stop()
         for service in services { service.stop() }
         scan.stop()
         cluster?.health.stop()
@@ -208,6 +210,7 @@ struct NodeParts: Sendable {
             queue: base.groups.threads.historian(of: runner.group),
             clock: base.clock,
             base.damages,
+            base.expiry,
             logger: base.logger
         )
         try history.start(

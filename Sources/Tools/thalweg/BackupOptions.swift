@@ -49,6 +49,7 @@ struct BackupOptions: ParsableArguments {
             bytesPerSecond: rate << 20
         )
         settings.serveArguments = Array(CommandLine.arguments.dropFirst(2))
+        settings.pathOptions = { ServeCommand.pathOptions }
         if backupEvery != "never" { settings.interval = try Self.duration(backupEvery ?? "1d", "--backup-every") }
         if backupLogEvery != "never" {
             settings.logInterval = try Self.duration(backupLogEvery ?? "10s", "--backup-log-every")

@@ -48,6 +48,7 @@ if Thalweg.isServing {
         version: ThalwegVersion.current,
         logger: logger,
         installation: { .installed },
+        pathOptions: { ServeCommand.pathOptions },
         nextRelease: { .nextRelease },
         importReport: { try UpgradeReport.ofImport($0) }
     )

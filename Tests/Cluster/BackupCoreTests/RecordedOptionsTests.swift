@@ -2,11 +2,14 @@ import BackupCore
 import Testing
 
 struct RecordedOptionsTests {
+    private static let paths: Set = ["--tls-key", "--oidc-keys", "--lake"]
+
     private static func restored(_ arguments: [String], isCluster: Bool = true) throws -> (
         lines: [String], toSupply: [String]
     ) {
-        let options = try RecordedOptions(decoding: RecordedOptions(arguments: arguments, folder: "/srv").encoded())
-        let (text, toSupply) = options.configuration(data: "/new", isCluster: isCluster)
+        let bytes = RecordedOptions(arguments: arguments, folder: "/srv", pathOptions: paths).encoded()
+        let options = try RecordedOptions(decoding: bytes)
+        let (text, toSupply) = options.configuration(data: "/new", isCluster: isCluster, pathOptions: paths)
         return (text.split(separator: "\n").dropFirst().map(String.init), toSupply)
     }
 
@@ -24,9 +27,15 @@ struct RecordedOptionsTests {
         #expect(toSupply == ["--tls-key /srv/key.pem: not part of the backup"])
     }
 
+    @Test func `a bucket is no relative path`() throws {
+        #expect(
+            try Self.restored(["--lake", "s3://bucket/lake"]).lines.last == "THALWEG_OPTIONS=--lake s3://bucket/lake"
+        )
+    }
+
     @Test(arguments: ["https://ada:hunter2@example.org/keys", "https://example.org/keys?token=hunter2"])
     func `a URL that may hold a secret is not recorded`(url: String) throws {
-        let bytes = RecordedOptions(arguments: ["--oidc-keys", url], folder: "/srv").encoded()
+        let bytes = RecordedOptions(arguments: ["--oidc-keys", url], folder: "/srv", pathOptions: Self.paths).encoded()
 
         #expect(!String(decoding: bytes, as: UTF8.self).contains("hunter2"))
         #expect(try Self.restored(["--oidc-keys", url]).toSupply.first?.hasPrefix("--oidc-keys: not recorded") == true)

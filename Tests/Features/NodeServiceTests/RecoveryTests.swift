@@ -193,8 +193,14 @@ import Testing
         }
         func restore(_ name: String) throws -> JSONValue {
             try JSONParser.parse(
-                Restore.run(from: settings.directory, until: nil, into: "\(folder)/\(name)", as: nil, with: .installed)
-                { _ in }
+                Restore.run(
+                    from: settings.directory,
+                    until: nil,
+                    into: "\(folder)/\(name)",
+                    as: nil,
+                    with: .installed,
+                    pathOptions: ["--secrets-key-file"]
+                ) { _ in }
             )
         }
 

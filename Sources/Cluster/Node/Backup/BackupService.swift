@@ -18,6 +18,8 @@ package struct BackupSettings: Sendable {
     package var bytesPerSecond: Int
     /// The arguments of `serve`, which each backup records without secrets.
     package var serveArguments: [String] = []
+    /// The options of `serve` that name files or folders.
+    package var pathOptions: @Sendable () -> Set<String> = { [] }
 
     package init(directory: String, retention: Duration, bytesPerSecond: Int) {
         self.directory = directory
@@ -118,7 +120,8 @@ final class BackupService: Sendable {
             isExtended: settings.logInterval != nil,
             options: RecordedOptions(
                 arguments: settings.serveArguments,
-                folder: FileManager.default.currentDirectoryPath
+                folder: FileManager.default.currentDirectoryPath,
+                pathOptions: settings.pathOptions()
             )
         )
         do {

@@ -100,6 +100,9 @@ package struct Recovery: Sendable {
             if let node = access.nodes.first(where: { !nodes.contains($0) }) {
                 throw NodeFailure("Expected node \(node) to be lost, but it has just come back; run this again")
             }
+            // Each group may have lost what followed its own last change.
+            let ends = restored.groups.filter { $0.group != .cluster }.map { WallTime(reaching: $0.position.time) }
+            try restored.announce(lostFrom: ends.filter { $0 > 0 }.min() ?? restored.time, knownUntil: nil, in: data)
             try target.finish(restored.groups, as: founder, noting: &report)
             return JSONValue.object(report).serialized()
         }

@@ -35,7 +35,21 @@ package enum Restore {
     ) throws -> [UInt8] {
         let data = "\(scratch)/thalweg-verify-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
         defer { try? FileManager.default.removeItem(atPath: data) }
-        var report = try restore(path, until: nil, for: .verify, into: data, as: nil, installation, progress)
+        let backup = try BackupFolder.choose(at: path, until: nil)
+        let target = try RestoreTarget(path: data, installation)
+        let restored = try RollForward(
+            backup,
+            until: nil,
+            for: .verify,
+            into: data,
+            with: installation,
+            progress: progress
+        )
+        var report = restored.report
+        report.set("backup", .string(backup.path))
+        progress("saving")
+        try target.finish(restored.groups, as: nil, noting: &report)
+        _ = try backup.options()
         for name in ["data", "clusterId", "nodeId"] { _ = report.remove(name) }
         return JSONValue.object(report).serialized()
     }
@@ -46,28 +60,17 @@ package enum Restore {
     ///   - path: one backup, or a folder of backups.
     ///   - until: milliseconds since 1970; nil for everything that was archived.
     ///   - founder: the first node of the new cluster; nil for a single server.
+    ///   - pathOptions: the options of `serve` that name files or folders.
     package static func run(
         from path: String,
         until: Int64?,
         into data: String,
         as founder: ClusterSettings?,
         with installation: Installation,
+        pathOptions: Set<String> = [],
         progress: @escaping Progress
     ) throws -> [UInt8] {
-        let time = until.map { WallTime($0) }
-        let report = try restore(path, until: time, for: .restore, into: data, as: founder, installation, progress)
-        return JSONValue.object(report).serialized()
-    }
-
-    private static func restore(
-        _ path: String,
-        until: WallTime?,
-        for purpose: RollForward.Purpose,
-        into data: String,
-        as founder: ClusterSettings?,
-        _ installation: Installation,
-        _ progress: @escaping Progress
-    ) throws -> JSONObject {
+        let until = until.map { WallTime($0) }
         let backup = try BackupFolder.choose(at: path, until: until)
         try check(founder, replaces: backup.manifest.clusterID)
         let target = try RestoreTarget(path: data, installation)
@@ -75,21 +78,25 @@ package enum Restore {
         let restored = try RollForward(
             backup,
             until: until,
-            for: purpose,
+            for: .restore,
             into: data,
             with: installation,
             progress: progress
         )
         var report = restored.report
         report.set("backup", .string(backup.path))
+        progress("reading the log of the lost period")
+        let lost = LostPeriod(
+            after: restored,
+            backups: (try? BackupFolder.all(at: path).sound) ?? [backup],
+            installation
+        )
         progress("saving")
+        try restored.announce(lostFrom: restored.time, knownUntil: lost.knownUntil, in: data)
         try target.finish(restored.groups, as: founder, noting: &report)
-        if purpose == .verify {
-            _ = try backup.options()
-        } else {
-            configure(data, from: backup, isCluster: founder != nil, noting: &report)
-        }
-        return report
+        report.set("lostPeriod", lost.report(savingIn: data))
+        configure(data, from: backup, isCluster: founder != nil, pathOptions: pathOptions, noting: &report)
+        return JSONValue.object(report).serialized()
     }
 
     /// Writes `thalweg.env` into the restored folder. The data is usable without it, so a failure is only reported.
@@ -97,6 +104,7 @@ package enum Restore {
         _ data: String,
         from backup: BackupFolder,
         isCluster: Bool,
+        pathOptions: Set<String>,
         noting report: inout JSONObject
     ) {
         var toSupply = ["all options of 'thalweg serve': this backup does not record them"]
@@ -104,7 +112,7 @@ package enum Restore {
         do {
             if let options = try backup.options() {
                 let folder = try ClusterSettings.absolute(data)
-                let configuration = options.configuration(data: folder, isCluster: isCluster)
+                let configuration = options.configuration(data: folder, isCluster: isCluster, pathOptions: pathOptions)
                 try DataFolder.writeDurably(configuration.text, to: "thalweg.env", in: folder)
                 report.set("configuration", .string("\(folder)/thalweg.env"))
                 toSupply = configuration.toSupply

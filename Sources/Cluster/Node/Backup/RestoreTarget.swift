@@ -10,7 +10,9 @@ import ReplicaCore
 final class RestoreTarget: Sendable {
     /// Present while a restore is unfinished. Only then may the folder's content be thrown away.
     static let markerName = "restoring"
-    private static let ownNames = ["state", "history", "log", "salvage", "format", "groups", "cluster"]
+    private static let ownNames = [
+        "state", "history", "log", "salvage", "format", "feature-level", "groups", "cluster",
+    ]
 
     let path: String
     private let lock: Int32

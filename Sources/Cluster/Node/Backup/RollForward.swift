@@ -21,7 +21,7 @@ struct RollForward {
         case salvage
     }
 
-    private let backup: BackupFolder
+    let backup: BackupFolder
     private let installation: Installation
     private let progress: Restore.Progress
     /// In ascending order.
@@ -30,7 +30,8 @@ struct RollForward {
     private(set) var gaps: [ConsistentCut.Gap] = []
     /// Objects whose content is missing or damaged. They do not fail the restore.
     private var lostObjects: [String] = []
-    private var time: WallTime
+    /// Everything acknowledged before this time is restored.
+    private(set) var time: WallTime
     private var chunkCount: Int64 = 0
 
     /// - Parameters:
@@ -192,6 +193,25 @@ struct RollForward {
         }
         try installation.coordinator.repairSlots(in: states)
         for group in groups { group.state.keep() }
+    }
+
+    /// Lets the features record the restore in the state of group 0, which no other node has yet.
+    ///
+    /// - Parameter knownUntil: how far the archived log shows that the old cluster ran.
+    func announce(lostFrom: WallTime, knownUntil: WallTime?, in data: String) throws {
+        guard let state = groups.first?.state else { return }
+        let point = RestorePoint(
+            previousClusterID: backup.manifest.clusterID,
+            lostFrom: lostFrom,
+            lostUntil: max(NodeClock.wall, lostFrom, knownUntil ?? 0),
+            ends: Dictionary(groups.map { ($0.group, $0.position) }) { first, _ in first }
+        )
+        let digest = state.digest
+        try state.begin()
+        for feature in installation.features { try feature.note(point, in: state) }
+        state.keep()
+        // Earlier releases would take the new rows for damage.
+        if state.digest != digest { try FolderLevel(installation.catalogue.featureLevel, version: nil).note(in: data) }
     }
 
     /// What was restored.

@@ -18,6 +18,11 @@ package protocol NodeFeature: Sendable {
     ///
     /// - Throws: a message for the operator if the node cannot start.
     func nodeService(on node: NodeContext) throws -> (any NodeService)?
+
+    /// Called by a restore or a recovery, before the new cluster starts. It may add rows to the state of group 0.
+    func note(_ restore: RestorePoint, in clusterState: any GroupState) throws
+    /// What stays done outside the cluster if a restore drops the log entry with these events. Equal texts are counted.
+    func outsideEffects(of events: [Event]) -> [String]
 }
 
 extension NodeFeature {
@@ -27,4 +32,6 @@ extension NodeFeature {
 
     package func prepare(_ environment: inout ModuleEnvironment, for configuration: NodeConfiguration?) {}
     package func nodeService(on node: NodeContext) throws -> (any NodeService)? { nil }
+    package func note(_ restore: RestorePoint, in clusterState: any GroupState) throws {}
+    package func outsideEffects(of events: [Event]) -> [String] { [] }
 }

@@ -12,6 +12,8 @@ package protocol NodeService: Sendable {
     func start()
     /// Background work of a node that serves clients. The task is cancelled when the node stops.
     func run() async
+    /// Called before this node deletes expired history, to read what is still needed. Must end when it is cancelled.
+    func prepareForExpiry() async
     /// Called on SIGHUP.
     func reload()
     /// Called before the groups stop. Must not block.
@@ -33,6 +35,7 @@ extension NodeService {
     package func register(in services: inout Services) {}
     package func start() {}
     package func run() async {}
+    package func prepareForExpiry() async {}
     package func reload() {}
     package func stop() {}
     package var peerHandlers: [PeerHandler] { [] }

@@ -184,9 +184,20 @@ package final class HistoryArchiver {
     /// - Returns: the partitions that were deleted.
     @discardableResult
     package func dropExpired(now: GroupTime, readers: ReaderPool?) throws -> [HistoryFolder.Partition] {
+        let expired = try self.expired(now: now)
+        try self.drop(expired, now: now, readers: readers)
+        return expired
+    }
+
+    /// The partitions that ended longer ago than the retention, or that exceed `byteLimit`; oldest first.
+    package func expired(now: GroupTime) throws -> [HistoryFolder.Partition] {
         let excess = try self.excess(now: now)
-        let expired = self.folder.partitions.filter { $0.end <= now + -self.retention || excess.contains($0) }
-        guard let last = expired.last else { return [] }
+        return self.folder.partitions.filter { $0.end <= now + -self.retention || excess.contains($0) }
+    }
+
+    /// Deletes the first of the partitions that `expired` has returned.
+    package func drop(_ expired: [HistoryFolder.Partition], now: GroupTime, readers: ReaderPool?) throws {
+        guard let last = expired.last else { return }
         // The newest partition holds the history's position, so roll over before deleting it.
         let current = try self.partition(at: last == self.folder.partitions.last ? now : .min)
         // Unlist them first, then delete them: a crash in between leaves only unreferenced files.
@@ -197,7 +208,6 @@ package final class HistoryArchiver {
             readers?.releaseDroppedPartitions()
             try self.folder.removeFiles(of: partition.start)
         }
-        return expired
     }
 
     /// The oldest partitions that make the history exceed its limit. Only closed ones can be deleted, so the newest is

@@ -58,14 +58,18 @@ final class RecoveryOutput: Sendable {
     func restored(_ report: [UInt8]) throws {
         try show(report) { report in
             let head = ["Restored \(report.text("backup")).", Self.reach(report), ""]
-            return head + groupLines(report) + Self.next(report) + Self.optionLines(report)
+            return head + groupLines(report) + Self.lostLines(report["lostPeriod"]) + Self.next(report)
+                + Self.optionLines(report)
         }
     }
 
     /// Prints the result of a recovery, and what to do next.
     func recovered(_ report: [UInt8]) throws {
         try show(report) {
-            ["Recovered. Stop the other survivors now; they belong to the old cluster."] + Self.next($0)
+            [
+                "Recovered. Stop the other survivors now; they belong to the old cluster.",
+                "What the lost entries did outside the cluster is unknown.",
+            ] + Self.next($0)
         }
     }
 
@@ -119,6 +123,26 @@ final class RecoveryOutput: Sendable {
 
     private static func reach(_ report: JSONValue) -> String {
         "It has everything acknowledged before \(report.text("until"))."
+    }
+
+    private static func lostLines(_ lost: JSONValue) -> [String] {
+        let (effects, known, limit) = (lost["effects"].arrayValue ?? [], lost["knownUntil"].stringValue, 50)
+        var lines = [""]
+        if !effects.isEmpty {
+            lines.append("These effects outside the cluster happened in the lost period, and are not undone:")
+            for effect in effects.prefix(limit) {
+                let count = effect.digits("count")
+                lines.append("  " + effect.text("effect") + (count == "1" ? "" : " (\(count) times)"))
+            }
+            if effects.count > limit { lines.append("  and \(effects.count - limit) more") }
+            if let file = lost["file"].stringValue { lines.append("The whole list is in \(file).") }
+        } else if let known {
+            lines.append("The archived log shows no effects outside the cluster up to \(known).")
+        }
+        return lines + [
+            "Effects outside the cluster after \(known ?? lost.text("from")) are unknown: the archived log ends there.",
+            "Check the .done and .failed folders of drop folders, mailboxes, and the systems that jobs call.",
+        ]
     }
 
     private static func optionLines(_ report: JSONValue) -> [String] {

@@ -115,6 +115,7 @@ struct RestoreCommand: AsyncParsableCommand {
                     into: founder.data,
                     as: settings,
                     with: ServerProduct.current.installation(),
+                    pathOptions: ServerProduct.current.pathOptions(),
                     progress: output.progress
                 )
             )

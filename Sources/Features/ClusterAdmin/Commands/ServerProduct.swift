@@ -10,6 +10,8 @@ package struct ServerProduct: Sendable {
     package let version: String
     package let logger: Logger
     package let installation: @Sendable () -> Installation
+    /// The options of `serve` that name files or folders.
+    package let pathOptions: @Sendable () -> Set<String>
     /// For drills: what `--act-as-next-release` runs.
     let nextRelease: @Sendable () -> Installation
     /// What `upgrade check` says of a folder of format 1, which is imported; nil for any other folder.
@@ -24,6 +26,7 @@ package struct ServerProduct: Sendable {
         version: String,
         logger: Logger,
         installation: @escaping @Sendable () -> Installation,
+        pathOptions: @escaping @Sendable () -> Set<String>,
         nextRelease: @escaping @Sendable () -> Installation,
         importReport: @escaping @Sendable (String) throws -> UpgradeReport?
     ) {
@@ -31,6 +34,7 @@ package struct ServerProduct: Sendable {
             version: version,
             logger: logger,
             installation: installation,
+            pathOptions: pathOptions,
             nextRelease: nextRelease,
             importReport: importReport
         )

@@ -1,0 +1,53 @@
+import Synchronization
+
+/// Gives the node's services a short time to catch up before history is deleted. Groups that ask together share a round.
+///
+/// Otherwise a server that was switched off, or whose clock has jumped, would delete events before anything reads them.
+final class ExpiryGate: Sendable {
+    /// A reader that is stuck must not fill the disk.
+    private static let patience = Duration.seconds(30)
+
+    private struct State {
+        var started = 0
+        var finished = 0
+        var task: Task<Void, Never>?
+    }
+
+    private let state = Mutex(State())
+    private let requests = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+
+    func start(_ services: [any NodeService]) {
+        let task = Task {
+            for await _ in requests.stream {
+                state.withLock { $0.started += 1 }
+                await Self.prepare(services)
+                if !Task.isCancelled { state.withLock { $0.finished = $0.started } }
+            }
+        }
+        state.withLock { $0.task = task }
+    }
+
+    func stop() { state.withLock { $0.task.take() }?.cancel() }
+
+    /// - Returns: the number of a round that begins after this call.
+    func request() -> Int {
+        let round = state.withLock { $0.started + 1 }
+        requests.continuation.yield()
+        return round
+    }
+
+    func hasFinished(_ round: Int) -> Bool { state.withLock { $0.finished >= round } }
+
+    private static func prepare(_ services: [any NodeService]) async {
+        await withTaskGroup(of: Void.self) { race in
+            race.addTask { try? await Task.sleep(for: patience) }
+            race.addTask {
+                await withDiscardingTaskGroup { tasks in
+                    for service in services { tasks.addTask { await service.prepareForExpiry() } }
+                }
+            }
+            await race.next()
+            race.cancelAll()
+        }
+    }
+}
