@@ -573,10 +573,7 @@ let targets: [Target] = [
     .library(
         "Features/Events",
         named: "EventsFeature",
-        uses: [
-            "EventCatalogue", "EventReading", "EventStream", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON",
-            "Node", "StateMachine", argumentParser, nioHTTP1,
-        ]
+        uses: ["EventCatalogue", "EventReading", "EventStream", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON", "Node", "Records", "StateMachine", argumentParser, nioHTTP1]
     ),
     .library(
         "Features/Events/Catalogue",

@@ -1,6 +1,6 @@
 import Synchronization
 
-/// Gives the node's services a short time to catch up before history is deleted. Groups that ask together share a round.
+/// Gives the node's services a short time to catch up before history is deleted. Concurrent requests share a round.
 ///
 /// Otherwise a server that was switched off, or whose clock has jumped, would delete events before anything reads them.
 final class ExpiryGate: Sendable {

@@ -23,6 +23,8 @@ package struct SchedulesFeature: Feature {
         ]
     }
 
+    package func outsideEffects(of events: [Event]) -> [String] { RunRecord.outsideEffects(of: events) }
+
     package var commands: Subcommands { scheduleCommands }
 
     package var console: ConsoleFiles? { ConsoleFiles(schedulesConsoleFiles) }

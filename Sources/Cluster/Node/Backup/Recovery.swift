@@ -5,6 +5,7 @@ import JSON
 package import Logging
 import RaftCore
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// Makes a new cluster from the survivors of a lost majority (`docs/internals/backups.md`).

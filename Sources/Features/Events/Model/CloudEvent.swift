@@ -4,6 +4,9 @@ package import StateMachine
 
 /// One event of the stream, as CloudEvents 1.0 describes it.
 package struct CloudEvent: Hashable, Sendable {
+    /// Concerns every tenant, and every reader may get it.
+    package static let restoredType = "thalweg.stream.restored"
+
     package var id = ""
     package var type = ""
     package var source = ""
@@ -12,6 +15,8 @@ package struct CloudEvent: Hashable, Sendable {
     package var dataSchema: String?
     /// JSON; empty for an event without data.
     package var data: [UInt8] = []
+    /// Extension attributes, as a JSON object; empty for none. Not part of the binary form.
+    package var extensions: [UInt8] = []
     /// Nil where it is not known, so that only administrators may read the event.
     package var tenantID: String?
     /// The process instance that it is about.
@@ -23,18 +28,23 @@ package struct CloudEvent: Hashable, Sendable {
     package var group = GroupID.cluster
     /// The position right after it in its group.
     package var position = EventPosition()
+    /// That of the cluster in which it was read.
+    package var lineage: [StreamFork] = []
 
     package init() {}
 
     /// - Parameter access: nil on a server without login.
     package func isReadable(by access: Access?) -> Bool {
-        guard let access, !access.isAdministrator else { return true }
+        guard let access, !access.isAdministrator, type != Self.restoredType else { return true }
         guard let tenantID else { return false }
         return access.belongs(to: tenantID) && access.allows(permission, on: resourceID)
     }
 
+    /// Whether a client or a bundle has published it. Those cannot use Thalweg's own types.
+    package var isPublished: Bool { !type.utf8.starts(with: "thalweg.".utf8) }
+
     /// About how long its JSON is.
-    package var byteCount: Int { 400 + data.count + type.utf8.count + source.utf8.count + (subject?.utf8.count ?? 0) }
+    package var byteCount: Int { 400 + data.count + extensions.count + type.utf8.count + source.utf8.count + (subject?.utf8.count ?? 0) }
 }
 
 extension CloudEvent: BinaryCodable {

@@ -7,7 +7,7 @@ extension Module {
     package static let eventStream = Module(
         "event-stream",
         eventNumbers: 2_100...2_199,
-        records: [ClusterEventRecord.self],
+        records: [ClusterEventRecord.self, RestoreRecord.self],
         events: [EventsNoted.self, ClusterEventKept.self],
         runtime: { _, environment in environment[WithoutEvents.self] == nil ? EventRecorder() : nil }
     )

@@ -25,6 +25,11 @@ extension CloudEvent {
         writer.member("authtype", actor.type)
         if let name = actor.name { writer.member("authid", name) }
         if let dataSchema { writer.member("dataschema", dataSchema) }
+        if !extensions.isEmpty {
+            for member in (try? JSONParser.parse(extensions))?.objectValue?.members ?? [] {
+                writer.member(member.key, member.value)
+            }
+        }
         if !data.isEmpty {
             writer.member("datacontenttype", "application/json")
             writer.key("data")

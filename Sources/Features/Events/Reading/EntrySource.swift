@@ -105,12 +105,19 @@ final class LoggedEntries: EntrySource {
 final class ClusterEntries: EntrySource {
     private let rows = Mutex<[ClusterEventRecord]>([])
 
+    /// It changes only with the whole state.
+    let ancestry = Mutex(Ancestry([]))
+
     var origin: LogIndex { .zero }
 
     /// Catches up with a state that has no uncommitted rows.
     ///
     /// - Returns: the index of the last entry.
     func update(from state: any GroupState, isReplaced: Bool) throws -> LogIndex {
+        if isReplaced {
+            let found = try state.rows(RestoreRecord.self).scan(limit: .max)
+            ancestry.withLock { $0 = Ancestry(found) }
+        }
         let last = isReplaced ? nil : rows.withLock { $0.last?.id }
         let added = try state.rows(ClusterEventRecord.self).scan(after: last, limit: ClusterEventRecord.limit)
         return rows.withLock { rows in

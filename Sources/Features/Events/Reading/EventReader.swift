@@ -36,7 +36,26 @@ package final class EventReader: NodeService {
 
     private var visibleStreams: ArraySlice<PlacedStream> { streams[...groups.instances.count] }
 
+    package var groupIDs: [GroupID] { visibleStreams.map(\.runner.group) }
+
     // MARK: Cursors
+
+    /// Waits a moment for the state of group 0.
+    package func ancestry() async throws -> Ancestry {
+        let deadline = ContinuousClock.now + Self.patience
+        while true {
+            if let ancestry = streams[0].ancestry { return ancestry }
+            guard .now < deadline, (try? await Task.sleep(for: Self.pace)) != nil else {
+                throw EventStreamError.unavailable("group 0 has not reached feature level 2 on this node")
+            }
+        }
+    }
+
+    /// The same cursor in this cluster's history, which a restore may have changed.
+    package func current(_ cursor: EventCursor) async throws -> EventCursor {
+        guard let current = cursor.continued(in: try await ancestry().forks) else { throw EventStreamError.abandoned }
+        return current
+    }
 
     /// Before the oldest event that is kept.
     package func earliest() async throws -> EventCursor { try await cursor(.earliest, isLinearizable: false) }
@@ -46,7 +65,7 @@ package final class EventReader: NodeService {
 
     private func cursor(_ question: GroupQuestion, isLinearizable: Bool) async throws -> EventCursor {
         let deadline = ContinuousClock.now + Self.patience
-        var (cursor, open) = (EventCursor(), Array(visibleStreams))
+        var (cursor, open) = (EventCursor(lineage: try await ancestry().forks), Array(visibleStreams))
         while true {
             var failure: EventStreamError?
             for (group, outcome) in await Self.ask(open.map { ($0, question) }, isLinearizable: isLinearizable) {
@@ -80,7 +99,7 @@ package final class EventReader: NodeService {
         let (deadline, limit) = (ContinuousClock.now + wait, min(max(limit, 1), Self.eventLimit))
         var cursor = cursor
         while true {
-            let batch = try await readOnce(after: cursor, selection, limit: limit, isLinearizable: wait == .zero)
+            let batch = try await readOnce(visibleStreams, after: cursor, selection, limit: limit, isLinearizable: wait == .zero)
             let left = deadline - ContinuousClock.now
             guard batch.events.isEmpty, left > .zero, !Task.isCancelled else { return batch }
             if batch.isAtEnd || batch.cursor == cursor {
@@ -92,14 +111,25 @@ package final class EventReader: NodeService {
         }
     }
 
+    /// Reads one group alone, as far as the node that has it has applied it.
+    package func read(_ group: GroupID, after cursor: EventCursor, limit: Int) async throws -> EventBatch {
+        let stream = visibleStreams.filter { $0.runner.group == group }
+        return try await readOnce(stream[...], after: cursor, EventSelection(), limit: limit, isLinearizable: false)
+    }
+
     private func readOnce(
+        _ wanted: ArraySlice<PlacedStream>,
         after cursor: EventCursor,
         _ selection: EventSelection,
         limit: Int,
         isLinearizable: Bool
     ) async throws -> EventBatch {
+        guard let ancestry = streams[0].ancestry else {
+            return EventBatch(cursor: cursor, isAtEnd: false, unavailableGroups: wanted.map(\.runner.group))
+        }
+        guard let cursor = cursor.continued(in: ancestry.forks) else { throw EventStreamError.abandoned }
         var batch = EventBatch(cursor: cursor)
-        let open = visibleStreams.filter { isLinearizable || !$0.isKnownToEnd(at: cursor[$0.runner.group]) }
+        let open = wanted.filter { isLinearizable || !$0.isKnownToEnd(at: cursor[$0.runner.group]) }
         guard !open.isEmpty else { return batch }
         // Group 0 rarely has anything, so it takes no share from the others.
         let sharers = max(1, open.count { $0.runner.group != .cluster })
@@ -122,18 +152,23 @@ package final class EventReader: NodeService {
             case .failure(let error): throw error
             }
         }
-        Self.merge(pages, into: &batch, limit: limit)
+        let reached = pages.first { $0.group == .cluster }?.page.position ?? cursor[.cluster]
+        if wanted.count > 1, !ancestry.isAnnounced(at: reached) {
+            pages.removeAll { $0.group != .cluster }
+            batch.isAtEnd = false
+        }
+        Self.merge(pages, into: &batch, limit: limit, ancestry)
+        if !ancestry.forks.isEmpty { for place in batch.events.indices { ancestry.adopt(&batch.events[place]) } }
         return batch
     }
 
     /// Takes the oldest events first, so that no group can keep another from being read.
-    private static func merge(_ pages: [(group: GroupID, page: GroupPage)], into batch: inout EventBatch, limit: Int) {
+    private static func merge(_ pages: [(group: GroupID, page: GroupPage)], into batch: inout EventBatch, limit: Int, _ ancestry: Ancestry) {
         var taken = pages.map { _ in 0 }
         var open = pages.indices.filter { !pages[$0].page.events.isEmpty }
         var bytes = 0
-        while batch.events.count < limit, bytes < byteLimit,
-            let next = open.min(by: { pages[$0].page.events[taken[$0]].time < pages[$1].page.events[taken[$1]].time })
-        {
+        func rank(_ place: Int) -> (Int, GroupTime) { ancestry.rank(of: pages[place].page.events[taken[place]]) }
+        while batch.events.count < limit, bytes < byteLimit, let next = open.min(by: { rank($0) < rank($1) }) {
             let event = pages[next].page.events[taken[next]]
             batch.events.append(event)
             bytes += event.byteCount
@@ -144,7 +179,7 @@ package final class EventReader: NodeService {
             if count == page.events.count {
                 batch.cursor[group] = page.position
             } else if count > 0 {
-                batch.cursor.advance(past: page.events[count - 1])
+                batch.cursor[group] = page.events[count - 1].position
             }
             if count < page.events.count || !page.isAtEnd { batch.isAtEnd = false }
         }

@@ -59,7 +59,9 @@ struct EventsRequest: PeerRequest {
             page.position.write(to: &writer)
             writer.write(list: page.events)
             writer.write(page.isAtEnd)
-        case .failure(.expired): writer.write(UInt8(1))
+            // Last, where release 0.2.0 does not look.
+            for event in page.events { writer.write(event.extensions) }
+        case .failure(.expired), .failure(.abandoned): writer.write(UInt8(1))
         case .failure(.unavailable(let reason)), .failure(.failed(let reason)):
             writer.write(UInt8(2))
             writer.write(reason)
@@ -72,11 +74,13 @@ struct EventsRequest: PeerRequest {
         var reader = ByteReader(answer)
         switch try reader.byte() {
         case 0:
-            return GroupPage(
+            var page = GroupPage(
                 position: try EventPosition(from: &reader),
                 events: try reader.list { try CloudEvent(from: &$0) },
                 isAtEnd: try reader.bool()
             )
+            for place in page.events.indices where !reader.isAtEnd { page.events[place].extensions = try reader.byteArray() }
+            return page
         case 1: throw EventStreamError.expired(group)
         default: throw EventStreamError.unavailable(try reader.string())
         }

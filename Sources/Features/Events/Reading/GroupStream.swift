@@ -55,7 +55,8 @@ final class GroupStream: Sendable {
                 let isWhole = try source.visit(entry, request.selection, skipping: skipped) { found, number in
                     var event = found
                     if event.id.isEmpty { event.id = prefix + String(number) }
-                    (event.time, event.group) = (entry.time, group)
+                    if event.time == 0 { event.time = entry.time }
+                    event.group = group
                     event.position = EventPosition(index: entry.index.previous, skipped: number, time: entry.time)
                     page.position = event.position
                     bytes += event.byteCount
@@ -75,8 +76,8 @@ final class GroupStream: Sendable {
 
     /// Where a reader at `position` continues.
     ///
-    /// After a restore, other entries have the indexes of those that were lost. They are newer than all that the reader
-    /// has seen, so it goes back to the first batch that is newer than its position.
+    /// It goes back to the first batch that is newer than its position. That finds a position given by its time,
+    /// and one that a restore by release 0.2.0 has lost, which recorded no `StreamFork`.
     private func checked(_ position: EventPosition, end: LogIndex, floor: LogIndex) throws -> EventPosition {
         var position = position
         position.index = max(position.index, source.origin)

@@ -31,6 +31,9 @@ final class PlacedStream: Sendable {
 
     var isElsewhere: Bool { cluster == nil && runner.isElsewhere }
 
+    /// Only of group 0, and nil until that writes events.
+    var ancestry: Ancestry? { end.withLock { $0 } == nil ? nil : cluster?.ancestry.withLock { $0 } }
+
     /// Very cheap, so that readers can poll it.
     func isKnownToEnd(at position: EventPosition) -> Bool {
         lastPosition.withLock { $0 } == position && !isElsewhere && end.withLock { $0 } == position.index

@@ -45,7 +45,7 @@ struct SubscriptionFeed: Sendable {
             )
             page.unavailableGroups = Array(batch.unavailableGroups).sorted()
             page.events = batch.events.filter { event in
-                (event.tenantID ?? defaultTenantID) == tenantID && filter.matches(event) { event.json }
+                event.concerns(tenantID) && filter.matches(event) { event.json }
             }
             if page.events.count > limit {
                 page.events.removeLast(page.events.count - limit)
@@ -87,7 +87,7 @@ extension EventSubscriptionRecord {
 }
 
 extension CloudEvent {
-    var isPublished: Bool { !type.utf8.starts(with: PublishEvent.reservedPrefix.utf8) }
+    func concerns(_ tenant: String) -> Bool { (tenantID ?? defaultTenantID) == tenant || type == Self.restoredType }
 
     /// Unique by itself, and safe in a header. A publisher's id is unique only within its source.
     var deliveryID: String {

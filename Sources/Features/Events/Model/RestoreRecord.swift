@@ -1,0 +1,48 @@
+package import Identifiers
+package import Records
+package import StateMachine
+
+/// One restore in the cluster's ancestry. The restore itself writes the row, before the cluster starts.
+package struct RestoreRecord: Record {
+    package static let table = Table(number: 211, name: "cluster_restore", key: ["generation"], since: 3)
+    package static let blank = Self()
+
+    package var id = Key(0)
+    package var forkID: Int64 = 0
+    package var previousClusterID = ""
+    /// The text of `StreamFork.end`.
+    package var end = ""
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("generation", &id)
+        try visitor.field("forkId", &forkID)
+        try visitor.field("previousClusterId", &previousClusterID)
+        try visitor.field("streamEnd", &end)
+    }
+
+    package var fork: StreamFork {
+        StreamFork(generation: Int(id.rawValue), id: forkID, end: EventCursor(end) ?? EventCursor())
+    }
+
+    /// Adds a restore to the state of group 0, and makes `event` the first of that group's new events.
+    package static func add(
+        _ event: CloudEvent,
+        forkID: Int64,
+        previousClusterID: String,
+        ends: [GroupID: StatePosition],
+        to state: any GroupState
+    ) throws {
+        var end = EventCursor()
+        for (group, last) in ends { end[group] = EventPosition(index: last.appliedIndex, time: last.time) }
+        let last = try state.rows(ClusterEventRecord.self).scan(isReversed: true, limit: 1).first ?? .blank
+        // By the group's time, which no later row can precede. The clock of this machine may be wrong.
+        let time = max(end[.cluster].time, 1)
+        end[.cluster] = EventPosition(index: LogIndex(UInt64(clamping: last.id.rawValue)), time: last.time)
+        var writer = ByteWriter()
+        event.write(to: &writer)
+        try ClusterEventKept(ClusterEventRecord(id: Key(last.id.rawValue + 1), time: time, content: writer.bytes))
+            .apply(to: state)
+        let generation = try state.rows(Self.self).scan(isReversed: true, limit: 1).first?.id.rawValue ?? 0
+        try state.insert(Self(id: Key(generation + 1), forkID: forkID, previousClusterID: previousClusterID, end: end.text))
+    }
+}
