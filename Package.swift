@@ -881,13 +881,7 @@ let targets: [Target] = [
     .library(
         "Features/Subscriptions",
         named: "SubscriptionsFeature",
-        uses: [
-            "Alarms", "AlarmsFeature", "Authentication", "BPMNModel", "CommandLineClient", "Console",
-            "CSubscriptionsConsole", "Encodings", "EventReading", "EventStream", "FeatureKit", "Gateway", "Hashing",
-            "Health", "HTTPAPI", "Identifiers", "Identity", "IdentityFeature", "JSON", "Node", "OutboundHTTP",
-            "Outcomes", "Records", "StateMachine", "Subscriptions", "SubscriptionsCommands", argumentParser, nioHTTP1,
-            nioSSL,
-        ]
+        uses: ["Alarms", "AlarmsFeature", "Authentication", "BPMNModel", "ClusterTransport", "CommandLineClient", "ConnectorKit", "Connectors", "ConnectorsFeature", "Console", "CSubscriptionsConsole", "Encodings", "EventReading", "EventStream", "FeatureKit", "Gateway", "Hashing", "Health", "HTTPAPI", "Identifiers", "Identity", "IdentityFeature", "JobKit", "JSON", "Node", "OutboundHTTP", "Outcomes", "Records", "StateMachine", "Subscriptions", "SubscriptionsCommands", argumentParser, nioHTTP1, nioSSL]
     ),
     .library(
         "Features/Subscriptions/Commands",
@@ -899,7 +893,7 @@ let targets: [Target] = [
     .library(
         "Features/Subscriptions/Model",
         named: "Subscriptions",
-        uses: ["EventStream", "FEEL", "Identifiers", "Identity", "JSON", "ProcessEngine", "Records", "StateMachine"]
+        uses: ["EventStream", "FEEL", "Hashing", "Identifiers", "Identity", "JSON", "ProcessEngine", "Records", "StateMachine"]
     ),
     .library(
         "Features/Shares",

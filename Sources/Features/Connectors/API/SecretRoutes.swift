@@ -1,5 +1,5 @@
-import Authentication
-import Connectors
+package import Authentication
+package import Connectors
 import HTTPAPI
 import JSON
 import NIOHTTP1
@@ -7,6 +7,7 @@ import ProcessEngine
 import ProcessesFeature
 import Runners
 import RunnersFeature
+package import StateMachine
 
 /// Secrets. No route here returns a value.
 enum SecretRoutes {
@@ -84,15 +85,27 @@ extension Call {
     /// A secret that a deployed model names. Nil if it does not exist, or is not for this process.
     func secret(_ name: String, tenantID: String, processID: String) async throws -> (value: String, hosts: [String])? {
         guard let found = try await rows(of: .secret, named: name, tenantID: tenantID).first else { return nil }
+        let row = try SecretRecord(found)
+        guard row.processes.isEmpty || row.processes.contains(processID) else { return nil }
+        guard let value = row.value(in: try secretBox()) else {
+            throw Problem.secretsKey("The secret '\(name)' was saved with a different secrets key")
+        }
+        return (value, row.hosts)
+    }
+}
+
+extension SecretRecord {
+    package init(_ found: ViewRow) throws {
         func list(_ field: String) throws -> [String] {
             try JSONParser.parse(found.text(field, of: .secret)).arrayValue?.compactMap(\.stringValue) ?? []
         }
-        var row = SecretRecord.blank
-        (row.name, row.tenantID, row.hosts, row.processes) = (name, tenantID, try list("hosts"), try list("processes"))
-        guard row.processes.isEmpty || row.processes.contains(processID) else { return nil }
-        guard let value = try secretBox().open(found.text("sealed", of: .secret), context: row.context) else {
-            throw Problem.secretsKey("The secret '\(name)' was saved with a different secrets key")
-        }
-        return (String(decoding: value, as: UTF8.self), row.hosts)
+        self = .blank
+        (name, tenantID) = (found.text("name", of: .secret), found.text("tenantId", of: .secret))
+        (sealed, hosts, processes) = (found.text("sealed", of: .secret), try list("hosts"), try list("processes"))
+    }
+
+    /// Nil if it was saved with another key.
+    package func value(in box: SecretBox) -> String? {
+        box.open(sealed, context: context).map { String(decoding: $0, as: UTF8.self) }
     }
 }

@@ -225,35 +225,51 @@ extension ElementMigrated: StreamedEvent {
 
 // MARK: Variables
 
+extension EventNotes {
+    /// Variant 1 is a variable that a mapping has made. Its detail has the names of the origins, one on each line.
+    fileprivate mutating func add(variable row: VariableRecord, isNamed: Bool, _ transaction: Transaction) throws {
+        let origins = try transaction.origins(ofVariable: row.name, scope: row.scopeKey, instance: row.processInstanceKey)
+        try add(
+            instance: row.processInstanceKey,
+            in: transaction.state,
+            variant: origins == nil ? 0 : 1,
+            name: isNamed ? row.name : "",
+            detail: origins?.joined(separator: "\n") ?? "",
+            key: isNamed ? row.scopeKey : nil
+        )
+    }
+}
+
 extension EventSink {
-    fileprivate mutating func add(_ type: String, variable key: Key, name: String, scope: Key?, value: [UInt8]) {
+    fileprivate mutating func add(_ type: String, variable key: Key, name: String, scope: Key?, value: [UInt8], _ note: EventNote) {
         add(type, subject: key.description) { data in
             data.member("variableKey", key: key)
             data.member("scopeKey", key: scope)
             data.member("name", name)
             data.member("value", json: value)
+            if note.variant == 1 { data.member("mappedFrom", texts: note.detail.split(separator: "\n").map(String.init)) }
         }
     }
 }
 
 extension VariableCreated: StreamedEvent {
     package func note(in notes: inout EventNotes, _ transaction: Transaction) throws {
-        try notes.add(instance: row.processInstanceKey, in: transaction.state)
+        try notes.add(variable: row, isNamed: false, transaction)
     }
 
     package func publish(_ note: EventNote, to sink: inout EventSink) {
-        sink.add("thalweg.variable.created", variable: row.key, name: row.name, scope: row.scopeKey, value: row.value)
+        sink.add("thalweg.variable.created", variable: row.key, name: row.name, scope: row.scopeKey, value: row.value, note)
     }
 }
 
 extension VariableUpdated: StreamedEvent {
     package func note(in notes: inout EventNotes, _ transaction: Transaction) throws {
         guard let row = try transaction.state.rows(VariableRecord.self).get(key) else { return }
-        try notes.add(instance: row.processInstanceKey, in: transaction.state, name: row.name, key: row.scopeKey)
+        try notes.add(variable: row, isNamed: true, transaction)
     }
 
     package func publish(_ note: EventNote, to sink: inout EventSink) {
-        sink.add("thalweg.variable.updated", variable: key, name: note.name, scope: note.key, value: value)
+        sink.add("thalweg.variable.updated", variable: key, name: note.name, scope: note.key, value: value, note)
     }
 }
 

@@ -50,11 +50,31 @@ extension Call {
         return reader
     }
 
+    /// False for a cursor from a restored cluster that was given up for another restore.
+    func isOfThisHistory(_ cursor: EventCursor) async throws -> Bool {
+        do {
+            return cursor.belongs(to: try await eventReader().ancestry().forks)
+        } catch let error as EventStreamError {
+            throw error.problem
+        }
+    }
+
+    /// A subscription's position without the events that have expired; nil if none has.
+    func retainedPosition(of address: SubscriptionAddress) async throws -> EventCursor? {
+        guard let position = try await subscription(ReadSubscription(address, .deadLetters)).position else { return nil }
+        do {
+            let (cursor, gaps) = try await eventReader().skippingExpired(position)
+            return gaps.isEmpty ? nil : cursor
+        } catch let error as EventStreamError {
+            throw error.problem
+        }
+    }
+
     /// Reads `earliest`, `latest`, a time or a cursor.
     func position(_ text: String, field: String) async throws -> EventCursor {
-        if let cursor = SubscriptionCursor(text)?.position ?? EventCursor(text) { return cursor }
         let reader = try eventReader()
         do {
+            if let cursor = SubscriptionCursor(text)?.position ?? EventCursor(text) { return try await reader.current(cursor) }
             if text == "earliest" { return try await reader.earliest() }
             if text == "latest" { return try await reader.latest() }
             if let time = DateTime.milliseconds(text) { return try await reader.cursor(at: GroupTime(time)) }

@@ -68,6 +68,10 @@ enum ConsumerRoutes {
     {
         let address = try call.subscriptionAddress()
         guard let cursor else { return try await call.subscription(ReadSubscription(address, .events)) }
+        guard try await call.isOfThisHistory(cursor.position) else {
+            let detail = "The cursor is from a history that a restore has given up. Continue without it"
+            throw Problem(status: 409, title: "INVALID_STATE", detail: detail)
+        }
         return try await call.subscription(
             AcknowledgeEvents(address, epoch: cursor.epoch, cursor: cursor.position.text)
         )
@@ -84,11 +88,7 @@ enum ConsumerRoutes {
     private static func problem(_ error: any Error) -> any Error {
         guard let error = error as? EventStreamError else { return error }
         var problem = error.problem
-        if case .expired = error {
-            problem.detail =
-                "Events have expired before this subscription acknowledged them. To continue without them, run "
-                + "'thalweg subscriptions seek NAME --to earliest'"
-        }
+        if case .expired = error { problem.detail = EventSubscriptionRecord.expiryAdvice }
         return problem
     }
 
@@ -130,7 +130,7 @@ enum ConsumerRoutes {
     private static func stream(_ call: Call) async throws -> Response {
         var row = try await subscription(call, acknowledging: nil)
         // A browser cannot drop its last id, so one from before a seek is ignored.
-        if let last = try call.request.header("Last-Event-ID").map(cursor), last.epoch == row.epoch {
+        if let last = try call.request.header("Last-Event-ID").map(cursor), last.epoch == row.epoch, try await call.isOfThisHistory(last.position) {
             row = try await subscription(call, acknowledging: last)
         }
         let (feed, start) = (try feed(of: row, call), row.position ?? EventCursor())

@@ -7,6 +7,7 @@ import HTTPAPI
 import Identity
 import IdentityFeature
 import JSON
+import Node
 import OutboundHTTP
 import StateMachine
 import Subscriptions
@@ -17,11 +18,13 @@ enum SubscriptionRequest {
     private static let concurrency: ClosedRange<Int64> = 1...64
     private static let attempts: ClosedRange<Int64> = 1...10_000
 
+    static let clientErrorActions = ["RETRY", "DEAD_LETTER"]
+
     static let shape: Shape = [
         "types?": [.name], "source? subject? filter? from? lagAlarm? owner?": .name,
         "webhook?": [
             "url": .name, "secret? retryDelay? timeout?": .name, "concurrency?": .integer(in: concurrency),
-            "maxAttempts?": .integer(in: attempts),
+            "maxAttempts?": .integer(in: attempts), "headers?": .variables, "onClientError?": .words(clientErrorActions),
         ],
     ]
 
@@ -36,7 +39,7 @@ enum SubscriptionRequest {
         if let owner, !(1...256).contains(owner.utf8.count) {
             throw Problem.invalid("'owner' must have 1 to 256 bytes")
         }
-        if let url = settings.webhookURL { try await check(url, address, call) }
+        if let url = settings.webhookURL { try await check(url, settings, address, call) }
 
         var command = SaveSubscription(address, settings, cursor: try await call.position(from, field: "from").text)
         if let owner { (command.owner, command.ownerAccountKey) = (owner, try await accountKey(of: owner, call)) }
@@ -80,7 +83,25 @@ enum SubscriptionRequest {
         settings.maxAttempts = try webhook.integer("maxAttempts", in: attempts) ?? settings.maxAttempts
         settings.retryDelay = try duration("retryDelay", in: webhook, from: "10ms", to: "1h") ?? settings.retryDelay
         settings.timeout = try duration("timeout", in: webhook, from: "100ms", to: "5m") ?? settings.timeout
+        if try webhook.word("onClientError", of: clientErrorActions) == "DEAD_LETTER" { settings.givesUpOnClientErrors = true }
+        settings.headers = try headers(of: webhook)
         return settings
+    }
+
+    private static func headers(of webhook: RequestObject) throws -> String? {
+        let given = try webhook.namedValues("headers", isRequired: false).sorted { $0.name < $1.name }
+        guard given.count <= WebhookHeaders.limit else {
+            throw Problem.invalid("A webhook can have \(WebhookHeaders.limit) headers of its own")
+        }
+        var object = JSONObject()
+        for (name, json) in given {
+            guard let value = (try? JSONParser.parse(json))?.stringValue else {
+                throw Problem.invalid("The value of the header \(Problem.quoted(name)) must be a text")
+            }
+            do { try WebhookHeaders.check(name, value) } catch { throw Problem.invalid(error.reason) }
+            object.set(name, .string(value))
+        }
+        return given.isEmpty ? nil : String(decoding: JSONValue.object(object).serialized(), as: UTF8.self)
     }
 
     private static func duration(_ name: String, in object: RequestObject, from: String, to: String) throws -> Int64? {
@@ -101,7 +122,7 @@ enum SubscriptionRequest {
     }
 
     /// Rejects now what every delivery would fail on. The address is checked again for each connection.
-    private static func check(_ url: String, _ address: SubscriptionAddress, _ call: Call) async throws {
+    private static func check(_ url: String, _ settings: SubscriptionSettings, _ address: SubscriptionAddress, _ call: Call) async throws {
         // First, so that nobody else can have names resolved.
         try call.authorize { try SaveSubscription.authorizeWebhook($0, tenantID: address.tenantID) }
         let byteLimit = 2_048
@@ -113,7 +134,9 @@ enum SubscriptionRequest {
                     + "characters, and has no user name or password"
             )
         }
-        guard let rules = call.services[Dispatcher.self]?.rules else { return }
-        do { _ = try await rules.addresses(of: target.host) } catch { throw Problem.invalid(error.reason) }
+        guard let dispatcher = call.services[Dispatcher.self] else { return }
+        do { _ = try await dispatcher.rules.addresses(of: target.host) } catch { throw Problem.invalid(error.reason) }
+        let headers = WebhookHeaders(settings, tenantID: address.tenantID, target: target, queries: dispatcher.node.queries, box: try call.secretBox())
+        do { _ = try await headers.current() } catch { throw Problem.invalid("The headers cannot be sent: \(error.reason)") }
     }
 }

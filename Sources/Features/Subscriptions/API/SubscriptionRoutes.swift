@@ -69,10 +69,24 @@ enum SubscriptionRoutes {
         ) { call in
             var seek = ChangeSubscription(try call.subscriptionAddress(), .seek)
             let text = try call.object().requiredString("to")
-            seek.cursor = try await call.position(text, field: "to").text
+            let cursor = text == "retained" ? try await call.retainedPosition(of: seek.target) : try await call.position(text, field: "to")
+            guard let cursor else { return .done() }
+            seek.cursor = cursor.text
             _ = try await call.subscriptions(seek)
             return .done()
         },
+        Route(
+            .POST,
+            "\(one)/skip",
+            "Make an event that a webhook does not accept a dead letter now",
+            needs: .eventReader,
+            audit: .resource,
+            takes: ["eventId?": .name],
+            query: .inTenant,
+            gives: ["eventId": .text],
+            note: "The oldest one in back-off, unless one is named",
+            handler: skip
+        ),
         Route(
             .GET,
             "\(one)/dead-letters",
@@ -124,6 +138,19 @@ enum SubscriptionRoutes {
         }
     }
 
+    @Sendable
+    private static func skip(_ call: Call) async throws -> Response {
+        let eventID = try call.object(isRequired: false).string("eventId")
+        let row = try await call.subscription(ReadSubscription(call.subscriptionAddress(), .deadLetters))
+        let request = SkipRequest(subscription: row.key, eventID: eventID)
+        guard let dispatcher = call.services[Dispatcher.self], let id = await dispatcher.webhooks.skip(request, on: dispatcher.node)
+        else {
+            let detail = "No such event is in back-off now. See the failure with 'thalweg subscriptions show'"
+            throw Problem(status: 409, title: "INVALID_STATE", detail: detail)
+        }
+        return .json(JSONValue(members: ["eventId": .string(id)]))
+    }
+
     /// A tenant has few rows, but each item reads events to find its lag. So only the items are paged.
     @Sendable
     private static func list(_ call: Call) async throws -> Response {
@@ -162,10 +189,15 @@ enum SubscriptionRoutes {
 
     // MARK: Items
 
+    private static let webhookShape: Shape = [
+        "url retryDelay timeout": .text, "concurrency maxAttempts": .integer, "headers": .variables,
+        "onClientError": .words(SubscriptionRequest.clientErrorActions),
+    ]
+
     private static let itemShape: Shape = [
         "name tenantId lagAlarm": .text, "types": [.text], "source subject filter owner failure cursor": .text.orNull,
         "delivery": .words(["PULL", "WEBHOOK", "TRIGGER"]), "state": .words(["ACTIVE", "PAUSED", "EXPIRED"]),
-        "webhook": Shape([("url retryDelay timeout", .text), ("concurrency maxAttempts", .integer)]).orNull,
+        "webhook": webhookShape.orNull, "gaps": [.variables],
         "lagSeconds": .integer.orNull, "deadLetters": .integer, "creationDate": .date,
     ]
 
@@ -183,6 +215,7 @@ enum SubscriptionRoutes {
 
     private static func item(_ row: EventSubscriptionRecord, _ call: Call) async -> JSONValue {
         var (state, lag, failure) = (row.isPaused ? "PAUSED" : "ACTIVE", JSONValue.null, row.failure)
+        var gaps: [JSONValue] = []
         do {
             if let cursor = row.position {
                 let feed = try SubscriptionFeed(row, reader: call.eventReader())
@@ -191,8 +224,10 @@ enum SubscriptionRoutes {
                 let isKnown = !page.events.isEmpty || !page.hasMore && page.unavailableGroups.isEmpty
                 if isKnown { lag = .int((SubscriptionFeed.lag(of: page, now: now) + 999) / 1_000) }
             }
+        } catch EventStreamError.expired {
+            (state, failure) = ("EXPIRED", EventSubscriptionRecord.expiryAdvice)
+            gaps = (try? await call.eventReader().skippingExpired(row.position ?? EventCursor()).gaps) ?? []
         } catch {
-            if case EventStreamError.expired = error { state = "EXPIRED" }
             failure = "\(error)"
         }
         let settings = row.settings
@@ -200,7 +235,8 @@ enum SubscriptionRoutes {
             JSONValue(members: [
                 "url": .string(url), "concurrency": .int(settings.concurrency),
                 "maxAttempts": .int(settings.maxAttempts), "retryDelay": duration(settings.retryDelay),
-                "timeout": duration(settings.timeout),
+                "timeout": duration(settings.timeout), "headers": .object(settings.headerObject),
+                "onClientError": .string(settings.givesUpOnClientErrors == true ? "DEAD_LETTER" : "RETRY"),
             ])
         }
         let delivery = row.isPulled ? "PULL" : webhook == nil ? "TRIGGER" : "WEBHOOK"
@@ -210,7 +246,7 @@ enum SubscriptionRoutes {
             "failure": text(failure), "types": .array(settings.types.map(text)), "source": text(settings.source),
             "subject": text(settings.subject), "filter": text(settings.filter), "lagAlarm": duration(settings.lagAlarm),
             "owner": text(row.owner), "webhook": webhook ?? .null, "creationDate": date(row.createdAt),
-            "cursor": text(row.position.map { SubscriptionCursor($0, of: row).text }),
+            "cursor": text(row.position.map { SubscriptionCursor($0, of: row).text }), "gaps": .array(gaps),
         ])
     }
 

@@ -33,6 +33,12 @@ struct EmitCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The data type that the data must fit: NAME or NAME@VERSION.", valueName: "type"))
     var dataschema: String?
 
+    @Option(
+        name: .customLong("extension"),
+        help: ArgumentHelp("An extension attribute, such as traceparent. May be repeated.", valueName: "name=value")
+    )
+    var extensions: [String] = []
+
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
@@ -40,6 +46,13 @@ struct EmitCommand: AsyncParsableCommand {
             var event = JSONFields(texts: [
                 "type": type, "subject": subject, "source": source, "id": id, "dataschema": dataschema,
             ])
+            for pair in extensions {
+                let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+                guard parts.count == 2, event[parts[0]] == nil, parts[0] != "data" else {
+                    throw ClientFailure.usage("--extension '\(pair)' is no new attribute; write NAME=VALUE, once for each name")
+                }
+                event[parts[0]] = .string(parts[1])
+            }
             event["data"] = try data.map(Self.load)
             let request = session.request(.post, path: "/events", event.value, about: "the event")
             let answer = try await session.connection.send(request)

@@ -57,6 +57,17 @@ extension SubscriptionsCommand {
         @Option(help: ArgumentHelp("How long the webhook may take. Default: 15s.", valueName: "duration"))
         var timeout: String?
 
+        @Option(
+            help: ArgumentHelp(
+                "A header for the webhook, like 'Authorization: Bearer {{secrets.TOKEN}}'. May be repeated.",
+                valueName: "name: value"
+            )
+        )
+        var header: [String] = []
+
+        @Flag(help: "Make an event a dead letter at once after a 4xx response other than 408, 410 and 429.")
+        var deadLetterClientErrors = false
+
         @OptionGroup var named: Named
 
         func run() async throws {
@@ -86,11 +97,26 @@ extension SubscriptionsCommand {
             ])
             fields["concurrency"] = concurrency.map { .integer($0) }
             fields["maxAttempts"] = maxAttempts.map { .integer($0) }
+            if deadLetterClientErrors { fields["onClientError"] = .string("DEAD_LETTER") }
+            if !header.isEmpty { fields["headers"] = try headers() }
             if fields.isEmpty { return nil }
             guard webhook != nil else {
                 throw ClientFailure.usage(
-                    "--secret-file, --concurrency, --max-attempts, --retry-delay and --timeout need --webhook"
+                    "--secret-file, --header, --dead-letter-client-errors, --concurrency, --max-attempts, --retry-delay "
+                        + "and --timeout need --webhook"
                 )
+            }
+            return fields.value
+        }
+
+        private func headers() throws -> JSONValue {
+            var fields = JSONFields(texts: [:])
+            for line in header {
+                let parts = line.split(separator: ":", maxSplits: 1)
+                guard parts.count == 2, fields[String(parts[0])] == nil else {
+                    throw ClientFailure.usage("a --header is malformed or repeated; write 'NAME: VALUE', once for each name")
+                }
+                fields[String(parts[0])] = .string(String(parts[1].drop { $0 == " " }))
             }
             return fields.value
         }

@@ -14,7 +14,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
             """,
         subcommands: [
             List.self, Create.self, Show.self, Pull.self, Seek.self, Pause.self, Resume.self, DeadLetters.self,
-            Replay.self, Discard.self, Delete.self,
+            Skip.self, Replay.self, Discard.self, Delete.self,
         ],
         defaultSubcommand: List.self
     )
@@ -88,7 +88,12 @@ struct SubscriptionsCommand: AsyncParsableCommand {
     struct Seek: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Move a subscription back to replay events, or forward to skip them.",
-            discussion: "Example:\n  thalweg subscriptions seek audit --to 2h"
+            discussion: """
+                After an expiry, --to retained skips only the events that are gone.
+
+                Example:
+                  thalweg subscriptions seek audit --to 2h
+                """
         )
 
         @OptionGroup var named: Named
@@ -136,6 +141,26 @@ struct SubscriptionsCommand: AsyncParsableCommand {
             try await named.common.perform(watch) { session in
                 let request = named.request(session, .get, "/dead-letters")
                 try await session.showItems(of: request, none: "no dead letters", format: .deadLetters)
+            }
+        }
+    }
+
+    struct Skip: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Make an event that a webhook does not accept a dead letter now.",
+            discussion: "Example:\n  thalweg subscriptions skip erp"
+        )
+
+        @OptionGroup var named: Named
+
+        @Option(help: ArgumentHelp("The event. Default: the oldest that is in back-off.", valueName: "id"))
+        var event: String?
+
+        func run() async throws {
+            try await named.common.perform { session in
+                let request = named.request(session, .post, "/skip", JSONFields(texts: ["eventId": event]))
+                let answer = try await session.connection.send(request)
+                try session.show(answer) { [TerminalText.sanitized("event \(answer.text("eventId")) is a dead letter")] }
             }
         }
     }

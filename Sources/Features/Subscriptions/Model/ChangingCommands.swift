@@ -32,6 +32,7 @@ package struct SaveSubscription: SubscriptionCommand {
         try visitor.field("secret", &secret)
         try visitor.field("keepsSecret", &keepsSecret)
         try visitor.field("ownerAccountKey", &ownerAccountKey, since: 3)
+        try settings.addedFields(&visitor)
     }
 
     package func authorize(_ access: Access, in state: any GroupState) throws {

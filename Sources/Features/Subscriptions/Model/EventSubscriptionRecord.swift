@@ -63,6 +63,7 @@ extension EventSubscriptionRecord: Record {
         try visitor.field("failure", &failure)
         try visitor.field("deadLetters", &deadLetters)
         try visitor.field("ownerAccountKey", &ownerAccountKey, since: 3)
+        try settings.addedFields(&visitor)
     }
 }
 

@@ -1,5 +1,7 @@
 package import EventStream
+import Hashing
 package import Identifiers
+import JSON
 import ProcessEngine
 package import Records
 package import StateMachine
@@ -18,6 +20,8 @@ package struct EventPublished: EventKind, FieldCoded {
     package var dataSchema: String?
     /// JSON; empty if there is none.
     package var data: [UInt8] = []
+    /// Extension attributes, as a JSON object.
+    package var extensions: String?
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("tenantId", &tenantID)
@@ -27,6 +31,7 @@ package struct EventPublished: EventKind, FieldCoded {
         try visitor.field("subject", &subject)
         try visitor.field("dataschema", &dataSchema)
         try visitor.text("data", &data)
+        try visitor.field("extensions", &extensions, since: 3)
     }
 
     package var contentBytes: Int { data.count }
@@ -43,6 +48,7 @@ extension EventPublished: StreamedEvent {
         (event.id, event.type, event.source, event.subject) = (id, type, source, subject)
         (event.dataSchema, event.data, event.tenantID) = (dataSchema, data, tenantID)
         (event.permission, event.resourceID) = (.readInstance, PublishEvent.resourceID(ofType: type))
+        event.extensions = Array((extensions ?? "").utf8)
         sink.add(event)
     }
 }
@@ -54,6 +60,7 @@ package struct PublishEvent: CommandKind, FieldCoded {
     package static let since: FeatureLevel = 2
     package static let blank = Self(.blank)
     package static let reservedPrefix = "thalweg."
+    package static let idTaken = Rejection(.alreadyExists, "A different event has this source and id. Use a new id")
     private static let schemaPrefix = "urn:thalweg:type:"
     private static let dataBytes = 64 << 10
     private static let attributeBytes = 256
@@ -90,6 +97,7 @@ package struct PublishEvent: CommandKind, FieldCoded {
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         try checkAttributes()
+        if try isRepeated(in: transaction, as: request) { return .done }
         var event = event
         if let type = try dataType(in: transaction) {
             let data = event.data.isEmpty ? Array("null".utf8) : event.data
@@ -99,6 +107,31 @@ package struct PublishEvent: CommandKind, FieldCoded {
         transaction.work += event.data.count / 4_096
         try transaction.emit(event)
         return .done
+    }
+
+    /// The idempotency key that stands for a caller's source and id.
+    package static func idempotencyKey(of event: EventPublished, caller: String?) -> String {
+        "event:" + hash([caller ?? "", event.source, event.id])
+    }
+
+    package static func hash(_ parts: [String]) -> String {
+        let digest = Digest.of(JSONValue.array(parts.map { .string($0) }).serialized())
+        return Digest.hexadecimal(Array(digest.prefix(16)))
+    }
+
+    /// A request with a key of its own needs a second receipt, for its source and id.
+    private func isRepeated(in transaction: Transaction, as request: RequestID) throws -> Bool {
+        let key = Self.idempotencyKey(of: event, caller: transaction.access?.subject)
+        let identity = RequestID.client(tenantID: tenantID, key: key)
+        guard case .client = request, request != identity else { return false }
+        let hash = CommandHash.of(Command(self))
+        if let known = try transaction.state.answeredRequest(identity) {
+            guard known.commandHash == hash else { throw Self.idTaken }
+            return true
+        }
+        let receipt = AnsweredRequest(id: identity, commandHash: hash, receipt: .done, answeredAt: transaction.now)
+        try transaction.emit(RequestAnswered(receipt))
+        return false
     }
 
     /// The data type that `dataschema` names, or else one that has the name of the event's type.
@@ -121,9 +154,9 @@ package struct PublishEvent: CommandKind, FieldCoded {
             ("source", event.source, true), ("dataschema", event.dataSchema, true),
         ]
         for case (let name, let value?, let isURI) in attributes {
-            let isValid = value.utf8.allSatisfy { isURI ? (33...126).contains($0) : $0 >= 32 && $0 != 127 }
+            let isValid = isURI ? EventAttribute.isURIReference(value) : EventAttribute.isText(value)
             guard isValid, (1...Self.attributeBytes).contains(value.utf8.count) else {
-                let rule = isURI ? "be a URI reference, in ASCII without spaces" : "have no control characters"
+                let rule = isURI ? "be a URI reference, with other characters percent-encoded" : "have no control characters"
                 throw Rejection(.invalidArgument, "'\(name)' must have 1 to \(Self.attributeBytes) bytes, and \(rule)")
             }
         }

@@ -19,6 +19,10 @@ package struct SubscriptionSettings: Hashable, Sendable {
     package var maxAttempts: Int64 = 20
     package var retryDelay: Int64 = 1_000
     package var timeout: Int64 = 15_000
+    /// A JSON object of header fields, whose values may name secrets.
+    package var headers: String?
+    /// Whether a client error makes an event a dead letter at once; nil for no.
+    package var givesUpOnClientErrors: Bool?
 
     package init() {}
 
@@ -33,6 +37,12 @@ package struct SubscriptionSettings: Hashable, Sendable {
         try visitor.field("maxAttempts", &maxAttempts)
         try visitor.field("retryDelay", &retryDelay)
         try visitor.field("timeout", &timeout)
+    }
+
+    /// They follow the other fields of whatever has the settings.
+    mutating func addedFields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("headers", &headers, since: 3)
+        try visitor.field("givesUpOnClientErrors", &givesUpOnClientErrors, since: 3)
     }
 }
 

@@ -1,5 +1,7 @@
 import EventReading
+import EventStream
 import Gateway
+import Identifiers
 import Identity
 import IdentityFeature
 import Node
@@ -12,12 +14,13 @@ import Synchronization
 
 /// What the workers of subscriptions use of their node.
 struct DeliveryContext: Sendable {
-    /// How often a cursor is saved that has only passed unwanted events. Without that it would outlive the retention.
+    /// How often a cursor is saved that has only passed unwanted events, so that they are not read again and again.
     static let idleSaving = Duration.seconds(30)
 
     let node: NodeContext
     let services: Services
     let rules: AddressRules
+    let webhooks: RunningWebhooks
     let trigger: any TriggerCommand.Type
 
     /// Nil if the command was rejected, or its outcome is unknown.
@@ -34,6 +37,36 @@ struct DeliveryContext: Sendable {
             try? await Task.sleep(for: .milliseconds(250))
         }
         return nil
+    }
+
+    /// All subscriptions; nil if they cannot be read now.
+    func subscriptions() async -> [EventSubscriptionRecord]? {
+        var (rows, next) = ([EventSubscriptionRecord](), Key?.none)
+        repeat {
+            guard let page = await send(ListSubscriptions(tenantID: nil, after: next)) else { return nil }
+            rows += page.rows
+            next = page.next
+        } while next != nil
+        return rows
+    }
+
+    /// Moves a subscription up to the first event that it wants, so that it expires only if it misses one.
+    func passUnwanted(of row: EventSubscriptionRecord) async throws {
+        guard let reader = services[EventReader.self] else { return }
+        let feed = try SubscriptionFeed(row, reader: reader)
+        // Where the owner's permissions are not known, every event counts.
+        let access = try? await OwnerAccess(row, self).current()
+        var page = SubscriptionFeed.Page(cursor: try await feed.start(of: row), hasMore: true)
+        while page.hasMore, page.events.isEmpty, !Task.isCancelled {
+            page = try await feed.read(after: page.cursor, as: access, limit: 100)
+            await acknowledge(page.beforeEvents, of: row)
+        }
+    }
+
+    func acknowledge(_ cursor: EventCursor, of row: EventSubscriptionRecord) async {
+        _ = await send(
+            AcknowledgeEvents(row.address, epoch: row.epoch, cursor: cursor.text, failure: row.failure, isPulled: row.isPulled)
+        )
     }
 
     /// Does all that a subscription needs, until the task is cancelled.

@@ -8,8 +8,6 @@ struct DeliveryWindow {
     struct Item: Sendable {
         let number: Int
         let event: CloudEvent
-        /// Of its group, shortly before it.
-        let before: EventPosition
     }
 
     /// Events with the same key keep their order.
@@ -36,6 +34,7 @@ struct DeliveryWindow {
     private var first = 0
     private var next = 0
     private var bytes = 0
+    private var doneCount = 0
     /// For each key with an event that is ready or being sent, those that wait for it.
     private var waiting: [OrderingKey: ArraySlice<Int>] = [:]
     private var ready: ArraySlice<Int> = []
@@ -44,9 +43,12 @@ struct DeliveryWindow {
 
     var hasRoom: Bool { open.count < Self.eventLimit && bytes < Self.byteLimit }
 
+    /// The number of the oldest event, if the window is full and later events are done.
+    var blocker: Int? { !hasRoom && doneCount > 0 ? first : nil }
+
     mutating func add(_ page: SubscriptionFeed.Page) {
         for event in page.events {
-            open[next] = (Item(number: next, event: event, before: end[event.group]), false, nil)
+            open[next] = (Item(number: next, event: event), false, nil)
             end.advance(past: event)
             let key = OrderingKey(event)
             if waiting[key]?.append(next) == nil {
@@ -66,10 +68,12 @@ struct DeliveryWindow {
         let key = OrderingKey(item.event)
         if let successor = waiting[key]?.popFirst() { ready.append(successor) } else { waiting[key] = nil }
         open[item.number]?.isDone = true
+        doneCount += 1
         while let entry = open[first], entry.isDone {
             cursor.advance(past: entry.item.event)
             cursor = entry.then ?? cursor
             open[first] = nil
+            doneCount -= 1
             (first, bytes) = (first + 1, bytes - entry.item.event.byteCount)
         }
     }

@@ -16,7 +16,12 @@ final class Dispatcher: NodeService {
 
     private typealias Workers = [Key: (revision: Key, task: Task<Void, Never>)]
 
-    private let node: NodeContext
+    private static let passesAtOnce = 8
+
+    let node: NodeContext
+    let webhooks = RunningWebhooks()
+    /// The services of the node's earlier features, which are there before those of the API.
+    private let neighbours = Mutex(Services())
     private let trigger: any TriggerCommand.Type
     private let services = Mutex<Services?>(nil)
     /// Nil while this node does not lead.
@@ -32,7 +37,12 @@ final class Dispatcher: NodeService {
             ?? AddressRules(networks: [], authorityFile: nil, from: .nodeOptions)
     }
 
-    func register(in services: inout Services) { services[Dispatcher.self] = self }
+    func register(in services: inout Services) {
+        neighbours.withLock { [services] in $0 = services }
+        services[Dispatcher.self] = self
+    }
+
+    var peerHandlers: [PeerHandler] { [webhooks.peerHandler] }
 
     func observer(of group: GroupID) -> (any StateObserver)? {
         group == EventSubscriptions.home ? LeadObserver(self) : nil
@@ -52,7 +62,7 @@ final class Dispatcher: NodeService {
         var workers = Workers()
         for await _ in changes.stream {
             guard let services = services.withLock({ $0 }) else { continue }
-            let context = DeliveryContext(node: node, services: services, rules: rules, trigger: trigger)
+            let context = DeliveryContext(node: node, services: services, rules: rules, webhooks: webhooks, trigger: trigger)
             if let rows = await wantedRows(context) {
                 adjust(&workers, to: rows, context)
             } else if (try? await Task.sleep(for: .milliseconds(200))) != nil {
@@ -64,16 +74,24 @@ final class Dispatcher: NodeService {
         services.withLock { $0 = nil }
     }
 
+    /// Runs on every node, since each deletes its own history.
+    func prepareForExpiry() async {
+        let context = DeliveryContext(node: node, services: neighbours.withLock { $0 }, rules: rules, webhooks: webhooks, trigger: trigger)
+        repeat {
+            guard let rows = await context.subscriptions() else { continue }
+            return await withTaskGroup(of: Void.self) { tasks in
+                for (place, row) in rows.enumerated() where !Task.isCancelled {
+                    if place >= Self.passesAtOnce { await tasks.next() }
+                    tasks.addTask { try? await context.passUnwanted(of: row) }
+                }
+            }
+        } while (try? await Task.sleep(for: .milliseconds(200))) != nil
+    }
+
     /// Nil if they cannot be read now.
     private func wantedRows(_ context: DeliveryContext) async -> [EventSubscriptionRecord]? {
         guard let lead = lead.withLock({ $0 }), lead.version > 0 else { return [] }
-        var (rows, next) = ([EventSubscriptionRecord](), Key?.none)
-        repeat {
-            guard let page = await context.send(ListSubscriptions(tenantID: nil, after: next)) else { return nil }
-            rows += page.rows
-            next = page.next
-        } while next != nil
-        return rows
+        return await context.subscriptions()
     }
 
     private func adjust(_ workers: inout Workers, to rows: [EventSubscriptionRecord], _ context: DeliveryContext) {

@@ -9,7 +9,7 @@ import Node
 import StateMachine
 import Subscriptions
 
-/// Raises the alarms of one subscription, and keeps the cursor of an idle one within the retention.
+/// Raises the alarms of one subscription, and moves an idle one past the events that it does not want.
 struct LagMonitor {
     let row: EventSubscriptionRecord
     let feed: SubscriptionFeed
@@ -33,12 +33,12 @@ struct LagMonitor {
                 let text = "An event has waited for \(lag / 1_000) s." + (row.failure.map { " Cause: \($0)." } ?? "")
                 report(.subscriptionLag, lag > row.settings.lagAlarm ? text : nil)
                 let isDue = page.hasMore || ContinuousClock.now - savedAt >= DeliveryContext.idleSaving
-                if row.isPulled, page.events.isEmpty, isDue {
-                    _ = await context.send(AcknowledgeEvents(row.address, epoch: row.epoch, cursor: page.cursor.text))
+                if row.isPulled || row.isPaused, page.events.isEmpty, isDue {
+                    await context.acknowledge(page.cursor, of: row)
                     savedAt = .now
                 }
             } catch EventStreamError.expired {
-                failure = "Events have expired before they were delivered. Move it with 'thalweg subscriptions seek'."
+                failure = EventSubscriptionRecord.expiryAdvice + "."
             } catch {
                 continue
             }

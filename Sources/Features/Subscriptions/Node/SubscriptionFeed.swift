@@ -14,6 +14,13 @@ struct SubscriptionFeed: Sendable {
         var cursor: EventCursor
         var hasMore = false
         var unavailableGroups: [GroupID] = []
+
+        /// Past the skipped events, but before all matching ones.
+        var beforeEvents: EventCursor {
+            var before = cursor
+            for event in events.reversed() { before[event.group] = event.position.previous }
+            return before
+        }
     }
 
     /// How long a search for matching events runs before it reports its position.
@@ -27,6 +34,12 @@ struct SubscriptionFeed: Sendable {
 
     init(_ row: EventSubscriptionRecord, reader: EventReader) throws {
         (self.reader, tenantID, filter) = (reader, row.address.tenantID, try EventFilter(row.settings))
+    }
+
+    /// Its stored position. A trigger that has none yet starts at its creation.
+    func start(of row: EventSubscriptionRecord) async throws -> EventCursor {
+        if let position = row.position { return position }
+        return try await reader.cursor(at: row.createdAt)
     }
 
     /// Returns as soon as there are events; without any, once the wait is over.
@@ -79,6 +92,11 @@ struct SubscriptionFeed: Sendable {
 extension EventSubscriptionRecord {
     /// Nil for a trigger that has not started yet.
     var position: EventCursor? { EventCursor(cursor) }
+
+    static var expiryAdvice: String {
+        "Events have expired before this subscription acknowledged them. To continue without them, run "
+            + "'thalweg subscriptions seek NAME --to retained'"
+    }
 
     /// The context with which the secret is encrypted.
     static func secretContext(_ address: SubscriptionAddress) -> [UInt8] {

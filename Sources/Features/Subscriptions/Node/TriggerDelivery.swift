@@ -55,7 +55,7 @@ struct TriggerDelivery {
     /// - Parameter known: nil for a trigger that has not started yet.
     private func read(after known: EventCursor?) async throws -> (EventCursor, SubscriptionFeed.Page) {
         let start: EventCursor
-        if let known { start = known } else { start = try await feed.reader.cursor(at: row.createdAt) }
+        if let known { start = known } else { start = try await feed.start(of: row) }
         return (start, try await feed.read(after: start, for: owner, limit: Self.batchSize))
     }
 

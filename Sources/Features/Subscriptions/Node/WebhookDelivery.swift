@@ -17,12 +17,23 @@ final class WebhookDelivery: Sendable {
         case sent(DeliveryWindow.Item, isDone: Bool)
     }
 
+    /// An event that has failed, and will be sent again.
+    private struct Retry {
+        let item: DeliveryWindow.Item
+        let failure: DeliveryFailure
+        let attempts: Int64
+        let backOff: Task<Void, Never>
+        var isSkipped = false
+    }
+
     /// What is stored of the delivery.
     private struct Progress {
         var cursor: EventCursor
         /// By the number of the event that is in back-off, or by `reading`.
         var failures: [Int: String] = [:]
         var finished = 0
+        /// See `DeliveryWindow.blocker`.
+        var blocker: Int?
 
         var failure: String? { failures.min { $0.key < $1.key }?.value }
     }
@@ -38,19 +49,23 @@ final class WebhookDelivery: Sendable {
     private let context: DeliveryContext
     private let sender: CheckedClient
     private let key: [UInt8]
+    private let headers: WebhookHeaders
     private let progress: Mutex<Progress>
+    /// By the number of the event.
+    private let retries = Mutex<[Int: Retry]>([:])
 
     private init?(_ row: EventSubscriptionRecord, feed: SubscriptionFeed, owner: OwnerAccess, context: DeliveryContext)
     {
         let secretContext = EventSubscriptionRecord.secretContext(row.address)
         guard let target = row.settings.webhookURL.flatMap(WebTarget.init), let cursor = row.position,
-            let secret = row.secret, let key = context.services[SecretBox.self]?.open(secret, context: secretContext)
+            let secret = row.secret, let box = context.services[SecretBox.self], let key = box.open(secret, context: secretContext)
         else { return nil }
         self.row = row
         self.feed = feed
         self.owner = owner
         self.context = context
         self.key = key
+        headers = WebhookHeaders(row.settings, tenantID: row.address.tenantID, target: target, queries: context.node.queries, box: box)
         sender = CheckedClient(
             target,
             rules: context.rules,
@@ -76,6 +91,8 @@ final class WebhookDelivery: Sendable {
             _ = await context.insist(on: report)
             return
         }
+        context.webhooks.add(delivery, for: row.key)
+        defer { context.webhooks.remove(delivery, for: row.key) }
         await withDiscardingTaskGroup { tasks in
             if row.deadLetters > 0 { tasks.addTask { await delivery.replayDeadLetters() } }
             guard !row.isPaused else { return }
@@ -113,8 +130,8 @@ final class WebhookDelivery: Sendable {
                     window.finish(item)
                 case nil: return
                 }
-                progress.withLock { [cursor = window.cursor, finished] in
-                    ($0.cursor, $0.finished) = (cursor, $0.finished + finished)
+                progress.withLock { [cursor = window.cursor, blocker = window.blocker, finished] in
+                    ($0.cursor, $0.blocker, $0.finished) = (cursor, blocker, $0.finished + finished)
                 }
             }
         }
@@ -136,20 +153,23 @@ final class WebhookDelivery: Sendable {
     /// - Returns: whether the cursor may pass the event.
     private func deliver(_ item: DeliveryWindow.Item) async -> Bool {
         var (attempts, delay) = (Int64(0), Duration.milliseconds(row.settings.retryDelay))
+        defer { retries.withLock { $0[item.number] = nil } }
         while !Task.isCancelled {
-            let access: Access?
-            do { access = try await owner.current() } catch {
+            if isSkipped(item) { return true }
+            let (access, fields): (Access?, [(String, String)])
+            do throws(DeliveryFailure) { (access, fields) = (try await owner.current(), try await headers.current()) } catch {
                 note(error.reason, for: item.number)
                 try? await Task.sleep(for: .seconds(1))
                 continue
             }
             guard item.event.isReadable(by: access),
-                let failure = await sender.deliver(item.event.json, id: item.event.deliveryID, key: key)
+                let failure = await sender.deliver(item.event.json, id: item.event.deliveryID, key: key, headers: fields)
             else {
                 note(nil, for: item.number)
                 return true
             }
             guard !Task.isCancelled else { break }
+            if isSkipped(item) { return true }
             note(failure.reason, for: item.number)
             attempts += 1
             if failure.status == 410 {
@@ -158,9 +178,17 @@ final class WebhookDelivery: Sendable {
                 _ = await context.insist(on: pause)
                 break
             }
-            if attempts >= row.settings.maxAttempts { return await giveUp(item, failure, attempts: attempts) }
-            let wait = max(delay * Double.random(in: 0.8...1), failure.retryAfter ?? .zero)
-            try? await Task.sleep(for: min(wait, Self.longestDelay))
+            if attempts >= row.settings.maxAttempts || failure.isClientError && row.settings.givesUpOnClientErrors == true {
+                return await giveUp(item, failure, attempts: attempts)
+            }
+            let wait = min(max(delay * Double.random(in: 0.8...1), failure.retryAfter ?? .zero), Self.longestDelay)
+            let backOff = Task { _ = try? await Task.sleep(for: wait) }
+            retries.withLock { [attempts] retries in
+                let isSkipped = retries[item.number]?.isSkipped ?? false
+                retries[item.number] = Retry(item: item, failure: failure, attempts: attempts, backOff: backOff, isSkipped: isSkipped)
+                if isSkipped { backOff.cancel() }
+            }
+            await withTaskCancellationHandler { await backOff.value } onCancel: { backOff.cancel() }
             delay = min(delay * 2, Self.longestDelay)
         }
         return false
@@ -171,6 +199,10 @@ final class WebhookDelivery: Sendable {
     private func keepSaving() async {
         var (saved, savedAt) = ((finished: 0, failure: row.failure), ContinuousClock.now)
         while (try? await Task.sleep(for: Self.saving)) != nil {
+            // The receiver takes other events, and refuses the one that they all wait behind.
+            if let number = progress.withLock({ $0.blocker }) {
+                _ = await skip { $0.item.number == number && $0.failure.isClientError }
+            }
             let current = progress.withLock { (finished: $0.finished, failure: $0.failure) }
             guard current != saved || ContinuousClock.now - savedAt >= DeliveryContext.idleSaving else { continue }
             if await save() { (saved, savedAt) = (current, .now) }
@@ -191,19 +223,47 @@ final class WebhookDelivery: Sendable {
 
     // MARK: Dead letters
 
+    /// Makes an event that is in back-off a dead letter.
+    ///
+    /// - Parameter eventID: nil for the oldest.
+    /// - Returns: its id; nil if there is none.
+    func skip(eventID: String?) async -> String? { await skip { eventID == nil || $0.item.event.id == eventID } }
+
+    private func skip(where isMeant: (Retry) -> Bool) async -> String? {
+        let waiting = retries.withLock { Array($0.values) }.filter { !$0.isSkipped && isMeant($0) }
+        guard let retry = waiting.min(by: { $0.item.number < $1.item.number }),
+            await context.send(letter(for: retry.item, retry.failure, attempts: retry.attempts)) != nil
+        else { return nil }
+        retries.withLock { retries in
+            retries[retry.item.number]?.isSkipped = true
+            retries[retry.item.number]?.backOff.cancel()
+        }
+        return retry.item.event.id
+    }
+
+    private func isSkipped(_ item: DeliveryWindow.Item) -> Bool {
+        guard retries.withLock({ $0[item.number]?.isSkipped }) == true else { return false }
+        note(nil, for: item.number)
+        return true
+    }
+
     /// The dead letter is committed before the cursor passes its event.
     private func giveUp(_ item: DeliveryWindow.Item, _ failure: DeliveryFailure, attempts: Int64) async -> Bool {
+        let answer = await context.insist(on: letter(for: item, failure, attempts: attempts))
+        note(nil, for: item.number)
+        return answer?.rows.first?.isPaused == false
+    }
+
+    private func letter(for item: DeliveryWindow.Item, _ failure: DeliveryFailure, attempts: Int64) -> NoteDeadLetter {
         var position = EventCursor()
-        position[item.event.group] = item.before
+        position[item.event.group] = item.event.position.previous
         var letter = DeadLetterRecord.blank
         (letter.subscriptionKey, letter.position) = (row.key, position.text)
         (letter.group, letter.eventTime) = (item.event.group, item.event.time)
         (letter.eventID, letter.source) = (item.event.id, item.event.source)
         (letter.type, letter.subject) = (item.event.type, item.event.subject)
         (letter.failure, letter.attempts) = (failure.reason, attempts)
-        let answer = await context.insist(on: NoteDeadLetter(row.address, letter, isDelivered: false))
-        note(nil, for: item.number)
-        return answer?.rows.first?.isPaused == false
+        return NoteDeadLetter(row.address, letter, isDelivered: false)
     }
 
     /// One attempt for each, in the order in which they were given up.
@@ -213,7 +273,7 @@ final class WebhookDelivery: Sendable {
             var failure: DeliveryFailure?
             do {
                 let event = try await event(of: letter)
-                failure = await sender.deliver(event.json, id: event.deliveryID, key: key)
+                failure = await sender.deliver(event.json, id: event.deliveryID, key: key, headers: try await headers.current())
             } catch {
                 failure = error as? DeliveryFailure ?? DeliveryFailure("\(error)")
             }
@@ -231,7 +291,7 @@ final class WebhookDelivery: Sendable {
             let batch = try await feed.reader.read(after: cursor, selection, limit: 100)
             if let found = batch.events.first(where: { event in
                 event.id == letter.eventID && event.source == letter.source
-                    && (event.tenantID ?? defaultTenantID) == row.address.tenantID
+                    && event.concerns(row.address.tenantID)
             }) {
                 return found
             }
@@ -242,4 +302,9 @@ final class WebhookDelivery: Sendable {
         }
         throw DeliveryFailure("the event is unavailable now, or the owner may no longer read it")
     }
+}
+
+extension DeliveryFailure {
+    /// Whether the receiver has refused the request itself, so that sending it again is unlikely to help.
+    fileprivate var isClientError: Bool { status.map { (400..<500).contains($0) && $0 != 408 && $0 != 429 } ?? false }
 }

@@ -15,6 +15,7 @@ enum EmitJob: BuiltInJob {
             JobArgument("subject", .scalar, "What the event is about."),
             JobArgument("source", .text, "Where the event comes from.", default: .string("/bundles")),
             JobArgument("dataschema", .text, "The data type that `data` must fit: `NAME` or `NAME@VERSION`."),
+            JobArgument("extensions", .map(.scalar), "Extension attributes, such as `traceparent`."),
         ]
     )
 
@@ -23,6 +24,12 @@ enum EmitJob: BuiltInJob {
             "type": try with.required("type"), "subject": try with.scalar("subject"), "source": try with.text("source"),
             "dataschema": try with.text("dataschema"),
         ])
+        for member in with["extensions"]?.objectValue?.members ?? [] {
+            guard !declaration.publicArguments.contains(where: { $0.name == member.key }) else {
+                throw JobFailure.invalid("'\(member.key)' is no extension. Give it as an argument of its own")
+            }
+            event[member.key] = member.value
+        }
         event["data"] = with["data"]
         let cluster = try context.cluster
         let tenant = cluster.job.tenantID == "<default>" ? "" : "?tenantId=\(cluster.job.tenantID)"

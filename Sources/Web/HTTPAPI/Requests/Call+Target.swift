@@ -89,6 +89,10 @@ extension Call {
     /// A part of a request's target, with `%XX` decoded.
     package static func unescaped(_ part: Substring.UTF8View) -> String {
         guard part.contains(UInt8(ascii: "%")) else { return String(decoding: part, as: UTF8.self) }
+        return String(decoding: Self.unescapedBytes(part), as: UTF8.self)
+    }
+
+    package static func unescapedBytes(_ part: Substring.UTF8View) -> [UInt8] {
         var (rest, bytes) = (part, [UInt8]())
         while let byte = rest.popFirst() {
             let digits = rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
@@ -99,6 +103,6 @@ extension Call {
             bytes.append(UInt8(digits[0] << 4 | digits[1]))
             rest = rest.dropFirst(2)
         }
-        return String(decoding: bytes, as: UTF8.self)
+        return bytes
     }
 }

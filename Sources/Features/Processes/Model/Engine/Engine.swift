@@ -15,6 +15,8 @@ package final class Engine: ModuleRuntime {
     let retransmission = Retransmission()
     let slots = SlotCache()
     let messageCursors = MessageCursors()
+    /// The element whose input mappings are being stored. It may not be in the state yet.
+    var mappingElement: (key: Key, process: CompiledProcess, index: Int)?
 
     package init(environment: EngineEnvironment) { self.environment = environment }
 

@@ -3,7 +3,7 @@ import FEEL
 import Records
 
 /// Runs the input and output mappings of elements.
-struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesVariables {
+struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, UsesVariables {
     let core: Core<Self>
 
     /// Runs the input mappings: variables local to the element, in order, later sources see earlier targets. A nested
@@ -35,6 +35,9 @@ struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesVariables {
             }
             visible[name] = nested(path, value: value, in: seen)
         }
+        let engine = try transaction.runtime(Engine.self)
+        engine.mappingElement = (active.key, active.instance.process, active.index)
+        defer { engine.mappingElement = nil }
         for name in order {
             guard let value = local[name] else { continue }
             try variables.setLocal(

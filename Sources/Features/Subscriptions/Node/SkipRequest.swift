@@ -1,0 +1,55 @@
+import ClusterTransport
+import Identifiers
+import Node
+import Records
+import Subscriptions
+import Synchronization
+
+/// Asks the node that delivers to a webhook to give up an event. Only that node knows which events are failing.
+struct SkipRequest: PeerRequest {
+    static let kind: UInt8 = 211
+
+    let subscription: Key
+    /// Nil for the oldest one.
+    let eventID: String?
+
+    func write(to writer: inout ByteWriter) {
+        writer.write(subscription.rawValue)
+        writer.write(eventID)
+    }
+}
+
+extension SkipRequest {
+    init(from reader: inout ByteReader, group: GroupID) throws {
+        self.init(subscription: try reader.key(), eventID: try reader.optionalString())
+    }
+}
+
+/// The webhooks that this node delivers to.
+final class RunningWebhooks: Sendable {
+    private let deliveries = Mutex<[Key: WebhookDelivery]>([:])
+
+    func add(_ delivery: WebhookDelivery, for key: Key) { deliveries.withLock { $0[key] = delivery } }
+    func remove(_ delivery: WebhookDelivery, for key: Key) { deliveries.withLock { if $0[key] === delivery { $0[key] = nil } } }
+
+    /// - Returns: the id of the event that is now a dead letter, on whichever node delivers it.
+    func skip(_ request: SkipRequest, on node: NodeContext) async -> String? {
+        if let id = await skipHere(request) { return id }
+        guard let runner = node.groups[EventSubscriptions.home] else { return nil }
+        for peer in node.peers(having: runner) {
+            let answer = try? await node.link?.request(request.encoded(), to: peer, timeout: .seconds(10))
+            if let answer, !answer.isEmpty { return String(decoding: answer, as: UTF8.self) }
+        }
+        return nil
+    }
+
+    private func skipHere(_ request: SkipRequest) async -> String? {
+        await deliveries.withLock { $0[request.subscription] }?.skip(eventID: request.eventID)
+    }
+
+    var peerHandler: PeerHandler {
+        PeerHandler(SkipRequest.self) { [self] request, incoming in
+            Task { incoming.reply(Array((await skipHere(request) ?? "").utf8)) }
+        }
+    }
+}
