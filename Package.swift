@@ -573,7 +573,10 @@ let targets: [Target] = [
     .library(
         "Features/Events",
         named: "EventsFeature",
-        uses: ["EventCatalogue", "EventReading", "EventStream", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON", "Node", "Records", "StateMachine", argumentParser, nioHTTP1]
+        uses: [
+            "ClusterState", "EventCatalogue", "EventReading", "EventStream", "FeatureKit", "Gateway", "HTTPAPI",
+            "Identifiers", "JSON", "Node", "Records", "StateMachine", argumentParser, nioHTTP1,
+        ]
     ),
     .library(
         "Features/Events/Catalogue",
@@ -881,7 +884,13 @@ let targets: [Target] = [
     .library(
         "Features/Subscriptions",
         named: "SubscriptionsFeature",
-        uses: ["Alarms", "AlarmsFeature", "Authentication", "BPMNModel", "ClusterTransport", "CommandLineClient", "ConnectorKit", "Connectors", "ConnectorsFeature", "Console", "CSubscriptionsConsole", "Encodings", "EventReading", "EventStream", "FeatureKit", "Gateway", "Hashing", "Health", "HTTPAPI", "Identifiers", "Identity", "IdentityFeature", "JobKit", "JSON", "Node", "OutboundHTTP", "Outcomes", "Records", "StateMachine", "Subscriptions", "SubscriptionsCommands", argumentParser, nioHTTP1, nioSSL]
+        uses: [
+            "Alarms", "AlarmsFeature", "Authentication", "BPMNModel", "ClusterTransport", "CommandLineClient",
+            "ConnectorKit", "Connectors", "ConnectorsFeature", "Console", "CSubscriptionsConsole", "Encodings",
+            "EventReading", "EventStream", "FeatureKit", "Gateway", "Hashing", "Health", "HTTPAPI", "Identifiers",
+            "Identity", "IdentityFeature", "JobKit", "JSON", "Node", "OutboundHTTP", "Outcomes", "Records",
+            "StateMachine", "Subscriptions", "SubscriptionsCommands", argumentParser, nioHTTP1, nioSSL,
+        ]
     ),
     .library(
         "Features/Subscriptions/Commands",
@@ -893,7 +902,10 @@ let targets: [Target] = [
     .library(
         "Features/Subscriptions/Model",
         named: "Subscriptions",
-        uses: ["EventStream", "FEEL", "Hashing", "Identifiers", "Identity", "JSON", "ProcessEngine", "Records", "StateMachine"]
+        uses: [
+            "EventStream", "FEEL", "Hashing", "Identifiers", "Identity", "JSON", "ProcessEngine", "Records",
+            "StateMachine",
+        ]
     ),
     .library(
         "Features/Shares",
@@ -990,7 +1002,11 @@ let targets: [Target] = [
         "Tools/thalweg",
         uses: [
             "AlarmsFeature", "Authentication", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient",
-            "ConnectorsFeature", "DoctorFeature", "Drills", "EventsFeature", "FeatureKit", "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures", "JSON", "LakeFeature", "LegacyImport", "Node", "ObjectsFeature", "OutboundHTTP", "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature", "SchedulesFeature", "StateMachine", "SubscriptionsFeature", "TracingFeature", argumentParser, lifecycle, logging, nioCore, nioPosix, unixSignals,
+            "ConnectorsFeature", "DoctorFeature", "Drills", "EventsFeature", "FeatureKit", "FleetFeature", "FTPS",
+            "Gateway", "GRPCGateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures", "JSON", "LakeFeature",
+            "LegacyImport", "Node", "ObjectsFeature", "OutboundHTTP", "PluginsFeature", "ProcessesFeature", "Runner",
+            "RunnersFeature", "SchedulesFeature", "StateMachine", "SubscriptionsFeature", "TracingFeature",
+            argumentParser, lifecycle, logging, nioCore, nioPosix, unixSignals,
         ]
     ),
     .program(

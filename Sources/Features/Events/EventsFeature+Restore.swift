@@ -1,3 +1,4 @@
+import ClusterState
 import EventStream
 import HTTPAPI
 import Identifiers
@@ -9,7 +10,7 @@ package import StateMachine
 extension EventsFeature {
     package func note(_ restore: RestorePoint, in clusterState: any GroupState) throws {
         // Without a stream, nobody has a cursor.
-        guard try clusterState.featureLevel() >= EventsNoted.since else { return }
+        guard try clusterState.featureLevel() ?? .first >= EventsNoted.since else { return }
         let groups = restore.ends.filter { $0.key != .cluster }.sorted { $0.key < $1.key }.map { group, end in
             JSONValue(members: [
                 "group": .int(Int64(group.rawValue)), "lastIndex": .int(Int64(end.appliedIndex.rawValue)),

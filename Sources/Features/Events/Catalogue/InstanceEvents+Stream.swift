@@ -228,7 +228,11 @@ extension ElementMigrated: StreamedEvent {
 extension EventNotes {
     /// Variant 1 is a variable that a mapping has made. Its detail has the names of the origins, one on each line.
     fileprivate mutating func add(variable row: VariableRecord, isNamed: Bool, _ transaction: Transaction) throws {
-        let origins = try transaction.origins(ofVariable: row.name, scope: row.scopeKey, instance: row.processInstanceKey)
+        let origins = try transaction.origins(
+            ofVariable: row.name,
+            scope: row.scopeKey,
+            instance: row.processInstanceKey
+        )
         try add(
             instance: row.processInstanceKey,
             in: transaction.state,
@@ -241,13 +245,22 @@ extension EventNotes {
 }
 
 extension EventSink {
-    fileprivate mutating func add(_ type: String, variable key: Key, name: String, scope: Key?, value: [UInt8], _ note: EventNote) {
+    fileprivate mutating func add(
+        _ type: String,
+        variable key: Key,
+        name: String,
+        scope: Key?,
+        value: [UInt8],
+        _ note: EventNote
+    ) {
         add(type, subject: key.description) { data in
             data.member("variableKey", key: key)
             data.member("scopeKey", key: scope)
             data.member("name", name)
             data.member("value", json: value)
-            if note.variant == 1 { data.member("mappedFrom", texts: note.detail.split(separator: "\n").map(String.init)) }
+            if note.variant == 1 {
+                data.member("mappedFrom", texts: note.detail.split(separator: "\n").map(String.init))
+            }
         }
     }
 }
@@ -258,7 +271,14 @@ extension VariableCreated: StreamedEvent {
     }
 
     package func publish(_ note: EventNote, to sink: inout EventSink) {
-        sink.add("thalweg.variable.created", variable: row.key, name: row.name, scope: row.scopeKey, value: row.value, note)
+        sink.add(
+            "thalweg.variable.created",
+            variable: row.key,
+            name: row.name,
+            scope: row.scopeKey,
+            value: row.value,
+            note
+        )
     }
 }
 

@@ -44,7 +44,9 @@ package struct CloudEvent: Hashable, Sendable {
     package var isPublished: Bool { !type.utf8.starts(with: "thalweg.".utf8) }
 
     /// About how long its JSON is.
-    package var byteCount: Int { 400 + data.count + extensions.count + type.utf8.count + source.utf8.count + (subject?.utf8.count ?? 0) }
+    package var byteCount: Int {
+        400 + data.count + extensions.count + type.utf8.count + source.utf8.count + (subject?.utf8.count ?? 0)
+    }
 }
 
 extension CloudEvent: BinaryCodable {

@@ -21,11 +21,14 @@ package struct EventPosition: Hashable, Comparable, Sendable {
     /// Of an event's position: the one right before that event.
     package var previous: EventPosition {
         skipped > 0
-            ? EventPosition(index: index, skipped: skipped - 1, time: time) : EventPosition(index: index.previous, time: time)
+            ? EventPosition(index: index, skipped: skipped - 1, time: time)
+            : EventPosition(index: index.previous, time: time)
     }
 
     /// The order within the group as one number: the entry, then the event in it.
-    package var sequence: Int64 { (Int64(min(index.rawValue, 900_000_000_000)) + 1) * 10_000_000 + Int64(min(skipped, 9_999_999)) }
+    package var sequence: Int64 {
+        (Int64(min(index.rawValue, 900_000_000_000)) + 1) * 10_000_000 + Int64(min(skipped, 9_999_999))
+    }
 
     /// The index of a position that is given by its time alone.
     fileprivate static let unknownIndex = LogIndex(1 << 61)
@@ -55,7 +58,9 @@ package struct StreamFork: Hashable, Sendable {
     /// The last positions that were kept, without a lineage of their own.
     package let end: EventCursor
 
-    package init(generation: Int, id: Int64, end: EventCursor) { (self.generation, self.id, self.end) = (generation, id, end) }
+    package init(generation: Int, id: Int64, end: EventCursor) {
+        (self.generation, self.id, self.end) = (generation, id, end)
+    }
 
     /// Whether an event of the restored cluster happened after the restore.
     package func precedes(_ event: CloudEvent) -> Bool { event.position.sequence > end[event.group].sequence }
@@ -102,7 +107,8 @@ package struct EventCursor: Hashable, Sendable {
         for case let fork? in [lineage, forks].map({ $0.first { $0.generation > shared ?? 0 } }) {
             for (group, position) in cursor.positions {
                 let end = fork.end[group]
-                let isKept = position < end && (position.index <= end.index || position.index == EventPosition.unknownIndex)
+                let isKept =
+                    position < end && (position.index <= end.index || position.index == EventPosition.unknownIndex)
                 if !isKept { cursor.positions[group] = fork.end.positions[group] }
             }
         }
@@ -146,12 +152,16 @@ package struct EventCursor: Hashable, Sendable {
 
     private func text(after head: String) -> String {
         let parts = positions.sorted { $0.key < $1.key }.map { group, position in
-            Self.text(of: [Int64(group.rawValue), Int64(position.index.rawValue), Int64(position.skipped), position.time.rawValue])
+            Self.text(of: [
+                Int64(group.rawValue), Int64(position.index.rawValue), Int64(position.skipped), position.time.rawValue,
+            ])
         }
         return ([head] + parts).joined(separator: "_")
     }
 
-    private static func text(of numbers: [Int64]) -> String { numbers.map { String($0, radix: 36) }.joined(separator: ".") }
+    private static func text(of numbers: [Int64]) -> String {
+        numbers.map { String($0, radix: 36) }.joined(separator: ".")
+    }
 
     private static func numbers(in text: Substring, count: Int) -> [Int64]? {
         let fields = text.split(separator: ".", omittingEmptySubsequences: false)

@@ -43,6 +43,8 @@ package struct RestoreRecord: Record {
         try ClusterEventKept(ClusterEventRecord(id: Key(last.id.rawValue + 1), time: time, content: writer.bytes))
             .apply(to: state)
         let generation = try state.rows(Self.self).scan(isReversed: true, limit: 1).first?.id.rawValue ?? 0
-        try state.insert(Self(id: Key(generation + 1), forkID: forkID, previousClusterID: previousClusterID, end: end.text))
+        try state.insert(
+            Self(id: Key(generation + 1), forkID: forkID, previousClusterID: previousClusterID, end: end.text)
+        )
     }
 }

@@ -17,7 +17,9 @@ extension EventReader {
                     next = try await read(group, after: cursor, limit: 1)
                 } catch EventStreamError.expired {
                     let oldest = try await earliest()[group]
-                    guard oldest != cursor[group] else { throw EventStreamError.unavailable("the history is being trimmed") }
+                    guard oldest != cursor[group] else {
+                        throw EventStreamError.unavailable("the history is being trimmed")
+                    }
                     cursor[group] = oldest
                 }
             }

@@ -99,7 +99,13 @@ package final class EventReader: NodeService {
         let (deadline, limit) = (ContinuousClock.now + wait, min(max(limit, 1), Self.eventLimit))
         var cursor = cursor
         while true {
-            let batch = try await readOnce(visibleStreams, after: cursor, selection, limit: limit, isLinearizable: wait == .zero)
+            let batch = try await readOnce(
+                visibleStreams,
+                after: cursor,
+                selection,
+                limit: limit,
+                isLinearizable: wait == .zero
+            )
             let left = deadline - ContinuousClock.now
             guard batch.events.isEmpty, left > .zero, !Task.isCancelled else { return batch }
             if batch.isAtEnd || batch.cursor == cursor {
@@ -163,7 +169,12 @@ package final class EventReader: NodeService {
     }
 
     /// Takes the oldest events first, so that no group can keep another from being read.
-    private static func merge(_ pages: [(group: GroupID, page: GroupPage)], into batch: inout EventBatch, limit: Int, _ ancestry: Ancestry) {
+    private static func merge(
+        _ pages: [(group: GroupID, page: GroupPage)],
+        into batch: inout EventBatch,
+        limit: Int,
+        _ ancestry: Ancestry
+    ) {
         var taken = pages.map { _ in 0 }
         var open = pages.indices.filter { !pages[$0].page.events.isEmpty }
         var bytes = 0

@@ -79,7 +79,9 @@ struct EventsRequest: PeerRequest {
                 events: try reader.list { try CloudEvent(from: &$0) },
                 isAtEnd: try reader.bool()
             )
-            for place in page.events.indices where !reader.isAtEnd { page.events[place].extensions = try reader.byteArray() }
+            for place in page.events.indices where !reader.isAtEnd {
+                page.events[place].extensions = try reader.byteArray()
+            }
             return page
         case 1: throw EventStreamError.expired(group)
         default: throw EventStreamError.unavailable(try reader.string())

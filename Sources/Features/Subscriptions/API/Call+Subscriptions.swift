@@ -61,7 +61,9 @@ extension Call {
 
     /// A subscription's position without the events that have expired; nil if none has.
     func retainedPosition(of address: SubscriptionAddress) async throws -> EventCursor? {
-        guard let position = try await subscription(ReadSubscription(address, .deadLetters)).position else { return nil }
+        guard let position = try await subscription(ReadSubscription(address, .deadLetters)).position else {
+            return nil
+        }
         do {
             let (cursor, gaps) = try await eventReader().skippingExpired(position)
             return gaps.isEmpty ? nil : cursor
@@ -74,7 +76,9 @@ extension Call {
     func position(_ text: String, field: String) async throws -> EventCursor {
         let reader = try eventReader()
         do {
-            if let cursor = SubscriptionCursor(text)?.position ?? EventCursor(text) { return try await reader.current(cursor) }
+            if let cursor = SubscriptionCursor(text)?.position ?? EventCursor(text) {
+                return try await reader.current(cursor)
+            }
             if text == "earliest" { return try await reader.earliest() }
             if text == "latest" { return try await reader.latest() }
             if let time = DateTime.milliseconds(text) { return try await reader.cursor(at: GroupTime(time)) }

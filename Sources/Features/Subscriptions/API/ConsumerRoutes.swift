@@ -130,7 +130,9 @@ enum ConsumerRoutes {
     private static func stream(_ call: Call) async throws -> Response {
         var row = try await subscription(call, acknowledging: nil)
         // A browser cannot drop its last id, so one from before a seek is ignored.
-        if let last = try call.request.header("Last-Event-ID").map(cursor), last.epoch == row.epoch, try await call.isOfThisHistory(last.position) {
+        if let last = try call.request.header("Last-Event-ID").map(cursor), last.epoch == row.epoch,
+            try await call.isOfThisHistory(last.position)
+        {
             row = try await subscription(call, acknowledging: last)
         }
         let (feed, start) = (try feed(of: row, call), row.position ?? EventCursor())

@@ -6,7 +6,8 @@ import Subscriptions
 /// A CloudEvent in a request, as the HTTP binding of CloudEvents 1.0.2 describes it.
 struct PostedEvent {
     static let shape: Shape = [
-        "type": .name, "source? id? subject? dataschema? specversion? time? datacontenttype?": .name, "data?": .anything,
+        "type": .name, "source? id? subject? dataschema? specversion? time? datacontenttype?": .name,
+        "data?": .anything,
     ]
     private static let standard: Set = [
         "type", "source", "id", "subject", "dataschema", "specversion", "time", "datacontenttype", "data",
@@ -25,7 +26,11 @@ struct PostedEvent {
     init(_ call: Call) throws {
         let type = (call.request.header("Content-Type") ?? "").lowercased()
         guard !type.hasPrefix("application/cloudevents-batch") else {
-            throw Problem(status: 415, title: "UNSUPPORTED_MEDIA_TYPE", detail: "Batches are not supported. Post each event by itself")
+            throw Problem(
+                status: 415,
+                title: "UNSUPPORTED_MEDIA_TYPE",
+                detail: "Batches are not supported. Post each event by itself"
+            )
         }
         let isBinary = !type.hasPrefix("application/cloudevents") && call.request.header("ce-specversion") != nil
         bytes = isBinary ? try Self.structured(call) : try call.jsonBody()
@@ -38,7 +43,9 @@ struct PostedEvent {
     func event() throws -> EventPublished {
         _ = try body.word("specversion", of: ["1.0"])
         guard try body.string("datacontenttype").map(Call.isJSON) != false, !body.has("data_base64") else {
-            throw Problem.invalid("An event's data must be JSON. Send it as 'data', with the 'datacontenttype' application/json")
+            throw Problem.invalid(
+                "An event's data must be JSON. Send it as 'data', with the 'datacontenttype' application/json"
+            )
         }
         if let time = try body.string("time"), DateTime.milliseconds(time) == nil {
             throw Problem.invalid("'time' must be a time like 2026-03-01T12:00:00Z, not \(Problem.quoted(time))")
@@ -56,7 +63,9 @@ struct PostedEvent {
         let members = try JSONScanner.topLevelMembers(of: bytes, limits: JSONLimits(depth: JSONLimits.deepest))
         let names = members.map(\.key).filter { !Self.standard.contains($0) }
         guard names.count <= Self.extensionLimit else {
-            throw Problem.invalid("An event can have \(Self.extensionLimit) extension attributes. Move the others into 'data'")
+            throw Problem.invalid(
+                "An event can have \(Self.extensionLimit) extension attributes. Move the others into 'data'"
+            )
         }
         var object = JSONObject()
         for name in names.sorted() where body.has(name) {
@@ -76,7 +85,9 @@ struct PostedEvent {
                     + "or move it into 'data'"
             )
         }
-        guard !reserved.contains(name) else { throw .invalid("Thalweg sets the attribute '\(name)' itself. Leave it out") }
+        guard !reserved.contains(name) else {
+            throw .invalid("Thalweg sets the attribute '\(name)' itself. Leave it out")
+        }
         let isText = value.stringValue.map { EventAttribute.isText($0) && $0.utf8.count <= valueBytes } ?? false
         guard isText || value.boolValue != nil || value.int64Value.flatMap({ Int32(exactly: $0) }) != nil else {
             throw .invalid(
@@ -106,10 +117,15 @@ struct PostedEvent {
         for (field, value) in call.request.headers where field.lowercased().hasPrefix("ce-") {
             let name = field.dropFirst(3).lowercased()
             guard names.insert(name).inserted else {
-                throw Problem.invalid("\(Problem.quoted(field)) repeats a part of the event. Send each attribute once, and the data as the body")
+                throw Problem.invalid(
+                    "\(Problem.quoted(field)) repeats a part of the event. Send each attribute once, and the "
+                        + "data as the body"
+                )
             }
             guard let text = decoded(value) else {
-                throw Problem.invalid("The header \(Problem.quoted(field)) is not UTF-8. Percent-encode its UTF-8 bytes")
+                throw Problem.invalid(
+                    "The header \(Problem.quoted(field)) is not UTF-8. Percent-encode its UTF-8 bytes"
+                )
             }
             writer.member(name, text)
         }
@@ -131,7 +147,9 @@ struct PostedEvent {
         if bytes.count >= 2, bytes.first == UInt8(ascii: "\""), bytes.last == bytes.first {
             var rest = bytes.dropFirst().dropLast()
             bytes = []
-            while let byte = rest.popFirst() { bytes.append(byte == UInt8(ascii: "\\") ? rest.popFirst() ?? byte : byte) }
+            while let byte = rest.popFirst() {
+                bytes.append(byte == UInt8(ascii: "\\") ? rest.popFirst() ?? byte : byte)
+            }
         }
         return String(validating: Call.unescapedBytes(String(decoding: bytes, as: UTF8.self)[...].utf8), as: UTF8.self)
     }

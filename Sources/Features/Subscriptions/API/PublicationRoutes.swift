@@ -18,7 +18,9 @@ enum PublicationRoutes {
             takes: PostedEvent.shape.open,
             query: .inTenant,
             gives: ["id": .text],
-            note: "A [CloudEvent](../guides/subscriptions.md#publish-events) with up to 64 KiB of data. Other fields are extension attributes",
+            note:
+                "A [CloudEvent](../guides/subscriptions.md#publish-events) with up to 64 KiB of data. "
+                + "Other fields are extension attributes",
             handler: publish
         )
     ]
@@ -33,7 +35,8 @@ enum PublicationRoutes {
         var options = try call.options()
         if let id = try posted.id {
             event.id = id
-            options.idempotencyKey = options.idempotencyKey ?? PublishEvent.idempotencyKey(of: event, caller: call.access?.subject)
+            options.idempotencyKey =
+                options.idempotencyKey ?? PublishEvent.idempotencyKey(of: event, caller: call.access?.subject)
         } else {
             event.id = options.idempotencyKey.map { PublishEvent.hash([$0]) } ?? SecretHash.randomText(bytes: 16)
         }

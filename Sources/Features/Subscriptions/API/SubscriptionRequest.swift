@@ -24,7 +24,8 @@ enum SubscriptionRequest {
         "types?": [.name], "source? subject? filter? from? lagAlarm? owner?": .name,
         "webhook?": [
             "url": .name, "secret? retryDelay? timeout?": .name, "concurrency?": .integer(in: concurrency),
-            "maxAttempts?": .integer(in: attempts), "headers?": .variables, "onClientError?": .words(clientErrorActions),
+            "maxAttempts?": .integer(in: attempts), "headers?": .variables,
+            "onClientError?": .words(clientErrorActions),
         ],
     ]
 
@@ -83,7 +84,9 @@ enum SubscriptionRequest {
         settings.maxAttempts = try webhook.integer("maxAttempts", in: attempts) ?? settings.maxAttempts
         settings.retryDelay = try duration("retryDelay", in: webhook, from: "10ms", to: "1h") ?? settings.retryDelay
         settings.timeout = try duration("timeout", in: webhook, from: "100ms", to: "5m") ?? settings.timeout
-        if try webhook.word("onClientError", of: clientErrorActions) == "DEAD_LETTER" { settings.givesUpOnClientErrors = true }
+        if try webhook.word("onClientError", of: clientErrorActions) == "DEAD_LETTER" {
+            settings.givesUpOnClientErrors = true
+        }
         settings.headers = try headers(of: webhook)
         return settings
     }
@@ -122,7 +125,12 @@ enum SubscriptionRequest {
     }
 
     /// Rejects now what every delivery would fail on. The address is checked again for each connection.
-    private static func check(_ url: String, _ settings: SubscriptionSettings, _ address: SubscriptionAddress, _ call: Call) async throws {
+    private static func check(
+        _ url: String,
+        _ settings: SubscriptionSettings,
+        _ address: SubscriptionAddress,
+        _ call: Call
+    ) async throws {
         // First, so that nobody else can have names resolved.
         try call.authorize { try SaveSubscription.authorizeWebhook($0, tenantID: address.tenantID) }
         let byteLimit = 2_048
@@ -136,7 +144,15 @@ enum SubscriptionRequest {
         }
         guard let dispatcher = call.services[Dispatcher.self] else { return }
         do { _ = try await dispatcher.rules.addresses(of: target.host) } catch { throw Problem.invalid(error.reason) }
-        let headers = WebhookHeaders(settings, tenantID: address.tenantID, target: target, queries: dispatcher.node.queries, box: try call.secretBox())
-        do { _ = try await headers.current() } catch { throw Problem.invalid("The headers cannot be sent: \(error.reason)") }
+        let headers = WebhookHeaders(
+            settings,
+            tenantID: address.tenantID,
+            target: target,
+            queries: dispatcher.node.queries,
+            box: try call.secretBox()
+        )
+        do { _ = try await headers.current() } catch {
+            throw Problem.invalid("The headers cannot be sent: \(error.reason)")
+        }
     }
 }

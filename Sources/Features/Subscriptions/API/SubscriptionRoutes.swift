@@ -1,6 +1,7 @@
 import EventReading
 import EventStream
 import Foundation
+import Gateway
 import HTTPAPI
 import Identifiers
 import JSON
@@ -69,7 +70,9 @@ enum SubscriptionRoutes {
         ) { call in
             var seek = ChangeSubscription(try call.subscriptionAddress(), .seek)
             let text = try call.object().requiredString("to")
-            let cursor = text == "retained" ? try await call.retainedPosition(of: seek.target) : try await call.position(text, field: "to")
+            let cursor =
+                text == "retained"
+                ? try await call.retainedPosition(of: seek.target) : try await call.position(text, field: "to")
             guard let cursor else { return .done() }
             seek.cursor = cursor.text
             _ = try await call.subscriptions(seek)
@@ -143,7 +146,8 @@ enum SubscriptionRoutes {
         let eventID = try call.object(isRequired: false).string("eventId")
         let row = try await call.subscription(ReadSubscription(call.subscriptionAddress(), .deadLetters))
         let request = SkipRequest(subscription: row.key, eventID: eventID)
-        guard let dispatcher = call.services[Dispatcher.self], let id = await dispatcher.webhooks.skip(request, on: dispatcher.node)
+        guard let dispatcher = call.services[Dispatcher.self],
+            let id = await dispatcher.webhooks.skip(request, on: dispatcher.node)
         else {
             let detail = "No such event is in back-off now. See the failure with 'thalweg subscriptions show'"
             throw Problem(status: 409, title: "INVALID_STATE", detail: detail)

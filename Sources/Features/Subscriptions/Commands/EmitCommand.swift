@@ -49,7 +49,9 @@ struct EmitCommand: AsyncParsableCommand {
             for pair in extensions {
                 let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
                 guard parts.count == 2, event[parts[0]] == nil, parts[0] != "data" else {
-                    throw ClientFailure.usage("--extension '\(pair)' is no new attribute; write NAME=VALUE, once for each name")
+                    throw ClientFailure.usage(
+                        "--extension '\(pair)' is no new attribute; write NAME=VALUE, once for each name"
+                    )
                 }
                 event[parts[0]] = .string(parts[1])
             }

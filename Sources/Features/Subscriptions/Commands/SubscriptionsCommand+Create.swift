@@ -102,8 +102,8 @@ extension SubscriptionsCommand {
             if fields.isEmpty { return nil }
             guard webhook != nil else {
                 throw ClientFailure.usage(
-                    "--secret-file, --header, --dead-letter-client-errors, --concurrency, --max-attempts, --retry-delay "
-                        + "and --timeout need --webhook"
+                    "--secret-file, --header, --dead-letter-client-errors, --concurrency, --max-attempts, "
+                        + "--retry-delay and --timeout need --webhook"
                 )
             }
             return fields.value
@@ -114,7 +114,9 @@ extension SubscriptionsCommand {
             for line in header {
                 let parts = line.split(separator: ":", maxSplits: 1)
                 guard parts.count == 2, fields[String(parts[0])] == nil else {
-                    throw ClientFailure.usage("a --header is malformed or repeated; write 'NAME: VALUE', once for each name")
+                    throw ClientFailure.usage(
+                        "a --header is malformed or repeated; write 'NAME: VALUE', once for each name"
+                    )
                 }
                 fields[String(parts[0])] = .string(String(parts[1].drop { $0 == " " }))
             }

@@ -160,7 +160,9 @@ struct SubscriptionsCommand: AsyncParsableCommand {
             try await named.common.perform { session in
                 let request = named.request(session, .post, "/skip", JSONFields(texts: ["eventId": event]))
                 let answer = try await session.connection.send(request)
-                try session.show(answer) { [TerminalText.sanitized("event \(answer.text("eventId")) is a dead letter")] }
+                try session.show(answer) {
+                    [TerminalText.sanitized("event \(answer.text("eventId")) is a dead letter")]
+                }
             }
         }
     }

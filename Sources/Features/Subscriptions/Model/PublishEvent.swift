@@ -156,7 +156,8 @@ package struct PublishEvent: CommandKind, FieldCoded {
         for case (let name, let value?, let isURI) in attributes {
             let isValid = isURI ? EventAttribute.isURIReference(value) : EventAttribute.isText(value)
             guard isValid, (1...Self.attributeBytes).contains(value.utf8.count) else {
-                let rule = isURI ? "be a URI reference, with other characters percent-encoded" : "have no control characters"
+                let rule =
+                    isURI ? "be a URI reference, with other characters percent-encoded" : "have no control characters"
                 throw Rejection(.invalidArgument, "'\(name)' must have 1 to \(Self.attributeBytes) bytes, and \(rule)")
             }
         }

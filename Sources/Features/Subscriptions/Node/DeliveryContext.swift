@@ -65,7 +65,13 @@ struct DeliveryContext: Sendable {
 
     func acknowledge(_ cursor: EventCursor, of row: EventSubscriptionRecord) async {
         _ = await send(
-            AcknowledgeEvents(row.address, epoch: row.epoch, cursor: cursor.text, failure: row.failure, isPulled: row.isPulled)
+            AcknowledgeEvents(
+                row.address,
+                epoch: row.epoch,
+                cursor: cursor.text,
+                failure: row.failure,
+                isPulled: row.isPulled
+            )
         )
     }
 

@@ -62,7 +62,13 @@ final class Dispatcher: NodeService {
         var workers = Workers()
         for await _ in changes.stream {
             guard let services = services.withLock({ $0 }) else { continue }
-            let context = DeliveryContext(node: node, services: services, rules: rules, webhooks: webhooks, trigger: trigger)
+            let context = DeliveryContext(
+                node: node,
+                services: services,
+                rules: rules,
+                webhooks: webhooks,
+                trigger: trigger
+            )
             if let rows = await wantedRows(context) {
                 adjust(&workers, to: rows, context)
             } else if (try? await Task.sleep(for: .milliseconds(200))) != nil {
@@ -76,7 +82,13 @@ final class Dispatcher: NodeService {
 
     /// Runs on every node, since each deletes its own history.
     func prepareForExpiry() async {
-        let context = DeliveryContext(node: node, services: neighbours.withLock { $0 }, rules: rules, webhooks: webhooks, trigger: trigger)
+        let context = DeliveryContext(
+            node: node,
+            services: neighbours.withLock { $0 },
+            rules: rules,
+            webhooks: webhooks,
+            trigger: trigger
+        )
         repeat {
             guard let rows = await context.subscriptions() else { continue }
             return await withTaskGroup(of: Void.self) { tasks in

@@ -2,6 +2,7 @@ import ClusterTransport
 import Identifiers
 import Node
 import Records
+import StateMachine
 import Subscriptions
 import Synchronization
 
@@ -30,7 +31,9 @@ final class RunningWebhooks: Sendable {
     private let deliveries = Mutex<[Key: WebhookDelivery]>([:])
 
     func add(_ delivery: WebhookDelivery, for key: Key) { deliveries.withLock { $0[key] = delivery } }
-    func remove(_ delivery: WebhookDelivery, for key: Key) { deliveries.withLock { if $0[key] === delivery { $0[key] = nil } } }
+    func remove(_ delivery: WebhookDelivery, for key: Key) {
+        deliveries.withLock { if $0[key] === delivery { $0[key] = nil } }
+    }
 
     /// - Returns: the id of the event that is now a dead letter, on whichever node delivers it.
     func skip(_ request: SkipRequest, on node: NodeContext) async -> String? {

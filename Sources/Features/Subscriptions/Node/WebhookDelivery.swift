@@ -58,14 +58,21 @@ final class WebhookDelivery: Sendable {
     {
         let secretContext = EventSubscriptionRecord.secretContext(row.address)
         guard let target = row.settings.webhookURL.flatMap(WebTarget.init), let cursor = row.position,
-            let secret = row.secret, let box = context.services[SecretBox.self], let key = box.open(secret, context: secretContext)
+            let secret = row.secret, let box = context.services[SecretBox.self],
+            let key = box.open(secret, context: secretContext)
         else { return nil }
         self.row = row
         self.feed = feed
         self.owner = owner
         self.context = context
         self.key = key
-        headers = WebhookHeaders(row.settings, tenantID: row.address.tenantID, target: target, queries: context.node.queries, box: box)
+        headers = WebhookHeaders(
+            row.settings,
+            tenantID: row.address.tenantID,
+            target: target,
+            queries: context.node.queries,
+            box: box
+        )
         sender = CheckedClient(
             target,
             rules: context.rules,
@@ -157,13 +164,20 @@ final class WebhookDelivery: Sendable {
         while !Task.isCancelled {
             if isSkipped(item) { return true }
             let (access, fields): (Access?, [(String, String)])
-            do throws(DeliveryFailure) { (access, fields) = (try await owner.current(), try await headers.current()) } catch {
+            do throws(DeliveryFailure) {
+                (access, fields) = (try await owner.current(), try await headers.current())
+            } catch {
                 note(error.reason, for: item.number)
                 try? await Task.sleep(for: .seconds(1))
                 continue
             }
             guard item.event.isReadable(by: access),
-                let failure = await sender.deliver(item.event.json, id: item.event.deliveryID, key: key, headers: fields)
+                let failure = await sender.deliver(
+                    item.event.json,
+                    id: item.event.deliveryID,
+                    key: key,
+                    headers: fields
+                )
             else {
                 note(nil, for: item.number)
                 return true
@@ -178,17 +192,29 @@ final class WebhookDelivery: Sendable {
                 _ = await context.insist(on: pause)
                 break
             }
-            if attempts >= row.settings.maxAttempts || failure.isClientError && row.settings.givesUpOnClientErrors == true {
+            if attempts >= row.settings.maxAttempts
+                || failure.isClientError && row.settings.givesUpOnClientErrors == true
+            {
                 return await giveUp(item, failure, attempts: attempts)
             }
             let wait = min(max(delay * Double.random(in: 0.8...1), failure.retryAfter ?? .zero), Self.longestDelay)
             let backOff = Task { _ = try? await Task.sleep(for: wait) }
             retries.withLock { [attempts] retries in
                 let isSkipped = retries[item.number]?.isSkipped ?? false
-                retries[item.number] = Retry(item: item, failure: failure, attempts: attempts, backOff: backOff, isSkipped: isSkipped)
+                retries[item.number] = Retry(
+                    item: item,
+                    failure: failure,
+                    attempts: attempts,
+                    backOff: backOff,
+                    isSkipped: isSkipped
+                )
                 if isSkipped { backOff.cancel() }
             }
-            await withTaskCancellationHandler { await backOff.value } onCancel: { backOff.cancel() }
+            await withTaskCancellationHandler {
+                await backOff.value
+            } onCancel: {
+                backOff.cancel()
+            }
             delay = min(delay * 2, Self.longestDelay)
         }
         return false
@@ -273,7 +299,12 @@ final class WebhookDelivery: Sendable {
             var failure: DeliveryFailure?
             do {
                 let event = try await event(of: letter)
-                failure = await sender.deliver(event.json, id: event.deliveryID, key: key, headers: try await headers.current())
+                failure = await sender.deliver(
+                    event.json,
+                    id: event.deliveryID,
+                    key: key,
+                    headers: try await headers.current()
+                )
             } catch {
                 failure = error as? DeliveryFailure ?? DeliveryFailure("\(error)")
             }

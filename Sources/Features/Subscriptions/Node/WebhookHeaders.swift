@@ -28,7 +28,13 @@ final class WebhookHeaders: Sendable {
     private let box: SecretBox
     private let known = Mutex<(fields: [(String, String)], time: ContinuousClock.Instant)?>(nil)
 
-    init(_ settings: SubscriptionSettings, tenantID: String, target: WebTarget, queries: any QueryGateway, box: SecretBox) {
+    init(
+        _ settings: SubscriptionSettings,
+        tenantID: String,
+        target: WebTarget,
+        queries: any QueryGateway,
+        box: SecretBox
+    ) {
         templates = settings.headerObject.members.map { ($0.key, $0.value.stringValue ?? "") }
         (self.tenantID, self.target, self.queries, self.box) = (tenantID, target, queries, box)
     }
@@ -41,7 +47,9 @@ final class WebhookHeaders: Sendable {
         guard (1...128).contains(name.utf8.count), name.utf8.allSatisfy(isToken) else {
             throw DeliveryFailure("A header's name has up to 128 letters, digits and marks such as '-'. Correct it")
         }
-        guard !reserved.contains(name.lowercased()) else { throw DeliveryFailure("Thalweg sets the header '\(name)' itself. Leave it out") }
+        guard !reserved.contains(name.lowercased()) else {
+            throw DeliveryFailure("Thalweg sets the header '\(name)' itself. Leave it out")
+        }
         guard isValue(value) else {
             throw DeliveryFailure("The header '\(name)' must have up to \(valueBytes) printable ASCII characters")
         }
@@ -66,7 +74,9 @@ final class WebhookHeaders: Sendable {
             for secret in SecretPlaceholder.all(in: template) { values[secret.name] = try await value(of: secret.name) }
             let text = SecretPlaceholder.replacing(in: template) { values[$0.name] ?? "" }
             guard Self.isValue(text) else {
-                throw DeliveryFailure("a secret in the header '\(name)' has a line break, or is not ASCII. Set it again")
+                throw DeliveryFailure(
+                    "a secret in the header '\(name)' has a line break, or is not ASCII. Set it again"
+                )
             }
             fields.append((name, text))
         }
@@ -79,10 +89,14 @@ final class WebhookHeaders: Sendable {
             SearchFilter.compare(field: View.secret.position($0.0), .equal, values: [.text($0.1)])
         }
         let request = SearchRequest(view: .secret, filter: .all(filters), limit: 1)
-        guard let rows = try? await queries.search(request, consistency: .linearizable).rows.map({ try SecretRecord($0) })
+        guard
+            let rows = try? await queries.search(request, consistency: .linearizable).rows.map({ try SecretRecord($0) })
         else { throw DeliveryFailure("the secret '\(name)' cannot be read now") }
-        guard let row = rows.first else { throw DeliveryFailure("there is no secret '\(name)'. Run 'thalweg secrets set'") }
-        guard row.processes.isEmpty, row.hosts.isEmpty || AllowedHosts(row.hosts).contains(host: target.host, port: target.port)
+        guard let row = rows.first else {
+            throw DeliveryFailure("there is no secret '\(name)'. Run 'thalweg secrets set'")
+        }
+        guard row.processes.isEmpty,
+            row.hosts.isEmpty || AllowedHosts(row.hosts).contains(host: target.host, port: target.port)
         else {
             throw DeliveryFailure("the secret '\(name)' is limited to other hosts, or to processes. Use another")
         }

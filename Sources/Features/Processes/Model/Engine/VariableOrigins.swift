@@ -1,6 +1,6 @@
 import BPMNModel
 import FEEL
-package import Identifiers
+import Identifiers
 import InstanceRecords
 import Records
 package import StateMachine
@@ -27,7 +27,11 @@ extension Transaction {
             guard let call = try row?.parentElementInstanceKey.flatMap({ try state.elementInstance($0) }),
                 let caller = try state.processInstance(call.processInstanceKey)
             else { break }
-            let process = try engine.definitions.process(caller.definitionKey, state: state, environment: engine.environment)
+            let process = try engine.definitions.process(
+                caller.definitionKey,
+                state: state,
+                environment: engine.environment
+            )
             if let index = try? process.place(of: call.elementID) { process.addOrigins(of: &names, seenFrom: index) }
             row = caller
         }
