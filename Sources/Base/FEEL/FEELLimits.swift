@@ -1,4 +1,4 @@
-/// What an expression may cost to parse.
+/// What the parser accepts, and what an expression may cost to parse.
 package struct FEELLimits: Sendable {
     /// The largest source in UTF-8 bytes.
     package var maximalSourceBytes: Int
@@ -6,6 +6,8 @@ package struct FEELLimits: Sendable {
     package var maximalDepth: Int
     /// The largest number of tokens.
     package var maximalTokenCount: Int
+    /// Whether `a^b` means `a ** b`, as it does in forms.
+    package var allowsCaret = false
 
     /// 2 MiB, 16,384 tokens, and a depth that fits a thread's stack of 512 KiB even in a debug build.
     package static let `default` = FEELLimits()

@@ -155,6 +155,7 @@ struct Lexer {
             return .symbol(symbol)
         }
         self.position += 1
+        if byte == UInt8(ascii: "^"), self.limits.allowsCaret { return .symbol(.power) }
         return .symbol(Token.Symbol(rawValue: String(decoding: [byte], as: UTF8.self)) ?? .other)
     }
 }

@@ -3,7 +3,7 @@ import JSON
 
 /// A field, a container or a piece of content.
 struct Component: Sendable {
-    enum Kind: String, Sendable {
+    enum Kind: String, CaseIterable, Sendable {
         case textfield, textarea, number, datetime, checkbox, radio, select, checklist, taglist, filepicker, expression
         case group, dynamiclist
         case table, documentPreview, text, html, image, iframe, separator, spacer, button

@@ -30,6 +30,8 @@ struct FormScope: FEELScope {
     var items: [FEELValue] = []
     /// Forms use `i` both as a number and, as in `i[1]`, as the list of all row numbers.
     var readsIndexList = false
+    /// Whether the expression reads `parent.parent` or `parent.this`. Otherwise `parent` is only its data.
+    var readsAncestors = false
     /// The number of the component whose expression is evaluated.
     var component = 0
 
@@ -41,12 +43,24 @@ struct FormScope: FEELScope {
         if let value = self.data.value(at: [name]) { return value }
         switch name {
         case "this", "_this_": return self.enclosing(0)
-        case "parent", "_parent_": return self.enclosing(1)
+        case "parent", "_parent_": return self.readsAncestors ? self.ancestor(1) : self.enclosing(1)
         case "i", "_i_":
             let numbers = self.rows.compactMap { $0.last.flatMap { Int64($0) } }.map { JSONValue.int($0 + 1).feel }
             return self.readsIndexList ? .list(numbers) : numbers.last
         default: return nil
         }
+    }
+
+    /// The enclosing data with its own `this` and `parent`. As above, a variable hides only the plain spellings.
+    private func ancestor(_ distance: Int) -> FEELValue? {
+        guard let value = self.enclosing(distance) else { return nil }
+        var context = if case .context(let own) = value { own } else { FEELContext() }
+        for (name, added) in [("this", Optional(value)), ("parent", self.ancestor(distance + 1))] {
+            guard let added else { continue }
+            context["_\(name)_"] = added
+            if context[name] == nil { context[name] = added }
+        }
+        return .context(context)
     }
 
     private func enclosing(_ distance: Int) -> FEELValue? {
@@ -84,6 +98,10 @@ struct Evaluation {
         var environment = self.environment
         if expression.variableNames.contains(where: { $0 == "i" || $0 == "_i_" }) {
             scope.readsIndexList = expression.source.contains("i[") || expression.source.contains("_i_[")
+        }
+        if expression.variableNames.contains(where: { $0 == "parent" || $0 == "_parent_" }) {
+            let source = expression.source.filter { !$0.isWhitespace && $0 != "_" }
+            scope.readsAncestors = source.contains("parent.parent") || source.contains("parent.this")
         }
         if expression.usesRandomness {
             // Each component and row gets its own `uuid()`, and the same one in every round.

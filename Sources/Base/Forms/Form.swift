@@ -5,6 +5,7 @@ package struct Form: Sendable {
     /// Empty only for an embedded form.
     package let id: String
     package let versionTag: String?
+    package let findings: [FormFinding]
     let components: [Component]
 
     package var hasFilePicker: Bool { self.components.contains(where: \.hasFilePicker) }
@@ -28,6 +29,7 @@ package struct Form: Sendable {
         }
         self.versionTag = root["versionTag"]?.stringValue.flatMap { $0.isEmpty ? nil : $0 }
         self.components = try parser.components(of: root, depth: 0)
+        self.findings = parser.findings
     }
 }
 

@@ -1,19 +1,14 @@
 import FEEL
 import JSON
 
-/// Reads the components of a form. Types that it does not know are skipped, as later Modelers add some.
+/// Reads the components of a form. Types that it does not know are skipped and reported, as later Modelers add some.
 struct FormParser {
     /// Properties that may be an expression.
-    private static let expressions = [
-        "conditional.hide", "readonly", "disabled", "validate.min", "validate.max", "validate.minLength",
-        "validate.maxLength", "valuesExpression", "multiple", "dataSource", "columnsExpression", "expression",
-    ]
+    private static let expressions = FormProperty.names(.expression)
     /// Properties that may be an expression or a template.
-    private static let texts = [
-        "label", "description", "dateLabel", "timeLabel", "appearance.prefixAdorner", "appearance.suffixAdorner",
-        "text", "content", "source", "alt", "url", "accept",
-    ]
+    private static let texts = FormProperty.names(.text, .markup)
 
+    private(set) var findings: [FormFinding] = []
     private let text: [UInt8]
     private let document: JSONValue
     private var count = 0
@@ -47,8 +42,10 @@ struct FormParser {
             throw self.error("The component has no type. Add one, such as \"type\": \"textfield\"", in: object)
         }
         let isGroup =
-            type == "multipage" || type == "page" || type == "dynamiclist" && object["isRepeating"] == .bool(false)
-        guard let kind = isGroup ? .group : Component.Kind(rawValue: type) else { return nil }
+            FormProperty.pageTypes.contains(type) || type == "dynamiclist" && object["isRepeating"] == .bool(false)
+        let known = isGroup ? .group : Component.Kind(rawValue: type)
+        self.findings += FormFinding.all(in: object, isKnownType: known != nil)
+        guard let kind = known else { return nil }
         self.count += 1
         guard self.count <= FormLimits.components else {
             throw self.error("A form can have at most \(FormLimits.components) components. Split it", in: object)

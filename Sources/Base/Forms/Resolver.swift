@@ -20,16 +20,8 @@ struct Resolver {
         var location: [String] { self.scope.rows.last ?? [] }
     }
 
-    /// Properties that only the renderer needs.
-    private static let passedOn = [
-        "subtype", "use24h", "timeInterval", "timeSerializingFormat", "disallowPassedDates", "searchable", "increment",
-        "showOutline", "verticalAlignment", "disableCollapse", "nonCollapsedItems", "rowCount", "maxHeight", "height",
-        "action", "layout",
-    ]
-    private static let texts = [
-        "label", "description", "dateLabel", "timeLabel", "appearance.prefixAdorner", "appearance.suffixAdorner",
-        "source", "alt", "url", "accept",
-    ]
+    private static let passedOn = FormProperty.names(.rendered)
+    private static let texts = FormProperty.names(.text)
 
     var evaluation: Evaluation
     var result = ResolvedForm()

@@ -50,7 +50,9 @@ struct Template: Sendable {
     static func expression(_ text: String) throws(SyntaxError) -> FEELExpression {
         let source = (text.utf8.first == UInt8(ascii: "=") ? String(text.unicodeScalars.dropFirst()) : text).trimmed
         do {
-            return try FEELExpression(source.isEmpty ? "null" : source)
+            var limits = FEELLimits.default
+            limits.allowsCaret = true
+            return try FEELExpression(source.isEmpty ? "null" : source, limits: limits)
         } catch {
             throw SyntaxError(message: "\(error) of the expression '\(source.prefix(100))'")
         }
