@@ -90,7 +90,8 @@ final class APIResponder: Sendable {
             let problem = Problem(status: 405, title: "METHOD_NOT_ALLOWED", detail: detail, allowedMethods: allowed)
             response = problem.response(path: String(path))
         case .unknownPath:
-            response = Problem.unknownPath(path).response(path: String(path))
+            let problem = RetiredRoutes.problem(request.method, path) ?? Problem.unknownPath(path)
+            response = problem.response(path: String(path))
         }
         let duration = ContinuousClock.now - start
         self.backend.metrics.count(route: position, status: response.status, duration: duration)
