@@ -1,4 +1,5 @@
 import HTTPAPI
+import JSON
 import NIOHTTP1
 import ProcessEngine
 
@@ -41,7 +42,28 @@ enum StatisticsRoutes {
     )
     private static let variableNames = summary("variableName", "variable name", [ViewField("name", .string)])
 
+    private static let bySubscriber = summary(
+        "subscriptionCount",
+        "subscription count",
+        [
+            ViewField("processDefinitionKey", .key, in: .item), ViewField("processDefinitionId", .string, in: .item),
+            ViewField("tenantId", .string, in: .item),
+            ViewField("processInstancesWithActiveSubscriptions", .integer, in: .item),
+            ViewField("activeSubscriptions", .integer, in: .item),
+        ]
+    )
+
     static let routes: [Route] = [
+        Route(
+            .POST,
+            "/v2/process-definitions/statistics/message-subscriptions",
+            "Count the message subscriptions of each process definition",
+            needs: .login,
+            audit: RouteAudit.resource.action("UNKNOWN").readOnly,
+            takes: .search(.of(.messageSubscription)),
+            gives: .page(bySubscriber),
+            handler: subscriptions
+        ),
         route(
             "/v2/process-definitions/statistics/process-instances",
             "Count the active instances of each process",
@@ -198,6 +220,37 @@ enum StatisticsRoutes {
         return found.compactMap { group, error in
             definitions[group[1]].map { $0 + [group[0], .integer(Int64(error.instances.count))] }
         }
+    }
+
+    // MARK: Subscriptions
+
+    /// Its filter selects subscriptions, and its page selects definitions.
+    @Sendable
+    private static func subscriptions(_ call: Call) async throws -> Response {
+        let (view, bytes) = (View.messageSubscription, try call.jsonBody())
+        var body = JSONObject()
+        // The translator reports a body that is no object.
+        if let object = (try? JSONParser.parse(bytes))?.objectValue { body = object }
+        let filters = body["filter"].map { JSONValue(members: ["filter": $0]).serialized() } ?? []
+        let filter = try SearchTranslator.request(filters, schema: .of(view)).filter
+        body.remove("filter")
+        let paging = filters.isEmpty ? bytes : JSONValue.object(body).serialized()
+        let request = try SearchTranslator.request(paging, schema: .of(bySubscriber))
+        let fields = ["processDefinitionKey", "processDefinitionId", "tenantId"].map { view.position($0) }
+        let instance = view.position("processInstanceKey")
+        var tally = Tally<[ViewValue], (instances: Set<ViewValue>, count: Int64)>()
+        try await call.forEachRow(of: view, filter) { row in
+            try tally.update(fields.map { row.values[$0] }, from: ([], 0)) {
+                $0.count += 1
+                if row.values[instance] != .null { $0.instances.insert(row.values[instance]) }
+            }
+        }
+        // The definition's key is the row's position, so that a cursor stays valid while subscriptions come and go.
+        let all = tally.entries.map { names, found -> ViewRow in
+            let counts: [ViewValue] = [.integer(Int64(found.instances.count)), .integer(found.count)]
+            return ViewRow(values: [names[0]] + names + counts)
+        }
+        return try call.response(request.page(of: all), to: request, .of(bySubscriber))
     }
 
     // MARK: Variables

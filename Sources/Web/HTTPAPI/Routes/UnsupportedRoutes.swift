@@ -57,7 +57,6 @@ enum UnsupportedRoutes {
         ("/v2/jobs/statistics/global", [.GET], .job),
         ("/v2/jobs/statistics/time-series", [.POST], .job.statistics),
         ("/v2/mode", [.PATCH], .cluster),
-        ("/v2/process-definitions/statistics/message-subscriptions", [.POST], .resource.statistics),
         ("/v2/restore", [.GET, .POST], .cluster.action("CREATE")),
         ("/v2/secrets/list", [.POST], .cluster),
         ("/v2/secrets/resolve", [.POST], .cluster),
