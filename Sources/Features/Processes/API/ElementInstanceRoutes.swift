@@ -1,4 +1,6 @@
+import Gateway
 import HTTPAPI
+import JSON
 import NIOHTTP1
 import ProcessEngine
 
@@ -20,6 +22,8 @@ enum ElementInstanceRoutes {
             needs: .oneOf([.updateInstance]),
             audit: .variable,
             takes: Shape.operationReference.and(["variables": .variables, "local?": .boolean]),
+            flags: ["withKey"],
+            answers: [.done, .json(["key": .key])],
             handler: setVariables
         ),
         Route(
@@ -79,12 +83,20 @@ enum ElementInstanceRoutes {
         let key = try call.key("elementInstanceKey")
         let body = try call.object()
         try body.checkOperationReference()
+        let hasKey = try call.flag("withKey", default: false)
+        let isKeyed = hasKey ? await call.backend.status.clusterStatus().featureLevel >= 3 : false
         let command = Command.setVariables(
             scope: key,
             variables: try body.variables(isRequired: true),
-            isLocal: try body.bool("local") ?? false
+            isLocal: try body.bool("local") ?? false,
+            wantsKey: isKeyed
         )
-        return try await call.perform(command)
+        guard hasKey else { return try await call.perform(command) }
+        // The audit entry is about the element instance, not the new key.
+        var unnoted = call
+        unnoted.note = nil
+        let made = if case .made(let made, _) = try await unnoted.submit(command) { made } else { key }
+        return .json(JSONValue(members: ["key": .string(made.description)]))
     }
 
     /// Incidents of the element, its children and the instances that they called.

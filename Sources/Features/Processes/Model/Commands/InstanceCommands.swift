@@ -19,8 +19,11 @@ extension Command {
     package static func createInstance(_ command: CreateInstance) -> Command { Command(command) }
     package static func cancelInstance(_ key: Key) -> Command { Command(CancelInstance(key: key)) }
 
-    package static func setVariables(scope: Key, variables: VariableDocument, isLocal: Bool) -> Command {
-        Command(SetVariables(scope: scope, variables: variables, isLocal: isLocal))
+    /// - Parameter wantsKey: answers with a new key, unless listeners of a user task have to agree first.
+    package static func setVariables(scope: Key, variables: VariableDocument, isLocal: Bool, wantsKey: Bool = false)
+        -> Command
+    {
+        Command(SetVariables(scope: scope, variables: variables, isLocal: isLocal, wantsKey: wantsKey ? true : nil))
     }
 
     package static func resolveIncident(_ key: Key) -> Command { Command(ResolveIncident(key: key)) }
@@ -75,6 +78,7 @@ extension Command {
         var scope = Key(0)
         var variables = VariableDocument()
         var isLocal = false
+        var wantsKey: Bool?
     }
 
     struct ResolveIncident: Hashable, Sendable {
@@ -177,6 +181,7 @@ extension Command.SetVariables: EngineCommand, FieldCoded {
         try visitor.field("elementInstanceKey", &scope)
         try visitor.field("variables", &variables)
         try visitor.field("local", &isLocal)
+        try visitor.field("withKey", &wantsKey, since: 3)
     }
 
     var document: VariableDocument? { variables }

@@ -298,7 +298,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
             return try userTasks.setVariables(command, of: task, as: request)
         }
         try set(command.variables, at: record, isLocal: command.isLocal)
-        return .done
+        return command.wantsKey == true ? .made(key: newKey(), tenantID: instance.record.tenantID) : .done
     }
 
     /// Sets variables exactly at an element instance, or where they are seen from it.
