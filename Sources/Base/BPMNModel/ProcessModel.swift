@@ -6,15 +6,24 @@ package struct ProcessModel: Hashable, Sendable {
     package let versionTag: String?
     /// The feature level that a cluster needs to deploy it: replicas of earlier releases could not load it.
     package let featureLevel: UInt32
+    /// Whether an element has one of Camunda's inbound or outbound connectors.
+    package let hasConnectors: Bool
     private let elementIndexByID: [String: Int]
 
     /// - Precondition: `elements` begins with the process and has unique ids.
-    package init(elements: [Element], flows: [SequenceFlow], versionTag: String?, featureLevel: UInt32 = 1) {
+    package init(
+        elements: [Element],
+        flows: [SequenceFlow],
+        versionTag: String?,
+        featureLevel: UInt32 = 1,
+        hasConnectors: Bool = false
+    ) {
         precondition(elements.first?.kind == .process, "a process model begins with its process element")
         self.elements = elements
         self.flows = flows
         self.versionTag = versionTag
         self.featureLevel = featureLevel
+        self.hasConnectors = hasConnectors
         self.elementIndexByID = Dictionary(
             elements.enumerated().map { ($0.element.id, $0.offset) },
             uniquingKeysWith: { first, _ in first }
@@ -53,7 +62,8 @@ package struct ProcessModel: Hashable, Sendable {
                 return flow
             },
             versionTag: versionTag,
-            featureLevel: featureLevel
+            featureLevel: featureLevel,
+            hasConnectors: hasConnectors
         )
     }
 

@@ -21,6 +21,8 @@ public struct DefinitionRecord: Hashable, Sendable {
     public var deletedAt: GroupTime?
     /// Nil if it uses no forms. That includes models whose linked forms an early release deployed and ignored.
     public var hasStartForm: Bool?
+    /// The feature level whose defaults and checks apply to its connectors. Nil if it has none, or is older than 3.
+    public var connectorRules: Int32?
 
     @inlinable public init(
         key: Key = Key(0),
@@ -91,6 +93,7 @@ extension DefinitionRecord: Record {
         try visitor.field("deployedAt", &deployedAt)
         try visitor.field("deletedAt", &deletedAt)
         try visitor.field("hasStartForm", &hasStartForm, since: 2)
+        try visitor.field("connectorRules", &connectorRules, since: 3)
     }
 }
 
@@ -118,6 +121,7 @@ extension View {
                 in: [.filter, .item],
                 documented: "ACTIVE DRAINING DELETED"
             ),
+            ViewField("connectorRules", .integer, in: [], isAdded: true),
         ],
         isAllInFirstGroup: true
     )

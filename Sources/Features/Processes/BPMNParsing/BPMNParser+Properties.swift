@@ -15,3 +15,15 @@ extension BPMNParser {
         return found
     }
 }
+
+extension ModelBuilder {
+    /// Whether the process that has been read has a connector.
+    var hasConnectors: Bool {
+        zip(self.draft.elements, self.draft.elementNodes).contains { element, node in
+            switch element.job?.type {
+            case .literal(let text)?, .feel(let text)?: text.firstRange(of: "io.camunda:") != nil
+            case nil: self.notes(of: node).properties.contains { $0.key == "inbound.type" }
+            }
+        }
+    }
+}

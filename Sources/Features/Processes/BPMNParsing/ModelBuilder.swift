@@ -61,7 +61,8 @@ struct ModelBuilder {
                     elements: self.draft.elements,
                     flows: self.draft.flows,
                     versionTag: self.draft.versionTag,
-                    featureLevel: self.draft.featureLevel
+                    featureLevel: self.draft.featureLevel,
+                    hasConnectors: self.hasConnectors
                 )
             )
         }

@@ -63,6 +63,9 @@ extension ModelChanges {
         definition.resourceKey = file.resource.key
         (definition.deployedAt, definition.deletedAt) = (now, now)
         definition.hasStartForm = model.hasForms ? model.hasStartForm : nil
+        if !instance.process.model.hasConnectors {
+            definition.connectorRules = model.connectorRules(at: transaction.featureLevel)
+        }
         try emit(DefinitionAdded(definition))
         return try process(definition.key)
     }

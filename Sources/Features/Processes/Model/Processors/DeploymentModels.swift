@@ -13,6 +13,11 @@ struct DeployedModel {
     var keepsVersion: Bool
 }
 
+extension ProcessModel {
+    /// What a definition stores as `connectorRules`. Older versions keep the defaults that they were deployed with.
+    func connectorRules(at level: FeatureLevel) -> Int32? { hasConnectors && level >= 3 ? 3 : nil }
+}
+
 /// Calls with the binding `deployment` refer to processes of the same deployment. So an unchanged file gets a new
 /// version together with a changed one that it calls in this way, or that calls it, directly or through others.
 enum DeploymentBinding {

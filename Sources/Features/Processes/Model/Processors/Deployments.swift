@@ -51,6 +51,7 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
                 deployedAt: now
             )
             definition.hasStartForm = try dataTypes.hasStartForm(entry.model, tenantID: tenantID)
+            definition.connectorRules = entry.model.connectorRules(at: transaction.featureLevel)
             try dataTypes.checkTypes(of: entry.model, tenantID: tenantID)
             trapIfWanted("deploy:", definition)
             try startTriggers.checkStartEvents(CompiledProcess(definition: definition, model: entry.model))
@@ -88,13 +89,14 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
                 }
                 // The forms of a definition from an early release stay ignored, so it takes a new version to use them.
                 let hasSameForms = try dataTypes.hasStartForm(model, tenantID: tenantID) == latest?.hasStartForm
+                let hasSameRules = model.connectorRules(at: transaction.featureLevel) == latest?.connectorRules
                 models.append(
                     DeployedModel(
                         resource: index,
                         model: model,
                         latest: latest,
                         isUnchanged: isUnchanged,
-                        keepsVersion: isUnchanged && hasSameForms
+                        keepsVersion: isUnchanged && hasSameForms && hasSameRules
                     )
                 )
             }

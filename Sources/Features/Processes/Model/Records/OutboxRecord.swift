@@ -81,6 +81,7 @@ extension Transfer {
     var neededLevel: FeatureLevel {
         switch self {
         case .files(let files, _) where files.contains(where: { $0.kind != nil || $0.imports != nil }): 2
+        case .definitions(let definitions, _) where definitions.contains(where: { $0.connectorRules != nil }): 3
         case .definitions(let definitions, _) where definitions.contains(where: { $0.hasStartForm != nil }): 2
         case .batch(.details), .batch(.turn), .batch(.turnEnded), .batch(.counts): 2
         case .slots(.change(.start, _)), .slots(.bounce(.start, _)), .report, .cancellation, .quarantinedStart: 2
