@@ -16,8 +16,8 @@ extension Module {
             Answer.DecisionResult.self,
         ],
         metrics: EngineCounters.all,
-        migrations: [LeaseSecretRecord.migration],
-        featureLevel: 2,
+        migrations: [LeaseSecretRecord.migration, UserTaskRecord.migration],
+        featureLevel: 3,
         runtime: { _, environment in Engine(environment: environment.required(EngineEnvironment.self)) }
     )
 }

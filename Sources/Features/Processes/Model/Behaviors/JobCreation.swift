@@ -11,6 +11,7 @@ extension Jobs {
         try lifecycle.enterActivated(&active, waitsFor: job.key)
         try self.triggers.openTriggers(triggers, for: active)
         try create(job)
+        if active.element.kind == .userTask { try userTasks.create(for: job, name: active.element.name) }
     }
 
     /// Evaluates a job's properties. Its key is assigned later.

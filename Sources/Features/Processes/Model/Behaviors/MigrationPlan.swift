@@ -67,7 +67,10 @@ struct MigrationPlan {
             return faults.add("a mapping for element '\(element.id)', which is active, but there is none")
         }
         let found = target.model.elements[place]
-        if let difference = MigrationPlan.difference(element, found) {
+        var like = found
+        // A job-based user task may become a native one.
+        if element.userTask == nil { like.userTask = nil }
+        if let difference = MigrationPlan.difference(element, like) {
             faults.add("'\(element.id)' to be mapped to an element of its kind, but '\(found.id)' \(difference)")
         }
         if source.regions?.definitions[index]?.isolation != target.regions?.definitions[place]?.isolation {

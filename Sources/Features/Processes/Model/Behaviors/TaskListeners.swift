@@ -9,7 +9,8 @@ extension UserTasks {
     /// - Returns: whether it has been applied. Otherwise the request gets its response later.
     func change(_ task: UserTaskRecord, by change: UserTaskChangeRecord, at active: ActiveElement) throws -> Bool {
         var change = change
-        change.globalListeners = try state.globalListeners(as: change.role)
+        // A job-based task has no listeners.
+        if active.element.userTask != nil { change.globalListeners = try state.globalListeners(as: change.role) }
         guard !change.listeners(of: active.element).isEmpty else {
             change.request = nil
             try finish(change, at: active)
@@ -68,6 +69,7 @@ extension UserTasks {
         if let request = change.request { try answerDone(request) }
         switch change.role {
         case .completingListener:
+            try closeJob(of: task, at: active)
             task.state = .completed
             task.completedAt = now
             try emit(UserTaskChanged(task))

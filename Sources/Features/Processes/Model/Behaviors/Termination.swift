@@ -129,7 +129,8 @@ extension Lifecycle {
             case .completed, .canceled: break
             default: try emit(JobEnded(key: job.key, state: .canceled, time: now))
             }
-        } else if var task = try state.userTask(target), !task.state.isFinal {
+        }
+        if record.kind == .userTask, var task = try state.userTask(target), !task.state.isFinal {
             try userTasks.dropTaskChange(at: record)
             task.state = .canceled
             task.completedAt = now

@@ -1,6 +1,6 @@
 import BPMNModel
 
-/// User tasks: wait for a person. Without the `zeebe:userTask` marker or a form they are jobs.
+/// User tasks: wait for a person. Without the `zeebe:userTask` marker or a form they are also jobs.
 struct UserTaskBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         guard let definition = active.element.userTask else {
@@ -9,6 +9,35 @@ struct UserTaskBehavior: ElementBehavior {
         }
         var active = active
         let triggers = try execution.triggers.prepareTriggers(active.element.boundaryEvents, for: active, chain: chain)
+        let task = try prepareWithForm(definition, active: active, chain: chain, in: execution)
+        try execution.lifecycle.enterActivated(&active, waitsFor: task.key)
+        try execution.triggers.openTriggers(triggers, for: active)
+        try create(task, at: active, in: execution)
+    }
+
+    /// Replaces the job of an element that was migrated to a native user task. Whoever had the task keeps it.
+    func replaceJob(of key: Key, in execution: Execution) throws {
+        let active = try execution.located(key)
+        guard let definition = active.element.userTask, active.record.state == .activated else { return }
+        let chain = try execution.scopeChain(active.record)
+        var task: UserTaskRecord
+        do {
+            task = try prepareWithForm(definition, active: active, chain: chain, in: execution)
+        } catch let failure as StepFailure {
+            throw Rejection(.invalidState, "The user task '\(active.element.id)' cannot be created. \(failure.message)")
+        }
+        task.assignee = try execution.state.awaitedUserTask(of: active.record)?.assignee ?? task.assignee
+        try execution.lifecycle.dropWork(of: active.record)
+        try execution.emit(ElementWaits(key: key, target: task.key))
+        try create(task, at: try execution.located(key), in: execution)
+    }
+
+    private func prepareWithForm(
+        _ definition: UserTaskDefinition,
+        active: ActiveElement,
+        chain: [Key],
+        in execution: Execution
+    ) throws -> UserTaskRecord {
         var task = try prepare(definition, active: active, chain: chain, in: execution)
         task.formKey = try active.element.form.map {
             try execution.linkedResources.resource($0.kind, $0.link, for: active, chain: chain, failure: .formNotFound)
@@ -16,8 +45,11 @@ struct UserTaskBehavior: ElementBehavior {
         }
         if task.formKey == nil { task.formKey = try execution.dataTypes.generatedFormKey(of: active) }
         task.key = execution.newKey()
-        try execution.lifecycle.enterActivated(&active, waitsFor: task.key)
-        try execution.triggers.openTriggers(triggers, for: active)
+        return task
+    }
+
+    private func create(_ task: UserTaskRecord, at active: ActiveElement, in execution: Execution) throws {
+        var task = task
         let roles: [JobRole] = [.creatingListener, .assigningListener]
         guard try roles.contains(where: { try execution.userTasks.isListenedTo(active.element, as: $0) }) else {
             return try execution.emit(UserTaskCreated(task))

@@ -1,3 +1,4 @@
+import BPMNModel
 package import Identifiers
 package import Records
 
@@ -56,7 +57,9 @@ package struct ElementMigrated: EventKind, FieldCoded {
             try state.rows(IncidentRecord.self).update(incident) { $0.elementID = elementID }
         }
         guard let work = element.waitsFor else { return }
-        if try state.rows(JobRecord.self).update(work, { $0.elementID = elementID }) { return }
+        // A job-based user task has both rows.
+        try state.rows(JobRecord.self).update(work) { $0.elementID = elementID }
+        guard element.kind == .userTask else { return }
         try state.rows(UserTaskRecord.self).update(work) { task in
             task.elementID = elementID
             task.name = name

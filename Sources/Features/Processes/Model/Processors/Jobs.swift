@@ -192,6 +192,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
             try adHocSubProcesses.go(on: active, with: Command.CompleteAdHocJob(key: key, variables: variables))
         } else {
             try dataTypes.checkTypes(ofResult: variables, at: active)
+            if active.element.kind == .userTask { try userTasks.close(completed: job) }
             try lifecycle.complete(active, result: variables)
         }
         return .done

@@ -182,6 +182,9 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
         }
         // An element that is still activating has no subscriptions yet.
         guard record.state != .activating else { return }
+        if record.kind == .userTask, plan.source.model.elements[index].userTask == nil {
+            try UserTaskBehavior().replaceJob(of: record.key, in: execution)
+        }
         let active = try located(record.key)
         let known = plan.source.awaitedEvents(of: index, as: record.kind)
         for kind in EventBehaviors.waiting where !known.isEmpty {
