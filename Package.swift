@@ -515,8 +515,8 @@ let targets: [Target] = [
         uses: [
             "Authentication", "BPMNModel", "BPMNParsing", "CommandLineClient", "ConnectorKit", "Connectors",
             "ConnectorsCommands", "Encodings", "FeatureKit", "FEEL", "Gateway", "Hashing", "HTTPAPI", "Identifiers",
-            "JobKit", "JSON", "OutboundHTTP", "ProcessEngine", "ProcessesFeature", "Runners", "RunnersFeature",
-            "StateMachine", logging, nioHTTP1,
+            "JobKit", "JSON", "ObjectsFeature", "OutboundHTTP", "ProcessEngine", "ProcessesFeature", "Runners",
+            "RunnersFeature", "StateMachine", logging, nioHTTP1,
         ]
     ),
     .library(

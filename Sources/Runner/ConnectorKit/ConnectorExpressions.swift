@@ -11,8 +11,19 @@ package struct ConnectorExpressions: Sendable {
 
     private static let errorFunctions = """
         bpmnError: function(given) {errorType: "bpmnError", code: given[1], message: given[2], variables: given[3]},
-        jobError: function(given) {errorType: "jobError", message: given[1], retries: given[3], retryBackoff: given[4]}
+        jobError: function(given)
+            {errorType: "jobError", message: given[1], variables: given[2], retries: given[3], retryBackoff: given[4]},
+        ignoreError: function(given) {errorType: "ignoreError", variables: given[1]},
+        backoff: function(given) {
+            least: get or else(given[2], @"PT0.05S") / @"PT1S",
+            most: get or else(given[4], @"PT5S") / @"PT1S",
+            grown: least * get or else(given[3], 1.6) ** (assert(given[1], given[1] >= 1) - 1),
+            jitter: get or else(given[5], 0.1) * (2 * random number() - 1),
+            delay: @"PT1S" * decimal(max(least, min(most, get or else(grown, most))) * (1 + jitter), 3)
+        }.delay
         """
+    private static let functionNames = SettingTable.expressionFunctions.settings.filter { $0.support == .implemented }
+        .map(\.name)
 
     private let settings: [String: String]
     private let environment: FEELEnvironment
@@ -25,13 +36,15 @@ package struct ConnectorExpressions: Sendable {
 
     package subscript(name: String) -> String? { settings[name] }
 
+    var names: [String] { settings.keys.sorted() }
+
     private func expression(_ name: String) throws(Fault) -> FEELExpression? {
         guard let text = settings[name] else { return nil }
         var source = String(text.drop { $0.isWhitespace }.trimmingPrefix("="))
         do {
             let plain = try FEELExpression(source)
             guard name == "errorExpression" else { return plain }
-            source = FEELSource(source).listingArguments(of: ["bpmnError", "jobError"])
+            source = FEELSource(source).listingArguments(of: Self.functionNames)
             return try FEELExpression("{\(Self.errorFunctions), thalwegOutcome: \(source)}.thalwegOutcome")
         } catch {
             throw Fault(text: "'\(name)' is not valid FEEL: \(error)")
@@ -40,6 +53,22 @@ package struct ConnectorExpressions: Sendable {
 
     /// Checks the syntax of those that are present.
     package func check(_ names: [String]) throws(Fault) { for name in names { _ = try expression(name) } }
+
+    /// The faults of these expressions, and their calls of functions that FEEL would replace with null.
+    func findings(in names: [String], isCurrent: Bool) -> [ConnectorFinding] {
+        names.flatMap { name -> [ConnectorFinding] in
+            do throws(Fault) {
+                guard let parsed = try expression(name) else { return [] }
+                let source = FEELSource(parsed.source)
+                return parsed.variableNames.filter(source.calls).map { function in
+                    SettingTable.expressionFunctions.finding(function, function, isCurrent: isCurrent)
+                        ?? .init(isUnsupported: isCurrent, "Only 'errorExpression' can call '\(function)'")
+                }
+            } catch {
+                return [ConnectorFinding(isUnsupported: true, error.text)]
+            }
+        }
+    }
 
     /// Whether one of these expressions reads the variable.
     package func any(of names: [String], reads variable: String) -> Bool {

@@ -32,6 +32,23 @@ struct FEELSource {
         }
     }
 
+    func calls(_ function: String) -> Bool {
+        pieces.contains { bytes, isString in
+            !isString
+                && bytes.indices.contains { bytes[$0] == UInt8(ascii: "(") && Self.ends(bytes[..<$0], with: function) }
+        }
+    }
+
+    /// Whether this whole name is the last token.
+    private static func ends(_ code: ArraySlice<UInt8>, with name: String) -> Bool {
+        let before = code.reversed().drop { $0 <= 32 }
+        guard before.starts(with: name.utf8.reversed()) else { return false }
+        guard let next = before.dropFirst(name.utf8.count).first.map({ Character(Unicode.Scalar($0)) }) else {
+            return true
+        }
+        return !next.isLetter && !next.isNumber && next != "_"
+    }
+
     /// The expression with the arguments of these functions as one list. FEEL has no optional parameters.
     func listingArguments(of functions: [String]) -> String {
         var (output, isListed) = ([UInt8](), [Bool]())
@@ -42,8 +59,7 @@ struct FEELSource {
             }
             for byte in piece.bytes {
                 if byte == UInt8(ascii: "(") {
-                    let before = output.reversed().drop { $0 <= 32 }
-                    isListed.append(functions.contains { before.starts(with: $0.utf8.reversed()) })
+                    isListed.append(functions.contains { Self.ends(output[...], with: $0) })
                     output += (isListed.last == true ? "([" : "(").utf8
                 } else if byte == UInt8(ascii: ")"), isListed.popLast() == true {
                     output += "])".utf8

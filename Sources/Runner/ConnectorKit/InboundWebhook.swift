@@ -13,7 +13,7 @@ package struct InboundWebhook: Sendable {
     private static let tokenTexts = ["auth.jwt.jwkUrl", "auth.jwt.issuer", "auth.jwt.audience"]
     private static let tokenExpressions = ["auth.jwt.permissionsExpression", "auth.jwt.requiredPermissions"]
     private static let logins = [
-        "NONE": [], "BASIC": ["auth.username", "auth.password"], "APIKEY": ["auth.apiKey"], "JWT": ["auth.jwt.jwkUrl"],
+        "BASIC": ["auth.username", "auth.password"], "APIKEY": ["auth.apiKey"], "JWT": ["auth.jwt.jwkUrl"],
     ]
     private static let expressions = [
         "activationCondition", "auth.apiKeyLocator", "correlationKeyExpression", "messageIdExpression",
@@ -25,15 +25,19 @@ package struct InboundWebhook: Sendable {
     package let settings: [String: String]
     /// The message that it publishes; nil if it starts an instance directly.
     package let messageName: String?
+    package let isProcessStart: Bool
+    /// See `SettingTable`.
+    private let isCurrent: Bool
     private let isPlainStart: Bool
-    private let isProcessStart: Bool
+    private let properties: [TaskHeader]
 
     /// Nil for an element without this connector.
-    package init?(_ element: Element, properties: [TaskHeader]) {
+    package init?(_ element: Element, properties: [TaskHeader], isCurrent: Bool = true) {
         guard properties.contains(TaskHeader(key: "inbound.type", value: Self.type)) else { return nil }
-        let pairs = properties.filter { !$0.value.isEmpty }.map {
-            (String($0.key.trimmingPrefix("inbound.")), $0.value)
-        }
+        // A name with a namespace belongs to a tool, such as the Modeler's `camundaModeler:exampleOutputJson`.
+        self.properties = properties.filter { !$0.value.isEmpty && !$0.key.contains(":") }
+        self.isCurrent = isCurrent
+        let pairs = self.properties.map { (SettingTable.webhook.spelling($0.key), $0.value) }
         settings = Dictionary(pairs) { first, _ in first }
         elementID = element.id
         isProcessStart = element.kind == .startEvent && element.parent == 0
@@ -61,35 +65,54 @@ package struct InboundWebhook: Sendable {
         }
     }
 
+    /// A setting as it applies, with its default. An expression that has no fixed value stays as it is written.
+    private func value(_ name: String) -> String? {
+        let table = SettingTable.webhook
+        return table[name].flatMap { table.value(of: $0, given: self[name] ?? settings[name], isCurrent: isCurrent) }
+    }
+
     /// The last part of its path.
     package var context: String { self["context"] ?? "" }
-    package var method: String { self["method"]?.uppercased() ?? "ANY" }
-    package var login: String { (self["auth.type"] ?? settings["auth.type"] ?? "NONE").uppercased() }
-    package var checksSignature: Bool {
-        settings["shouldValidateHmac"] != nil && self["shouldValidateHmac"] != "disabled"
-    }
-    package var timeToLive: Int64? {
-        settings["messageTtl"] == nil ? 0 : self["messageTtl"].flatMap(DurationText.milliseconds)
+    package var method: String { value("method") ?? "" }
+    package var login: String { value("auth.type") ?? "" }
+    package var checksSignature: Bool { value("shouldValidateHmac") != "disabled" }
+    package var consumesUnmatched: Bool { value("consumeUnmatchedEvents") == "true" }
+    package var isSynchronous: Bool { value("synchronousResponse") == "true" }
+    package var timeToLive: Int64? { DurationText.milliseconds(value("messageTtl") ?? "PT0S") }
+    /// Older versions get a multipart body as text, unless they ask for its files.
+    package var storesUploads: Bool {
+        isCurrent || ConnectorExpressions(settings).any(of: Self.expressions, reads: "documents")
     }
 
     package var secretNames: [String] {
         Set(Self.credentials.flatMap { SecretPlaceholder.all(in: self[$0] ?? "") }.map(\.name)).sorted()
     }
 
-    /// Why it cannot be served; nil if it can. A check that cannot be made is never skipped.
-    package var refusal: String? {
+    /// The settings that do not take effect. With an unsupported one, it cannot be served.
+    package var findings: [ConnectorFinding] {
+        var found = properties.compactMap {
+            SettingTable.webhook.finding($0.key, Self.constant($0.value) ?? $0.value, isCurrent: isCurrent)
+        }
+        found += ConnectorExpressions(settings).findings(in: Self.expressions, isCurrent: isCurrent)
+        if let refusal, !found.contains(where: \.isUnsupported) { found.append(.init(isUnsupported: true, refusal)) }
+        for name in ["messageIdExpression", "messageTtl"] where settings[name] != nil {
+            guard isPlainStart || isSynchronous else { continue }
+            let text =
+                "The property '\(name)' has no effect on a plain start event or a synchronous response. Remove it"
+            found.append(.init(isUnsupported: false, text))
+        }
+        return found
+    }
+
+    /// What is wrong with the combination of its settings. A check that cannot be made is never skipped.
+    private var refusal: String? {
         guard !context.isEmpty, !context.contains(where: { "/{".contains($0) }) else {
             return "'inbound.context' must be one part of a path, without secrets"
         }
         guard isPlainStart || messageName != nil else {
             return "The webhook connector needs a plain start event, or a message with a fixed name"
         }
-        guard ["ANY", "GET", "POST", "PUT", "PATCH", "DELETE"].contains(method) else {
-            return "'inbound.method' must be any, get, post, put, patch or delete"
-        }
-        guard var needed = Self.logins[login] else {
-            return "The webhook connector supports only NONE, BASIC, APIKEY and JWT for 'inbound.auth.type'"
-        }
+        var needed = Self.logins[login] ?? []
         if checksSignature {
             needed += ["hmacSecret", "hmacHeader"]
             guard Self.algorithms[self["hmacAlgorithm"] ?? ""] != nil else {
@@ -104,11 +127,7 @@ package struct InboundWebhook: Sendable {
         if login == "APIKEY", given["auth.apiKeyLocator"] == nil { return "'inbound.auth.apiKeyLocator' is missing" }
         if !isProcessStart, given["correlationKeyExpression"] == nil { return "'correlationKeyExpression' is missing" }
         guard timeToLive != nil else { return "'messageTtl' must be a duration like PT1H" }
-        guard !given.any(of: Self.expressions, reads: "documents") else {
-            return "The webhook connector stores no 'documents'. Upload them to /v2/documents, and send the references"
-        }
         do {
-            try given.check(Self.expressions)
             return login == "JWT" ? try tokenRefusal(given) : nil
         } catch {
             return error.text

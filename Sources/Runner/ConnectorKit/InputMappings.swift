@@ -5,6 +5,9 @@ import Rows
 
 /// The input mappings of a connector task. They distinguish what the model has written from what came from variables.
 package struct InputMappings: Sendable {
+    /// Marks a context as the call of an intrinsic function.
+    package static let functionField = "camunda.function.type"
+
     private struct Mapping: Sendable {
         let target: [String]
         /// With `=` before an expression.
@@ -14,6 +17,7 @@ package struct InputMappings: Sendable {
             source.hasPrefix("=") ? try? FEELExpression(String(source.dropFirst())) : nil
         }
         var reads: [String] { expression?.variableNames ?? [] }
+        var callsFunction: Bool { source.hasPrefix("=") && source.firstRange(of: InputMappings.functionField) != nil }
     }
 
     private let mappings: [Mapping]
@@ -53,6 +57,39 @@ package struct InputMappings: Sendable {
     /// The variables that they read.
     package var reads: [String] { Set(mappings.flatMap(\.reads)).sorted() }
 
+    /// The variables that they set for later mappings to read.
+    var intermediateTargets: Set<String> {
+        var (earlier, found) = (Set<String>(), Set<String>())
+        for mapping in mappings {
+            found.formUnion(mapping.reads.filter { earlier.contains($0) && $0 != mapping.target[0] })
+            earlier.insert(mapping.target[0])
+        }
+        return found
+    }
+
+    package var callsFunctions: Bool { mappings.contains(where: \.callsFunction) }
+
+    /// The names of the intrinsic functions that they call.
+    var functionNames: [String] {
+        mappings.filter(\.callsFunction).flatMap { mapping -> [String] in
+            let strings = FEELSource(mapping.source).strings
+            return zip(strings, strings.dropFirst()).filter { $0.0 == Self.functionField }.map(\.1)
+        }
+    }
+
+    /// With another field in the calls of intrinsic functions.
+    package func markingCalls(with field: String) -> InputMappings {
+        InputMappings(
+            mappings: mappings.map { mapping in
+                guard mapping.callsFunction else { return mapping }
+                let source = ["\"", "`"].reduce(mapping.source) {
+                    $0.replacing($1 + Self.functionField + $1, with: $1 + field + $1)
+                }
+                return Mapping(target: mapping.target, source: source)
+            }
+        )
+    }
+
     package var secretNames: [String] {
         Set(mappings.flatMap { SecretPlaceholder.all(in: $0.source) }.map(\.name)).sorted()
     }
@@ -65,11 +102,14 @@ package struct InputMappings: Sendable {
         )
     }
 
-    /// Those that decide where secrets end up: those that name or forward one, and those that they read.
-    package var aroundSecrets: InputMappings {
+    /// Those that decide where secrets and calls of functions end up: those that write or forward one, and those that
+    /// they read.
+    package var traced: InputMappings {
         var (carriers, chosen) = (Set<String>(), Set<Int>())
         for (place, mapping) in mappings.enumerated()
-        where !SecretPlaceholder.all(in: mapping.source).isEmpty || !carriers.isDisjoint(with: mapping.reads) {
+        where !SecretPlaceholder.all(in: mapping.source).isEmpty || mapping.callsFunction
+            || !carriers.isDisjoint(with: mapping.reads)
+        {
             carriers.insert(mapping.target[0])
             chosen.insert(place)
         }

@@ -1,3 +1,6 @@
+import BPMNModel
+package import JSON
+
 /// The outbound connectors of Camunda 8 that runners can serve, by their job types.
 package enum OutboundConnector: String, CaseIterable, Sendable {
     case rest = "io.camunda:http-json:1"
@@ -20,73 +23,84 @@ package enum OutboundConnector: String, CaseIterable, Sendable {
     /// Its name in metrics.
     package var kind: String { "connector-" + title.lowercased() }
 
-    /// The variables that it reads.
-    package var inputs: [String] {
+    package var table: SettingTable {
         switch self {
-        case .rest:
-            [
-                "method", "url", "headers", "queryParameters", "body", "authentication", "connectionTimeoutInSeconds",
-                "readTimeoutInSeconds", "storeResponse", "ignoreNullValues", "groupSetCookieHeaders",
-            ]
-        case .graphQL: ["graphql", "authentication"]
-        case .sql: ["database", "connection", "data"]
-        case .mail: ["protocol", "authentication", "data"]
+        case .rest: .rest
+        case .graphQL: .graphQL
+        case .sql: .sql
+        case .mail: .mail
         }
     }
 
-    /// Those of them that it cannot do without.
-    package var requiredInputs: [String] {
-        switch self {
-        case .rest: ["url"]
-        case .graphQL: ["graphql"]
-        case .sql: inputs
-        case .mail: ["data"]
-        }
-    }
+    /// The variables that it reads.
+    package var inputs: [String] { Self.variables(table.settings.map(\.name)) }
 
     /// The inputs that are identifiers rather than credentials.
-    package static let namingInputs = [
-        "authentication.username", "authentication.clientId", "authentication.audience", "authentication.scopes",
-        "connection.username", "connection.host", "connection.port", "connection.databaseName",
-        "connection.properties.user", "connection.uriProperties.user", "data.smtpConfig", "data.smtpAction.from",
-        "data.smtpAction.to", "data.smtpAction.cc", "data.smtpAction.bcc",
-    ]
+    package var namingInputs: [String] {
+        table.names(.naming) + ["connection.properties.user", "connection.uriProperties.user"]
+    }
 
     /// The inputs that decide which server it connects to.
-    package var destinations: [String] {
-        switch self {
-        case .rest: ["url", "authentication.oauthTokenEndpoint"]
-        case .graphQL: ["graphql.url", "authentication.oauthTokenEndpoint"]
-        case .sql: ["connection.uri", "connection.host", "connection.port"]
-        case .mail: ["data.smtpConfig.smtpHost", "data.smtpConfig.smtpPort"]
-        }
+    package var destinations: [String] { table.names(.destination) }
+
+    private static func variables(_ paths: [String]) -> [String] {
+        Set(paths.map { String($0.prefix { $0 != "." }) }).sorted()
     }
 
-    /// The inputs that choose among features, with the values that work here.
-    private var choices: KeyValuePairs<String, [String]> {
-        let logins = ["noAuth", "basic", "bearer", "apiKey", "oauth-client-credentials-flow"]
-        return switch self {
-        case .rest, .graphQL: ["authentication.type": logins]
-        case .sql: ["database": ["POSTGRESQL", "MYSQL", "MARIADB", "MSSQL"]]
-        case .mail:
-            [
-                "protocol": ["smtp"], "authentication.type": ["simple", "noAuth"],
-                "data.smtpActionDiscriminator": ["sendEmailSmtp"],
-                "data.smtpConfig.smtpCryptographicProtocol": ["TLS", "STARTTLS", "SSL", "NONE"],
-                "data.smtpAction.contentType": ["PLAIN", "HTML", "MULTIPART"],
-            ]
+    /// What can be said about a task without its variables.
+    package func findings(_ mappings: InputMappings, headers: ConnectorExpressions) -> [ConnectorFinding] {
+        let values = mappings.evaluated()
+        var found = findings(values, of: mappings, headers: headers, isCurrent: true)
+        for name in Self.variables(table.names(.required)) where !mappings.targets.contains(name) {
+            found.append(.init(isUnsupported: true, "Connectors read only input mappings. Add one for '\(name)'"))
         }
+        found += Self.markedFindings(in: values)
+        // Variables decide whether these are called.
+        for name in mappings.functionNames {
+            guard let finding = SettingTable.intrinsicFunctions.finding(name, name), !found.contains(finding) else {
+                continue
+            }
+            found.append(.init(isUnsupported: false, finding.text))
+        }
+        if self == .sql { found += Self.connectionFindings(in: values) }
+        var seen: Set<ConnectorFinding> = []
+        return found.filter { seen.insert($0).inserted }
     }
 
-    /// Why these inputs cannot be served; nil if they can.
-    ///
-    /// - Parameter input: returns an input as text by its dotted path.
-    package func refusal(_ input: (String) -> String?) -> String? {
-        for (path, supported) in choices {
-            guard let given = input(path), !supported.contains(where: { $0.lowercased() == given.lowercased() })
-            else { continue }
-            return "The \(title) connector supports only \(supported.joined(separator: ", ")) for '\(path)'"
+    /// What can be said about the inputs and headers of a job.
+    package func findings(
+        _ values: JSONValue,
+        of mappings: InputMappings,
+        headers: ConnectorExpressions,
+        isCurrent: Bool
+    ) -> [ConnectorFinding] {
+        var own = values.objectValue ?? JSONObject()
+        for name in mappings.intermediateTargets where !inputs.contains(name) { own.remove(name) }
+        var found = table.findings(in: .object(own), isCurrent: isCurrent)
+        found += headers.names.compactMap { SettingTable.headers.finding($0, headers[$0], isCurrent: isCurrent) }
+        found += headers.findings(in: ["resultExpression", "errorExpression"], isCurrent: isCurrent)
+        if let backoff = headers["retryBackoff"], DurationText.milliseconds(backoff) == nil {
+            found.append(.init(isUnsupported: true, "'retryBackoff' must be a duration like PT30S"))
         }
-        return nil
+        return found
+    }
+
+    /// About the calls of intrinsic functions and the documents in a value.
+    private static func markedFindings(in value: JSONValue) -> [ConnectorFinding] {
+        let tables = [
+            (InputMappings.functionField, SettingTable.intrinsicFunctions), ("camunda.document.type", .documentTypes),
+        ]
+        let own = tables.compactMap { field, table in
+            value.objectValue?[field]?.stringValue.flatMap { table.finding($0, $0) }
+        }
+        return own + (value.objectValue?.members.map(\.value) ?? value.arrayValue ?? []).flatMap(markedFindings)
+    }
+
+    private static func connectionFindings(in values: JSONValue) -> [ConnectorFinding] {
+        let connection = values.objectValue?["connection"]?.objectValue
+        let contexts = ["properties", "uriProperties"].compactMap { connection?[$0]?.objectValue }
+        let pairs = (values.input("connection.uri") ?? "").split { "?&;".contains($0) }.dropFirst()
+        let names = contexts.flatMap(\.keys) + pairs.filter { $0.contains("=") }.map { String($0.prefix { $0 != "=" }) }
+        return names.compactMap { SettingTable.jdbc.finding($0, $0) }
     }
 }

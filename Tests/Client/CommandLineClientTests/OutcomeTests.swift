@@ -36,7 +36,8 @@ import Testing
 
     @Test(arguments: ["[1]", "7", "done", "{", #"{"a":1} x"#, #"{"a":1,"a":2}"#])
     func `exit code 0 with anything else is a failure that says so`(output: String) {
-        guard case .failed(let retries, let message, _) = self.outcome(.exited(0), output: output, error: "note") else {
+        guard case .failed(let retries, let message, _, _) = self.outcome(.exited(0), output: output, error: "note")
+        else {
             Issue.record("Expected a failure")
             return
         }
@@ -73,7 +74,7 @@ import Testing
 
     @Test(arguments: [(3, 2), (1, 0), (0, 0), (-5, 0), (Int.min + 1, 0)])
     func `a failure takes one retry but never goes below none`(retries: Int, left: Int) {
-        guard case .failed(left, _, _) = self.outcome(.exited(1), retries: retries) else {
+        guard case .failed(left, _, _, _) = self.outcome(.exited(1), retries: retries) else {
             Issue.record("Expected \(left) retries left")
             return
         }
@@ -93,7 +94,7 @@ import Testing
 
     @Test(arguments: ["", "\n{}", "   \nX", String(repeating: "x", count: 257)])
     func `exit code 100 without a code is a failure`(output: String) {
-        guard case .failed(2, let message, _) = self.outcome(.exited(100), output: output) else {
+        guard case .failed(2, let message, _, _) = self.outcome(.exited(100), output: output) else {
             Issue.record("Expected a failure")
             return
         }
@@ -101,7 +102,7 @@ import Testing
     }
 
     @Test func `exit code 100 with bad variables is a failure that names the code`() {
-        guard case .failed(_, let message, _) = self.outcome(.exited(100), output: "E\nnope") else {
+        guard case .failed(_, let message, _, _) = self.outcome(.exited(100), output: "E\nnope") else {
             Issue.record("Expected a failure")
             return
         }

@@ -174,11 +174,12 @@ extension APIRequest {
         case .completed(let variables):
             action = "completion"
             body["variables"] = variables
-        case .failed(let retries, let message, let backoff):
+        case .failed(let retries, let message, let backoff, let variables):
             action = "failure"
             body["retries"] = .integer(retries)
             body["errorMessage"] = .string(message)
             body["retryBackOff"] = .integer(backoff.wholeMilliseconds)
+            body["variables"] = variables
         case .threw(let code, let message, let variables):
             action = "error"
             body["errorCode"] = .string(code)

@@ -5,7 +5,8 @@ package enum JobOutcome: Equatable, Sendable {
     /// Done; the variables, if any, are merged into the process.
     case completed(variables: JSONValue?)
     /// Not done; with `retries` left it is offered again after `backoff`, with none an incident waits for an operator.
-    case failed(retries: Int, message: String, backoff: Duration)
+    /// The variables become local to the task.
+    case failed(retries: Int, message: String, backoff: Duration, variables: JSONValue? = nil)
     /// A modelled BPMN error.
     case threw(code: String, message: String, variables: JSONValue?)
     /// Neither done nor failed: it is offered again after a while, with the retries it has.

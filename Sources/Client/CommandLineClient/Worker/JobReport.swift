@@ -20,7 +20,7 @@ extension JobReport {
         let text: String
         switch self.outcome {
         case .completed: text = "completed in \(time)"
-        case .failed(let retries, let message, _):
+        case .failed(let retries, let message, _, _):
             text = "failed after \(time), \(retries) \(retries == 1 ? "retry" : "retries") left: \(message)"
         case .threw(let code, let message, _):
             text = "BPMN error \(code) after \(time)" + (message.isEmpty ? "" : ": \(message)")
@@ -36,7 +36,7 @@ extension JobReport {
         fields["jobKey"] = .string(self.jobKey)
         switch self.outcome {
         case .completed: fields["outcome"] = .string("completed")
-        case .failed(let retries, let message, _):
+        case .failed(let retries, let message, _, _):
             fields["outcome"] = .string("failed")
             fields["retries"] = .integer(retries)
             fields["errorMessage"] = .string(message)

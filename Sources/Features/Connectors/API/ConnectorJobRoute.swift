@@ -17,7 +17,9 @@ enum ConnectorJobRoute {
             needs: .oneOf([.work, .updateInstance]),
             audit: .job.action("UNKNOWN"),
             takes: ["jobLeaseToken": .name],
-            gives: ["mappings": [["target source": .text]], "variables secrets": .variables],
+            gives: [
+                "mappings": [["target source": .text]], "variables secrets": .variables, "hasCurrentDefaults": .boolean,
+            ],
             note: "Also needs `REVEAL` on `SECRET` for each secret",
             handler: reveal
         )
@@ -44,12 +46,7 @@ enum ConnectorJobRoute {
         guard let models = call.services[ConnectorModels.self] else {
             throw Problem.notFound("This node serves no connectors")
         }
-        let task = try await models.task(
-            job.elementID,
-            definitionKey: job.definitionKey,
-            processID: job.processID,
-            call
-        )
+        let task = try await models.task(job.elementID, definitionKey: job.definitionKey, call)
         guard task.secretNames.count <= secretLimit else {
             throw Problem.invalid("A task can name \(secretLimit) secrets. Remove some from its input mappings")
         }
@@ -74,6 +71,7 @@ enum ConnectorJobRoute {
         return .json(
             JSONValue(members: [
                 "mappings": task.mappings.json, "variables": .object(variables), "secrets": .object(secrets),
+                "hasCurrentDefaults": .bool(task.hasCurrentDefaults),
             ])
         )
     }

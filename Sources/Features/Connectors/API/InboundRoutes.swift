@@ -13,7 +13,7 @@ enum InboundRoutes {
             "Call a webhook connector",
             needs: .open,
             audit: .processInstance.folded,
-            body: .event,
+            body: .payload,
             answers: [],
             handler: deliver
         )
@@ -26,28 +26,74 @@ enum InboundRoutes {
         }
         let context = Call.unescaped(call.parameter.utf8)
         let tenantID = try call.tenantID(named: call.queryText("tenantId") ?? defaultTenantID)
-        let all = try await models.endpoints(context, tenantID: tenantID, call)
-        guard let first = all.first else {
+        let versions = try await models.webhooks.versions(context, tenantID: tenantID, call)
+        guard !versions.isEmpty else {
             throw Problem.notFound("No deployed process has the webhook \(Problem.quoted(context))")
         }
-        guard all.allSatisfy({ $0.processID == first.processID }) else {
+        guard versions.count(where: \.isLatest) <= 1 else {
             throw Problem(
                 status: 409,
                 title: "INVALID_STATE",
                 detail: "Several processes have this webhook. Give each its own 'inbound.context'"
             )
         }
-        // Events may share a path. The first one takes the request that accepts its method, caller and content.
-        var declined = WebhookDelivery.Declined.method
-        for endpoint in all {
+        do {
+            return try await deliver(WebhookRequest(call, tenantID: tenantID), to: versions)
+        } catch let declined as WebhookDelivery.Declined {
+            return try declined.response(methods: Set(versions[0].endpoints.map(\.webhook.method)).sorted())
+        } catch let fault as ConnectorExpressions.Fault {
+            throw WebhookDelivery.unprocessable(fault.text)
+        }
+    }
+
+    /// Each version judges the request by its own settings. If none takes it, the newest one's reason is the response.
+    private static func deliver(_ request: WebhookRequest, to versions: [WebhookIndex.Version]) async throws -> Response
+    {
+        var (accepted, refusals) = ([WebhookDelivery](), [any Error]())
+        var outage: Problem?
+        for (place, version) in versions.enumerated() {
             do {
-                return try await WebhookDelivery(endpoint, tenantID: tenantID, call).run()
-            } catch let reason as WebhookDelivery.Declined {
-                declined = max(declined, reason)
-            } catch let fault as ConnectorExpressions.Fault {
-                throw WebhookDelivery.unprocessable(fault.text)
+                switch try await admission(of: request, to: version) {
+                case .reply(let response): if place == 0 { return response }
+                case .accepted(let delivery):
+                    let isServed = version.isLatest || delivery.messageName.map(version.messageNames.contains) == true
+                    if isServed { accepted.append(delivery) }
+                }
+            } catch {
+                refusals.append(error)
+                // An older version that is unsupported stays so, and must not block its successors.
+                if let problem = error as? Problem, problem.status == 503 || problem.status == 501 && version.isLatest {
+                    outage = outage ?? problem
+                }
             }
         }
-        return try declined.response(methods: Set(all.map(\.webhook.method)).sorted())
+        if accepted.count > 1 || outage != nil {
+            // The oldest instances have waited longest.
+            for delivery in accepted.reversed() where try await delivery.isAwaited() { return try await delivery.run() }
+        }
+        // The request may be meant for the version that could not judge it, so the sender has to repeat it.
+        if let outage { throw outage }
+        // An instance of any of these versions may come to wait for it.
+        let chosen = accepted.filter(\.needsNoWaitingInstance)
+        guard let first = chosen.first ?? accepted.first else {
+            throw refusals.first ?? WebhookDelivery.Declined.condition
+        }
+        for delivery in chosen.dropFirst() { _ = try await delivery.run() }
+        return try await first.run()
+    }
+
+    /// Events may share a path. The first one takes the request that accepts its method, caller and content.
+    private static func admission(of request: WebhookRequest, to version: WebhookIndex.Version) async throws
+        -> WebhookDelivery.Admission
+    {
+        var declined = WebhookDelivery.Declined.method
+        for endpoint in version.endpoints {
+            do {
+                return try await WebhookDelivery.admit(request, to: endpoint)
+            } catch let reason as WebhookDelivery.Declined {
+                declined = max(declined, reason)
+            }
+        }
+        throw declined
     }
 }

@@ -1,13 +1,15 @@
 import ConnectorKit
 import FEEL
+import Gateway
 import HTTPAPI
 import Identifiers
 import JSON
 import JobKit
 import NIOHTTP1
 import ProcessEngine
+import ProcessesFeature
 
-/// One request to one event with the webhook connector.
+/// A request that an event with the webhook connector has accepted.
 struct WebhookDelivery {
     /// Why the event does not take the request, in the order of the checks.
     enum Declined: Error, Comparable {
@@ -30,109 +32,148 @@ struct WebhookDelivery {
         }
     }
 
-    /// Unauthenticated callers can trigger expressions, so they get a tenth of the usual budget.
-    private static let stepLimit = 100_000
+    enum Admission {
+        /// From `verificationExpression`. The request has no effect.
+        case reply(Response)
+        case accepted(WebhookDelivery)
+    }
 
-    private let endpoint: ConnectorModels.Endpoint
-    private let tenantID: String
-    private let call: Call
+    /// Unauthenticated callers can trigger expressions, so they get a tenth of the usual budget, and what it takes to
+    /// read their request.
+    private static let stepLimit = 100_000
+    private static let longestWait = Duration.seconds(30)
+
+    private let endpoint: WebhookIndex.Endpoint
+    private let request: WebhookRequest
     private let expressions: ConnectorExpressions
+    /// Without credentials.
+    private let scope: JSONObject
+    private let correlationKey: String
 
     private var webhook: InboundWebhook { endpoint.webhook }
+    private var call: Call { request.call }
+    private var tenantID: String { request.tenantID }
 
-    init(_ endpoint: ConnectorModels.Endpoint, tenantID: String, _ call: Call) {
-        (self.endpoint, self.tenantID, self.call) = (endpoint, tenantID, call)
-        let environment = FEELEnvironment(
-            nowEpochMilliseconds: SystemClock.now.rawValue,
-            stepLimit: Self.stepLimit,
-            memoryLimitBytes: 4 << 20,
-            randomSeed: .random(in: 0...UInt64.max)
-        )
-        expressions = ConnectorExpressions(endpoint.webhook.settings, environment: environment)
-    }
+    var messageName: String? { webhook.messageName }
+    /// False if it fails unless an instance waits for it now.
+    var needsNoWaitingInstance: Bool { webhook.isProcessStart || !webhook.isSynchronous }
 
     static func unprocessable(_ text: String) -> Problem {
         Problem(status: 422, title: "UNPROCESSABLE_CONTENT", detail: text)
     }
 
-    func run() async throws -> Response {
+    // MARK: The checks
+
+    /// Changes nothing.
+    ///
+    /// - Throws: `Declined` if another event may take the request.
+    static func admit(_ request: WebhookRequest, to endpoint: WebhookIndex.Endpoint) async throws -> Admission {
         if let refusal = endpoint.refusal { throw Problem(status: 501, title: "NOT_IMPLEMENTED", detail: refusal) }
+        let (webhook, call) = (endpoint.webhook, request.call)
+        let environment = FEELEnvironment(
+            nowEpochMilliseconds: SystemClock.now.rawValue,
+            stepLimit: stepLimit + call.request.body.count,
+            memoryLimitBytes: (4 << 20) + 32 * call.request.body.count,
+            randomSeed: .random(in: 0...UInt64.max)
+        )
+        let expressions = ConnectorExpressions(webhook.settings, environment: environment)
+        let storesUploads = webhook.storesUploads
+        var scope = try await request.scope(storesUploads: storesUploads)
         // Senders check an address before they have its credentials, often with another method.
-        var scope = try request()
         if let reply = try expressions.value(of: "verificationExpression", in: scope), !reply.isNull {
-            return try Self.response(reply)
+            return .reply(try response(reply))
         }
         guard ["ANY", call.request.method.rawValue].contains(webhook.method) else { throw Declined.method }
-        let login = WebhookLogin(endpoint: endpoint, tenantID: tenantID, call: call, expressions: expressions)
-        scope = try await login.admit(scope) { try request(withAuthorization: true) }
-        if let holds = try expressions.value(of: "activationCondition", in: scope), holds != .bool(true) {
-            throw webhook["consumeUnmatchedEvents"] == "true" ? Declined.consumed : Declined.condition
+        let login = WebhookLogin(endpoint: endpoint, tenantID: request.tenantID, call: call, expressions: expressions)
+        scope = try await login.admit(scope) {
+            try await request.scope(storesUploads: storesUploads, withAuthorization: true)
         }
+        if let holds = try expressions.value(of: "activationCondition", in: scope), holds != .bool(true) {
+            throw webhook.consumesUnmatched ? Declined.consumed : Declined.condition
+        }
+        let key = webhook.messageName == nil ? nil : try text(of: "correlationKeyExpression", expressions, in: scope)
+        return .accepted(
+            Self(
+                endpoint: endpoint,
+                request: request,
+                expressions: expressions,
+                scope: scope,
+                correlationKey: key ?? ""
+            )
+        )
+    }
+
+    /// Whether an instance waits for it now.
+    func isAwaited() async throws -> Bool {
+        guard let messageName else { return false }
+        let view = View.messageSubscription
+        let filters = [
+            view.equals("messageName", .text(messageName)), view.equals("correlationKey", .text(correlationKey)),
+            view.equals("tenantId", .text(tenantID)), view.equals("messageSubscriptionType", .text("PROCESS_EVENT")),
+        ]
+        return try await !call.currentPage(SearchRequest(view: view, filter: .all(filters), limit: 1)).rows.isEmpty
+    }
+
+    // MARK: The effect
+
+    func run() async throws -> Response {
         call.note?.set(webhook: webhook.context, tenantID: tenantID)
         try await call.checkQuotas(ofWebhookIn: tenantID)
-        let correlation = try await correlate(scope)
+        var scope = scope
+        if webhook.storesUploads { scope.set("documents", .array(try await request.documents())) }
+        let members = try expressions.variables(of: .object(scope)).members
+        let variables = VariableDocument(
+            members.map { .init(name: $0.key, value: CanonicalJSON.text($0.value.serialized()[...])) }
+        )
+        let correlation =
+            if let messageName { try await send(messageName, variables) } else { try await start(variables) }
         scope.set("correlation", correlation)
         if let reply = try expressions.value(of: "responseExpression", in: scope) { return try Self.response(reply) }
         let body = try expressions.value(of: "responseBodyExpression", in: scope) ?? correlation
         return try Self.response(JSONValue(members: ["body": body]))
     }
 
-    // MARK: The request
+    private var requester: Requester { Requester(subject: "webhook:\(webhook.context)") }
 
-    /// The scope with `request`. A browser may add a user's login for this server, which a model must not store.
-    private func request(withAuthorization: Bool = false) throws -> JSONObject {
-        var (headers, scope) = (JSONObject(), JSONObject())
-        for name in Set(call.request.headers.map { $0.name.lowercased() }).sorted()
-        where name != "cookie" && (withAuthorization || name != "authorization") {
-            headers.set(name, .string(call.request.header(name) ?? ""))
+    private func start(_ variables: VariableDocument) async throws -> JSONValue {
+        var command = Command.CreateInstance(definition: .key(endpoint.definitionKey))
+        (command.variables, command.tenantID) = (variables, tenantID)
+        let answer: Answer
+        if webhook.isSynchronous {
+            command.awaitedResult = AwaitedResult(fetchVariables: [])
+            let options = RequestOptions(timeout: Self.longestWait)
+            let first = try await call.submitWaiting(Command(command, by: requester), options: options)
+            answer = try await call.seeingAll.awaited(command, first)
+        } else {
+            answer = try await call.submitFurther(Command(command, by: requester))
         }
-        let (bytes, type) = (call.request.body, call.request.header("Content-Type")?.lowercased() ?? "")
-        var body = JSONValue.object(JSONObject())
-        if type.hasPrefix("application/x-www-form-urlencoded") {
-            body = Self.fields(String(decoding: bytes, as: UTF8.self)[...])
-        } else if let parsed = try? JSONParser.parse(bytes, limits: JSONLimits(depth: 64)) {
-            body = parsed
-        } else if !bytes.isEmpty {
-            guard !Call.isJSON(type) else { throw Problem.invalid("The body is not JSON of at most 64 levels") }
-            body = .decoded(bytes)
-        }
-        let parameters = Self.fields(call.request.target.query)
-        scope.set("request", JSONValue(members: ["body": body, "headers": .object(headers), "params": parameters]))
-        return scope
+        guard let instance = answer.createdInstance else { throw Call.unexpectedAnswer(Command.CreateInstance.name) }
+        call.note?.set(created: instance.processInstanceKey, tenantID: tenantID)
+        let result = correlation(["processInstanceKey": instance.processInstanceKey])
+        guard webhook.isSynchronous else { return result }
+        var values = JSONObject()
+        for entry in instance.variables?.entries ?? [] { values.set(entry.name, try JSONParser.parse(entry.value)) }
+        return result.settingInput("variables", to: .object(values))
     }
 
-    private static func fields(_ text: Substring) -> JSONValue {
-        var fields = JSONObject()
-        for pair in text.replacing("+", with: " ").split(separator: "&") {
-            let (name, value) = (pair.prefix { $0 != "=" }, pair.drop { $0 != "=" }.dropFirst())
-            fields.set(Call.unescaped(name.utf8), .string(Call.unescaped(value.utf8)))
-        }
-        return .object(fields)
-    }
-
-    // MARK: The effect
-
-    private func correlate(_ scope: JSONObject) async throws -> JSONValue {
-        let members = try expressions.variables(of: .object(scope)).members
-        let variables = VariableDocument(
-            members.map { .init(name: $0.key, value: CanonicalJSON.text($0.value.serialized()[...])) }
-        )
-        let requester = Requester(subject: "webhook:\(webhook.context)")
-        guard let name = webhook.messageName else {
-            var command = Command.CreateInstance(definition: .key(endpoint.definitionKey))
-            (command.variables, command.tenantID) = (variables, tenantID)
-            guard
-                let key = try await call.submitFurther(Command(command, by: requester)).createdInstance?
-                    .processInstanceKey
-            else { throw Call.unexpectedAnswer(Command.CreateInstance.name) }
-            call.note?.set(created: key, tenantID: tenantID)
-            return JSONValue(members: ["processInstanceKey": .int(key.rawValue), "tenantId": .string(tenantID)])
+    private func send(_ name: String, _ variables: VariableDocument) async throws -> JSONValue {
+        if webhook.isSynchronous {
+            let command = Command.CorrelateMessage(
+                name: name,
+                correlationKey: correlationKey,
+                variables: variables,
+                tenantID: tenantID
+            )
+            guard let taken = try await call.submitFurther(Command(command, by: requester)).correlation else {
+                throw Call.unexpectedAnswer(Command.CorrelateMessage.name)
+            }
+            return correlation(["processInstanceKey": taken.processInstanceKey, "messageKey": taken.key])
         }
         let command = Command.PublishMessage(
             name: name,
-            correlationKey: try text(of: "correlationKeyExpression", in: scope) ?? "",
+            correlationKey: correlationKey,
             timeToLiveMilliseconds: webhook.timeToLive ?? 0,
-            messageID: try text(of: "messageIdExpression", in: scope),
+            messageID: try Self.text(of: "messageIdExpression", expressions, in: scope),
             variables: variables,
             tenantID: tenantID
         )
@@ -140,17 +181,26 @@ struct WebhookDelivery {
             guard case .made(let key, _) = try await call.submitFurther(Command(command, by: requester)) else {
                 throw Call.unexpectedAnswer(Command.PublishMessage.name)
             }
-            return JSONValue(members: ["messageKey": .int(key.rawValue), "tenantId": .string(tenantID)])
+            return correlation(["messageKey": key])
         } catch let problem as Problem where problem.title == Rejection.Code.alreadyExists.name {
             // The sender has repeated a request that was delivered.
             return .object(JSONObject())
         }
     }
 
-    private func text(of name: String, in scope: JSONObject) throws -> String? {
+    private func correlation(_ keys: KeyValuePairs<String, Key>) -> JSONValue {
+        var object = JSONObject()
+        for (name, key) in keys { object.set(name, .int(key.rawValue)) }
+        object.set("tenantId", .string(tenantID))
+        return .object(object)
+    }
+
+    private static func text(of name: String, _ expressions: ConnectorExpressions, in scope: JSONObject) throws
+        -> String?
+    {
         guard let value = try expressions.value(of: name, in: scope) else { return nil }
         guard let text = value.scalarText else {
-            throw Self.unprocessable("'\(name)' gives \(value.kindName) for this request, not a string or a number")
+            throw unprocessable("'\(name)' gives \(value.kindName) for this request, not a string or a number")
         }
         return text
     }

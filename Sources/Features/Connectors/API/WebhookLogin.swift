@@ -17,7 +17,7 @@ struct WebhookLogin {
     /// By how many seconds the clock of a token's issuer may differ from this node's.
     private static let skew = 60.0
 
-    let endpoint: ConnectorModels.Endpoint
+    let endpoint: WebhookIndex.Endpoint
     let tenantID: String
     let call: Call
     let expressions: ConnectorExpressions
@@ -29,7 +29,7 @@ struct WebhookLogin {
     /// - Parameter whole: gives the scope with the header `authorization`.
     /// - Returns: the scope without credentials.
     /// - Throws: `Declined` for a caller who may not.
-    func admit(_ scope: JSONObject, whole: () throws -> JSONObject) async throws -> JSONObject {
+    func admit(_ scope: JSONObject, whole: () async throws -> JSONObject) async throws -> JSONObject {
         if webhook.checksSignature, try await !isSigned() { throw Declined.caller }
         switch webhook.login {
         case "BASIC":
@@ -40,7 +40,7 @@ struct WebhookLogin {
             attempt.hide(encoded)
         case "APIKEY":
             let key = try await credential("auth.apiKey")
-            let given = try expressions.value(of: "auth.apiKeyLocator", in: whole())?.scalarText
+            let given = try expressions.value(of: "auth.apiKeyLocator", in: await whole())?.scalarText
             guard let given, SecretHash.areEqual(given, key) else { throw Declined.caller }
         case "JWT": try await checkToken()
         default: break

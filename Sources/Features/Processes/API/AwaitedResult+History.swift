@@ -1,13 +1,13 @@
 import Gateway
-import HTTPAPI
-import ProcessEngine
+package import HTTPAPI
+package import ProcessEngine
 
 /// Recovers the result of an instance that ended before its creation was retried. Only history still has it.
 extension Call {
     /// The result of an awaited creation, read from history if the engine no longer has it.
     ///
     /// - Throws: `Problem`; 504 with the instance's key if its outcome is unknown.
-    func awaited(_ command: Command.CreateInstance, _ answer: Answer) async throws -> Answer {
+    package func awaited(_ command: Command.CreateInstance, _ answer: Answer) async throws -> Answer {
         guard let key = answer.instanceOfLostResult else { return answer }
         let view = View.processInstance
         guard let row = try? await self.queries({ try await $0.row(view, key: key, consistency: $1) }),

@@ -2,6 +2,7 @@ package import HTTPAPI
 import JSON
 import NIOHTTP1
 package import ProcessEngine
+import ProcessesCommands
 import TextFiles
 
 /// Replaces the bundles in a deployment with their models, and finds the warnings of all its files.
@@ -86,7 +87,11 @@ struct DeploymentRoutes {
         call.note?.set(created: deployment.key, tenantID: deployment.tenantID)
         // The deployment has succeeded even if this query fails.
         let missing = (try? await call.missingTypes(in: resources, tenantID: tenantID)) ?? []
-        return Self.response(deployment, warnings: warnings + missing + (await DecisionReader.warnings(of: resources)))
+        let unused = await Task.detached { [resources] in
+            resources.flatMap { SettingReview.warnings(in: $0.content, of: $0.name) }
+        }.value
+        let decisions = await DecisionReader.warnings(of: resources)
+        return Self.response(deployment, warnings: warnings + missing + decisions + unused)
     }
 
     private static func resource(_ part: MultipartBody.Part, of body: MultipartBody) throws(Problem)

@@ -46,6 +46,7 @@ struct FileReport {
             (try? FileContents.resource(at: file)).map { DMNFile(name: file, bytes: $0) }
         }
         let reports = try files.map { file in
+            if BuildFile.isNamed(file) { return FileReport(file, build: try FileContents.read(file, limit: 64 << 20)) }
             do throws(ClientFailure) {
                 return FileReport(file, content: try FileContents.resource(at: file), beside: decisions)
             } catch {
@@ -55,7 +56,7 @@ struct FileReport {
             }
         }
         let provided = Set(reports.flatMap(\.provided))
-        return reports.map { own in
+        return reports.filter { !$0.items.isEmpty || !BuildFile.isNamed($0.file) }.map { own in
             var report = own
             for (id, subject) in own.references where !provided.contains(subject) {
                 report.add(.setup, id, subject, "It is not among these files, or is faulty. Deploy it too")
@@ -69,11 +70,29 @@ struct FileReport {
         add(.unsupported, nil, "file", reason)
     }
 
+    private init(_ file: String, build content: [UInt8]) {
+        self.file = file
+        for (name, isCertain) in BuildFile.clients(in: content, of: file) {
+            let what = isCertain ? "A client of" : "Its Operate and Tasklist clients use"
+            add(isCertain ? .unsupported : .warning, nil, name, "\(what) the deprecated /v1 APIs. Use a client of /v2")
+        }
+    }
+
     private init(_ file: String, content: [UInt8], beside decisions: [DMNFile]) {
         self.file = file
         if let findings = ResourceLint.findings(in: content, of: file, beside: decisions) {
             add(findings)
-            if file.lowercased().hasSuffix(".form"), let form = try? Form(content) { provide("form \(form.id)") }
+            if file.lowercased().hasSuffix(".form"), let form = try? Form(content) {
+                provide("form \(form.id)")
+                for finding in form.findings {
+                    add(
+                        finding.isUnsupported ? .unsupported : .warning,
+                        finding.component,
+                        "component",
+                        finding.message
+                    )
+                }
+            }
             guard ResourceLint.hasDecisions(file), findings.isEmpty else { return }
             guard let model = try? DecisionModel.parse(DMNFile(name: file, bytes: content), others: decisions) else {
                 add(.unsupported, nil, "import", "A file that it imports is faulty")
@@ -114,6 +133,15 @@ struct FileReport {
         }
     }
 
+    /// - Returns: whether all that was found is a warning.
+    @discardableResult
+    private mutating func add(_ findings: [ConnectorFinding], _ elementID: String, _ subject: String) -> Bool {
+        for finding in findings {
+            add(finding.isUnsupported ? .unsupported : .warning, elementID, subject, finding.text)
+        }
+        return !findings.contains(where: \.isUnsupported)
+    }
+
     private mutating func provide(_ subject: String) {
         provided.append(subject)
         add(.runs, nil, subject, "")
@@ -127,12 +155,13 @@ struct FileReport {
             add(.worker, element.id, Self.text(listener.job.type), "A listener for '\(listener.event.rawValue)'")
         }
         if let webhook = InboundWebhook(element, properties: properties) {
-            if let refusal = webhook.refusal { return add(.unsupported, element.id, InboundWebhook.type, refusal) }
+            guard add(webhook.findings, element.id, InboundWebhook.type) else { return }
             add(.runs, element.id, InboundWebhook.type, "/inbound/\(webhook.context), with serve --camunda-connectors")
             need(secrets: webhook.secretNames, of: element)
         } else if let type = properties.first(where: { $0.key == "inbound.type" })?.value {
             add(.worker, element.id, type, "An inbound connector that needs Camunda's connector runtime")
         }
+        add(SettingReview.findings(ofFormIn: element), element.id, "embedded form")
         let form = element.form.flatMap { $0.embeddedSchema == nil ? $0.link.id : nil }
         let links = [
             ("form", form), ("decision", element.calledDecision?.link.id),
@@ -146,7 +175,9 @@ struct FileReport {
     private mutating func survey(_ job: JobDefinition, of element: Element) {
         let (type, mappings) = (Self.text(job.type), InputMappings(element.inputMappings))
         if let connector = OutboundConnector(rawValue: type) {
-            return survey(connector, mappings, headers: job.headers, of: element)
+            guard add(SettingReview.findings(ofConnectorIn: element, properties: []), element.id, type) else { return }
+            add(.runs, element.id, type, "The \(connector.title) connector, with --camunda-connectors")
+            return need(secrets: mappings.secretNames, of: element)
         }
         let kind = String(type.dropFirst(JobDeclaration.typePrefix.count).prefix { $0 != "@" })
         if type.hasPrefix(JobDeclaration.typePrefix), BuiltInJobs.declarations.contains(where: { $0.name == kind }) {
@@ -154,39 +185,13 @@ struct FileReport {
         } else if type.hasPrefix(OutboundConnector.typePrefix) {
             add(.worker, element.id, type, "A connector that needs Camunda's connector runtime")
         } else if element.kind == .userTask {
-            add(.worker, element.id, type, "A user task that is a job. Add zeebe:userTask to have it in the inbox")
+            add(.runs, element.id, type, "A job-based user task, for the inbox or a worker")
         } else {
             add(.worker, element.id, type, "")
         }
         for name in mappings.secretNames where !type.hasPrefix(OutboundConnector.typePrefix) {
             add(.warning, element.id, "secret \(name)", "Only connectors get secrets; the job gets the placeholder")
         }
-    }
-
-    private mutating func survey(
-        _ connector: OutboundConnector,
-        _ mappings: InputMappings,
-        headers: [TaskHeader],
-        of element: Element
-    ) {
-        let values = mappings.evaluated()
-        var refusal = connector.refusal(values.input)
-        do {
-            let settings = Dictionary(headers.map { ($0.key, $0.value) }) { first, _ in first }
-            let given = ConnectorExpressions(settings)
-            try given.check(["resultExpression", "errorExpression"])
-            if let backoff = given["retryBackoff"], DurationText.milliseconds(backoff) == nil {
-                refusal = refusal ?? "'retryBackoff' must be a duration like PT30S"
-            }
-        } catch {
-            refusal = refusal ?? error.text
-        }
-        if let name = connector.requiredInputs.first(where: { !mappings.targets.contains($0) }) {
-            refusal = refusal ?? "Connectors read only input mappings. Add one for '\(name)'"
-        }
-        if let refusal { return add(.unsupported, element.id, connector.rawValue, refusal) }
-        add(.runs, element.id, connector.rawValue, "The \(connector.title) connector, with --camunda-connectors")
-        need(secrets: mappings.secretNames, of: element)
     }
 
     private mutating func need(secrets: [String], of element: Element) {

@@ -60,10 +60,12 @@ package struct LintCommand: ParsableCommand {
         if count > 0 { throw ExitCode(ClientFailure.Code.refused.rawValue) }
     }
 
-    /// Prints the warnings of a model or bundle to standard error. They do not change the exit code.
+    /// Prints the warnings of a model, form or bundle to standard error. They do not change the exit code.
     static func warn(of content: [UInt8], in file: String) {
         let warnings = CompiledBundle.warnings(of: content, fileName: file, jobs: BuiltInJobs.declarations)
-        for warning in warnings { Console.note(TerminalText.sanitized(warning)) }
+        for warning in warnings + SettingReview.warnings(in: content, of: file) {
+            Console.note(TerminalText.sanitized(warning))
+        }
     }
 
     private static func warnOfPlugins(in content: [UInt8], of file: String) {

@@ -1,7 +1,8 @@
 import JSON
 import JobKit
 
-/// Finds the parameters like `:day` in a user's statement, and binds their values. A list of values goes to the `?`s.
+/// Finds the parameters like `:day` and `<days>` in a user's statement, and binds their values. A list of values goes
+/// to the `?`s.
 struct SQLText {
     private let bytes: [UInt8]
     private let dialect: Dialect
@@ -25,6 +26,11 @@ struct SQLText {
                 (copied, place) = (range.upperBound, range.upperBound)
                 continue
             }
+            if let (range, replacement) = try listBinding(at: place, after: copied, parameters) {
+                result += "\(raw: text(copied..<range.lowerBound))\(replacement)"
+                (copied, place) = (range.upperBound, range.upperBound)
+                continue
+            }
             let name = parameterName(at: place)
             guard !name.isEmpty else {
                 place = end(ofTokenAt: place)
@@ -38,6 +44,25 @@ struct SQLText {
             (copied, place) = (range.upperBound, range.upperBound)
         }
         return "\(result)\(raw: text(copied..<bytes.count))"
+    }
+
+    /// `<name>` stands for the elements of a list. Nil if none begins here: in `a<b>c`, `b` is no parameter.
+    private func listBinding(at place: Int, after start: Int, _ parameters: JSONValue?) throws -> (Range<Int>, SQL)? {
+        guard has("<", at: place), case let name = bytes[(place + 1)...].prefix(while: Self.isWordByte).indices,
+            !name.isEmpty, has(">", at: name.upperBound),
+            let separator = ["(", ","].first(where: { self.start(of: $0, before: place, from: 0) != nil })
+        else { return nil }
+        guard let items = parameters?.objectValue?[text(name)]?.arrayValue else {
+            throw JobFailure.invalid("The statement uses <\(text(name))>. Give a list as its value")
+        }
+        let range = place..<name.upperBound + 1
+        guard items.isEmpty else { return (range, "\(values: try items.map(parameter))") }
+        guard separator == "(",
+            self.start(of: "(", before: place, from: start)
+                .flatMap({ self.start(of: "in", before: $0, from: start) }) != nil,
+            bytes[range.upperBound...].first(where: { $0 > 32 }) == UInt8(ascii: ")")
+        else { throw JobFailure.invalid("The list <\(text(name))> is empty. That works only alone in IN (…)") }
+        return try binding(.array(items), at: range, after: start)
     }
 
     /// What replaces a parameter, and sometimes the words before it.

@@ -8,12 +8,15 @@ import JobKit
 ///
 /// The engine stores inputs with their placeholders, where one that came in a variable looks like one of the model.
 /// So the mappings are evaluated again here, with a random token for each placeholder of the model. No variable can
-/// hold a token, and secrets go only where tokens turn up.
+/// hold a token, and secrets go only where tokens turn up. Calls of intrinsic functions are traced in the same way.
 struct ConnectorInputs {
+    /// See `SettingTable`.
+    let isCurrent: Bool
     private let connector: OutboundConnector
     private let attempt: Attempt
     /// With tokens.
-    private let mappings: InputMappings
+    let mappings: InputMappings
+    private let callToken = UUID().uuidString
     private let tokens: [(token: String, placeholder: SecretPlaceholder)]
     /// What the engine has stored, and what the mappings give with tokens.
     private let stored, traced: JSONValue
@@ -24,7 +27,8 @@ struct ConnectorInputs {
         let answer = try await cluster.send(.holding(cluster.job, "connector", JSONFields()), refusal: "SECRET")
         let written = InputMappings(json: answer.member("mappings") ?? .null)
         var tokens: [(token: String, placeholder: SecretPlaceholder)] = []
-        mappings = written.replacingSecrets { placeholder in
+        isCurrent = answer.member("hasCurrentDefaults") == .bool(true)
+        mappings = written.markingCalls(with: callToken).replacingSecrets { placeholder in
             if let known = tokens.first(where: { $0.placeholder == placeholder }) { return known.token }
             let token = UUID().uuidString
             tokens.append((token, placeholder))
@@ -35,7 +39,8 @@ struct ConnectorInputs {
         var inputs = JSONFields()
         for name in written.targets { inputs[name] = cluster.job.variables.member(name) }
         stored = inputs.value
-        traced = tokens.isEmpty ? .null : mappings.evaluated(with: answer.member("variables") ?? .null)
+        let isTraced = !tokens.isEmpty || written.callsFunctions
+        traced = !isTraced ? .null : mappings.evaluated(with: answer.member("variables") ?? .null)
         secrets = answer.member("secrets") ?? .null
         for secret in secrets.objectValue?.members ?? [] {
             let value = secret.value.member("value")?.stringValue ?? ""
@@ -75,7 +80,7 @@ struct ConnectorInputs {
                 isName || AllowedHosts.isHost(value) ? count((isName ? "" : "://") + token, in: addresses) : 0
             return placeholder.name == name
                 && count(token, in: texts(connector.inputs))
-                    > count(token, in: texts(OutboundConnector.namingInputs)) + inAddresses
+                    > count(token, in: texts(connector.namingInputs)) + inAddresses
         }
     }
 
@@ -94,6 +99,12 @@ struct ConnectorInputs {
         }
         switch stored {
         case .object(let object):
+            if isCurrent, let name = object[InputMappings.functionField], traced.objectValue?[callToken] != name {
+                throw JobFailure.invalid(
+                    "The input '\(path.joined(separator: "."))' has a call of an intrinsic function that its mapping "
+                        + "does not write. A variable cannot call one, so write the call into the mapping"
+                )
+            }
             var result = JSONObject()
             for entry in object.members {
                 let own = traced.member(entry.key) ?? .null

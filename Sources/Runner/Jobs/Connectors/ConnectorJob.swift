@@ -85,8 +85,7 @@ package struct ConnectorJob {
     /// The result has no secret in it.
     private func perform(_ inputs: ConnectorInputs) async throws -> JSONValue {
         do {
-            let values = try inputs.resolved()
-            if let refusal = connector.refusal(values.input) { throw JobFailure.unsupported(refusal) }
+            let values = try await prepared(inputs)
             let request: any ConnectorRequest =
                 switch connector {
                 case .rest: try RESTRequest(values)
@@ -102,24 +101,55 @@ package struct ConnectorJob {
         }
     }
 
+    /// The inputs with their secrets, defaults, functions and documents.
+    private func prepared(_ inputs: ConnectorInputs) async throws -> JSONValue {
+        var values = try inputs.resolved()
+        for finding in connector.findings(values, of: inputs.mappings, headers: headers, isCurrent: inputs.isCurrent) {
+            guard !finding.isUnsupported else { throw JobFailure.unsupported(finding.text) }
+            context.attempt.note(finding.text + ".")
+        }
+        if inputs.isCurrent {
+            var functions = IntrinsicFunctions(context)
+            for name in connector.inputs {
+                guard let input = values.member(name) else { continue }
+                values = values.settingInput(name, to: try await functions.evaluated(input))
+            }
+            if connector == .rest, let body = values.member("body"), try !RESTRequest.isMultipart(values) {
+                values = values.settingInput("body", to: try await functions.inliningDocuments(in: body))
+            } else if connector == .graphQL, let body = values.member("graphql")?.member("variables") {
+                values = values.settingInput("graphql.variables", to: try await functions.inliningDocuments(in: body))
+            }
+        }
+        return connector.table.applied(to: values, isCurrent: inputs.isCurrent)
+    }
+
     /// What `errorExpression` asks for; nil for nothing.
     private func handled(_ scope: JSONObject) throws -> JobOutcome? {
         guard let value = try headers.value(of: "errorExpression", in: scope), !value.isNull,
             value.objectValue?.isEmpty != true
         else { return nil }
         let message = value.input("message") ?? value.input("errorMessage") ?? ""
+        let variables = value.member("variables")
+        if value.input("errorType") == "ignoreError" {
+            guard variables?.isObject != false else {
+                throw JobFailure.invalid("The variables of ignoreError must be a context, like {total: 1}")
+            }
+            context.attempt.note("'errorExpression' completes the job.")
+            return .completed(variables: variables)
+        }
         if value.input("errorType") == "jobError" {
             context.attempt.note("'errorExpression' fails the job: \(message)")
             return .failed(
                 retries: min(max(value.member("retries")?.integerValue ?? 0, 0), Int(Int32.max)),
                 message: TerminalText.sanitizedLines(message),
-                backoff: try Self.duration(value.input("retryBackoff"), "jobError")
+                backoff: try Self.duration(value.input("retryBackoff"), "jobError"),
+                variables: variables?.isObject == true ? variables : nil
             )
         }
         guard let code = value.input("code") ?? value.input("errorCode") else {
-            throw JobFailure.invalid("'errorExpression' must give null, bpmnError(code, message) or jobError(message)")
+            throw JobFailure.invalid("'errorExpression' must give null, or call bpmnError, jobError or ignoreError")
         }
-        return .threw(code: code, message: message, variables: value.member("variables"))
+        return .threw(code: code, message: message, variables: variables)
     }
 
     private static func duration(_ text: String?, _ name: String) throws -> Duration {

@@ -23,9 +23,8 @@ struct Document: Sendable {
 
     /// The path of its object. Names can be guessed, so it takes the hash to show that the reference was given out.
     func path(_ cluster: ClusterAccess) async throws -> String {
-        guard reference.member(Self.typeField)?.stringValue == "camunda" else {
-            throw JobFailure.unsupported("Only stored documents are supported. Download this one with 'storeResponse'")
-        }
+        let type = reference.member(Self.typeField)?.stringValue ?? ""
+        if let finding = SettingTable.documentTypes.finding(type, type) { throw JobFailure.unsupported(finding.text) }
         guard let name = reference.input("documentId"), let hash = reference.input("contentHash") else {
             throw JobFailure.invalid("A document needs 'documentId' and 'contentHash'. Pass its whole reference")
         }

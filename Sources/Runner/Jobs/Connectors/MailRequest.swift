@@ -13,13 +13,13 @@ struct MailRequest: ConnectorRequest {
 
     init(_ inputs: JSONValue) throws {
         let action = inputs.member("data")?.member("smtpAction") ?? .null
-        let security = inputs.input("data.smtpConfig.smtpCryptographicProtocol")?.uppercased()
+        let security = inputs.input("data.smtpConfig.smtpCryptographicProtocol")
         let host = try inputs.requiredInput("data.smtpConfig.smtpHost")
         let port = inputs.input("data.smtpConfig.smtpPort") ?? (security == "SSL" ? "465" : "587")
         guard AllowedHosts.isHost(host), let number = UInt16(port) else {
             throw JobFailure.invalid("'smtpHost' must be one host name, and 'smtpPort' a number up to 65535")
         }
-        let logsIn = inputs.input("authentication.type")?.lowercased() != "noauth"
+        let logsIn = inputs.input("authentication.type") != "noAuth"
         let settings = JSONFields(texts: [
             "url": "\(security == "SSL" ? "smtps" : "smtp")://\(host):\(number)", "tls": String(security != "NONE"),
             "from": try inputs.requiredInput("data.smtpAction.from"),
@@ -28,7 +28,7 @@ struct MailRequest: ConnectorRequest {
         let secrets = JSONFields(texts: ["password": logsIn ? inputs.input("authentication.password") : nil])
         connection = try Connection(checking: SMTPConnection.self, settings: settings, secrets: secrets)
         servers = [(host, Int(number))]
-        let form = action.input("contentType")?.uppercased() ?? "PLAIN"
+        let form = action.input("contentType")
         var arguments = JSONFields(texts: [
             "subject": action.input("subject"), "text": form == "HTML" ? nil : action.input("body"),
             "html": form == "PLAIN" ? nil : action.input("htmlBody"),

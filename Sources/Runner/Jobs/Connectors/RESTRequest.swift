@@ -10,14 +10,15 @@ import WebAccess
 
 /// The REST and GraphQL connectors, as an `http` job.
 struct RESTRequest: ConnectorRequest {
-    private static let defaultSeconds = 20
-
     let servers: [(host: String, port: Int)]
     private let connection: Connection
     private let arguments: JSONFields
     /// The fields of a multipart body that are files.
     private var files: [(field: String, documents: [Document])] = []
     private let storesResponse, groupsCookies: Bool
+    private let followsRedirects: Bool?
+    /// `JSON` or `TEXT`, if the model chooses how the body is read, and the encoding of the text.
+    private let format, encoding: String?
     /// Nil for no limit.
     private let seconds: Int?
 
@@ -25,11 +26,11 @@ struct RESTRequest: ConnectorRequest {
         var rest = inputs.member("graphql")?.objectValue ?? JSONObject()
         var operation = JSONFields(texts: ["query": try inputs.requiredInput("graphql.query")])
         operation["variables"] = inputs.member("graphql")?.member("variables")
-        let isRead = inputs.input("graphql.method")?.uppercased() == "GET"
+        let isRead = inputs.input("graphql.method") == "GET"
         rest.set("url", .string(try inputs.requiredInput("graphql.url")))
         rest.set("method", .string(isRead ? "GET" : "POST"))
         rest.set(isRead ? "queryParameters" : "body", operation.value)
-        rest.set("authentication", inputs.member("authentication") ?? .null)
+        for name in ["authentication", "documentReturnFormat"] { rest.set(name, inputs.member(name) ?? .null) }
         try self.init(.object(rest))
     }
 
@@ -38,12 +39,12 @@ struct RESTRequest: ConnectorRequest {
         var (settings, secrets) = (JSONFields(texts: ["url": try inputs.requiredInput("url")]), JSONFields())
         func login(_ name: String) throws -> JSONValue { .string(try inputs.requiredInput("authentication." + name)) }
         func optional(_ name: String) -> JSONValue? { inputs.input("authentication." + name).map { .string($0) } }
-        switch inputs.input("authentication.type")?.lowercased() {
+        switch inputs.input("authentication.type") {
         case "basic":
             (settings["auth"], settings["user"]) = (.string("basic"), try login("username"))
             secrets["password"] = optional("password")
         case "bearer": (settings["auth"], secrets["token"]) = (.string("bearer"), try login("token"))
-        case "apikey":
+        case "apiKey":
             let (name, key) = (try inputs.requiredInput("authentication.name"), try login("value"))
             if optional("apiKeyLocation") == .string("query") { query.set(name, key) } else { headers.set(name, key) }
         case "oauth-client-credentials-flow":
@@ -61,15 +62,15 @@ struct RESTRequest: ConnectorRequest {
             }
             return (origin.host, origin.port)
         }
-        let method = inputs.input("method")?.uppercased() ?? "GET"
+        let method = try inputs.requiredInput("method")
         var arguments = JSONFields(texts: ["method": method, "connection": "connector"])
         if var body = inputs.member("body"), !["GET", "HEAD"].contains(method) {
             if inputs.input("ignoreNullValues") == "true" { body = Self.withoutNulls(body) }
-            let type = headers.members.first { $0.key.lowercased() == "content-type" }?.value.stringValue?.lowercased()
+            let type = Self.contentType(in: headers)
             if type == nil { headers.set("Content-Type", .string("application/json")) }
             if body.isObject, type?.hasPrefix(RequestBody.formType) == true {
                 arguments["form"] = .object(try inputs.texts("body"))
-            } else if body.isObject, type?.hasPrefix("multipart/") == true {
+            } else if body.isObject, try Self.isMultipart(inputs) {
                 // As texts, because an object could name a file of the runner.
                 arguments["multipart"] = .object(try inputs.texts("body"))
                 for field in body.objectValue?.members ?? [] {
@@ -83,14 +84,31 @@ struct RESTRequest: ConnectorRequest {
         }
         (arguments["headers"], arguments["query"]) = (.object(headers), .object(query))
         self.arguments = arguments
-        storesResponse = inputs.input("storeResponse")?.lowercased() == "true"
-        groupsCookies = inputs.input("groupSetCookieHeaders")?.lowercased() == "true"
-        let limits = try ["connectionTimeoutInSeconds", "readTimeoutInSeconds"].map { name -> Int in
-            guard let text = inputs.input(name) else { return Self.defaultSeconds }
-            guard let seconds = UInt32(text) else { throw JobFailure.invalid("'\(name)' must be a whole number") }
+        (format, encoding) = (
+            inputs.input("documentReturnFormat.choice"), inputs.input("documentReturnFormat.encoding")
+        )
+        storesResponse = inputs.input("storeResponse") == "true" || format == "DOCUMENT"
+        groupsCookies = inputs.input("groupSetCookieHeaders") == "true"
+        followsRedirects = inputs.input("followRedirects").map { $0 == "true" }
+        seconds = try Self.timeout(inputs)
+    }
+
+    private static func timeout(_ inputs: JSONValue) throws -> Int? {
+        let limits = try ["read", "connection", "write"].map { $0 + "TimeoutInSeconds" }.map { name -> Int in
+            guard let seconds = UInt32(inputs.input(name) ?? "0") else {
+                throw JobFailure.invalid("'\(name)' must be a whole number")
+            }
             return Int(seconds)
         }
-        seconds = limits[1] == 0 ? nil : limits[0] + limits[1]
+        return limits[0] == 0 ? nil : limits.reduce(0, +)
+    }
+
+    private static func contentType(in headers: JSONObject) -> String? {
+        headers.members.first { $0.key.lowercased() == "content-type" }?.value.stringValue?.lowercased()
+    }
+
+    static func isMultipart(_ inputs: JSONValue) throws -> Bool {
+        contentType(in: try inputs.texts("headers"))?.hasPrefix("multipart/") == true
     }
 
     private static func withoutNulls(_ value: JSONValue) -> JSONValue {
@@ -132,13 +150,23 @@ struct RESTRequest: ConnectorRequest {
         return arguments.value
     }
 
+    private func body(_ bytes: [UInt8], format: String?) throws -> JSONValue {
+        if bytes.isEmpty { return .null }
+        if format != "TEXT", let parsed = try? JSONParser.parse(bytes) { return parsed }
+        guard format != "JSON" else {
+            throw JobFailure.badContent("The response is not JSON. Set 'documentReturnFormat.choice' to TEXT")
+        }
+        return .decoded(bytes)
+    }
+
     private func send(_ context: JobContext) async throws -> JSONValue {
         context.attempt.use(connection)
         let given = try await argumentsWithFiles(context)
-        let job = try await HTTPJob(
+        var job = try await HTTPJob(
             JobArguments(given, declared: HTTPJob.declaration.arguments, path: "input"),
             context
         )
+        job.followsRedirects = followsRedirects
         let (response, url) = try await job.sendOnce()
         var (bytes, document) = ([UInt8](), JSONValue.null)
         if storesResponse, response.status.code < 400 {
@@ -147,7 +175,12 @@ struct RESTRequest: ConnectorRequest {
             }
         } else {
             do {
-                bytes = try await job.text(of: response, from: url, limit: JobLimits.resultBytes)
+                if let encoding, format == "TEXT", response.status.code < 300 {
+                    let raw = try await WebClient.body(of: response, from: url, limit: JobLimits.resultBytes)
+                    bytes = Array(try IntrinsicFunctions.text(raw, encoding: encoding).utf8)
+                } else {
+                    bytes = try await job.text(of: response, from: url, limit: JobLimits.resultBytes)
+                }
             } catch let failure as JobFailure where failure.code == "TOO_LARGE" {
                 // An error keeps its status, without the body.
                 guard response.status.code >= 400 else {
@@ -161,7 +194,7 @@ struct RESTRequest: ConnectorRequest {
             headers.set(name, isList ? .array(values.map { .string($0) }) : .string(values.joined(separator: ", ")))
         }
         let (status, reason) = (Int(response.status.code), response.status.reasonPhrase)
-        let body: JSONValue = bytes.isEmpty ? .null : (try? JSONParser.parse(bytes)) ?? .decoded(bytes)
+        let body = try self.body(bytes, format: status < 300 ? format : nil)
         let result = JSONValue(members: [
             "status": .count(status), "reason": .string(reason), "headers": .object(headers), "body": body,
             "document": document,

@@ -10,17 +10,12 @@ struct SQLRequest: ConnectorRequest {
     /// What ends the server's part of a JDBC address.
     static let authorityEnds = "/?;"
 
-    private static let knownProperties = [
-        "user", "password", "database", "databasename", "ssl", "sslmode", "usessl", "requiressl", "encrypt",
-        "trustservercertificate",
-    ]
-
     let servers: [(host: String, port: Int)]
     private let connection: Connection
     private let arguments: JSONValue
 
     init(_ inputs: JSONValue, _ attempt: Attempt) throws {
-        let product = try inputs.requiredInput("database").uppercased()
+        let product = try inputs.requiredInput("database")
         let given = inputs.member("connection") ?? .null
         let hasURI = given.input("authType").map { $0 == "uri" } ?? (given.input("uri") != nil)
         var (host, port, properties) = ("", given.input("port"), [String: String]())
@@ -34,11 +29,9 @@ struct SQLRequest: ConnectorRequest {
         for entry in try given.texts(hasURI ? "uriProperties" : "properties").members {
             properties[entry.key.lowercased()] = entry.value.stringValue
         }
-        guard properties["currentschema"] == nil else {
-            throw JobFailure.unsupported("The property 'currentSchema' is not supported. Name the schema in the query")
-        }
-        for name in properties.keys.sorted() where !Self.knownProperties.contains(name) {
-            attempt.note("The connection property \(quoted(name)) is ignored.")
+        for finding in properties.keys.sorted().compactMap({ SettingTable.jdbc.finding($0, $0) }) {
+            guard !finding.isUnsupported else { throw JobFailure.unsupported(finding.text) }
+            attempt.note(finding.text + ".")
         }
         let isPostgres = product == "POSTGRESQL"
         let number = port ?? (isPostgres ? "5432" : product == "MSSQL" ? "1433" : "3306")

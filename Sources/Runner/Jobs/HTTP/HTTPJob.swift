@@ -15,6 +15,8 @@ struct HTTPJob {
     /// How long and how often a page is waited for, rather than starting again with the first.
     private static let patience = (wait: Duration.seconds(30), count: 5)
 
+    /// Nil follows only the redirects of `GET` and `HEAD`.
+    var followsRedirects: Bool?
     private let with: JobArguments
     private let web: WebClient
     private let files: JobFiles
@@ -213,6 +215,7 @@ struct HTTPJob {
     /// Sends a request and follows its redirects.
     private func send(to first: URL, page: Int) async throws -> (response: HTTPClientResponse, url: URL) {
         var (url, redirects, isRenewed) = (first, 0, false)
+        var (method, body, headers) = (self.method, self.body, self.headers)
         while true {
             let isHome = url.origin == start.origin
             var fields = isHome ? headers : ["User-Agent": "Thalweg"]
@@ -229,10 +232,25 @@ struct HTTPJob {
             if page == 1 || status >= 300 { attempt.note("\(method) \(url.shown): \(status)") }
             if status == 401, isHome, attempt.connection?.settings["auth"] == "oauth2", !isRenewed {
                 isRenewed = true
-            } else if [301, 302, 303, 307, 308].contains(status), isRead, redirects < Self.redirectLimit,
+            } else if [301, 302, 303, 307, 308].contains(status), followsRedirects ?? isRead,
+                redirects < Self.redirectLimit || followsRedirects == true,
                 let next = response.headers.first(name: "Location").flatMap({ URL(string: $0, relativeTo: url) })
             {
                 (url, redirects) = (next.absoluteURL, redirects + 1)
+                guard redirects <= Self.redirectLimit else {
+                    throw JobFailure.invalid("There are more than \(Self.redirectLimit) redirects. Use the final URL")
+                }
+                guard !isRead else { continue }
+                // As in browsers.
+                if status == 303 || status < 303 && method == "POST" {
+                    (method, body) = ("GET", nil)
+                    headers.remove(name: "Content-Type")
+                }
+                guard body == nil || url.origin == start.origin else {
+                    throw JobFailure.invalid(
+                        "A redirect would send the body to \(url.shown). Use that URL if it should"
+                    )
+                }
             } else {
                 return (response, url)
             }

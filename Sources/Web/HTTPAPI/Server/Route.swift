@@ -7,6 +7,8 @@ package enum BodyUse: Sendable {
     case multipart
     /// Small and of any type, such as a webhook's payload, whose sender is not authenticated.
     case event
+    /// Of any type, and as large as a JSON body.
+    case payload
     /// Of any type and size: the route reads it with a `BodyReader`, and limits it.
     case stream
     case ignored
