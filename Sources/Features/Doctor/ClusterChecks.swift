@@ -27,7 +27,7 @@ struct ClusterChecks {
             return [Diagnosis("server", "The server cannot be checked: \(Self.text(of: error))", fix: fix)]
         }
         let checks = [
-            ("peers", members), ("backups", backups), ("alarms", alarms),
+            ("peers", members), ("backups", backups), ("sandbox", sandboxes), ("alarms", alarms),
             ("jobs", JobChecks(connection: connection).all),
         ]
         for (name, check) in checks {
@@ -109,6 +109,16 @@ struct ClusterChecks {
             .map { "Backing up has failed: \($0)" }
         if try SearchPage(status).items.isEmpty { problems.append("There is no backup yet.") }
         return problems.map { Diagnosis("backups", $0, fix: fix) }
+    }
+
+    /// Only a runner knows whether its unit or container allows a sandbox.
+    private func sandboxes() async throws -> [Diagnosis] {
+        let reports = try await items("/plugins").flatMap { $0.member("runners")?.arrayValue ?? [] }
+        let open = reports.filter { $0.text("state") == "running" && $0.member("sandboxed")?.boolValue == false }
+        let fix = "Run plug-ins under the unit thalweg-runner, and start other runners with --no-plugins."
+        return Set(open.map { $0.text("runner") }).sorted().map {
+            Diagnosis("sandbox", "Runner '\($0)' runs plug-ins without a sandbox.", fix: fix)
+        }
     }
 
     private func alarms() async throws -> [Diagnosis] {

@@ -43,12 +43,11 @@ final class TraceExporter: NodeService {
     var metricsText: String {
         let counts = counts.withLock { $0 }
         return [
-            ("spans", "Spans that the collector has accepted.", counts.exported),
-            ("refused_spans", "Spans that the collector has refused for good.", counts.refused),
-            ("export_failures", "Exports that have failed, and are repeated.", counts.failures),
+            ("thalweg_trace_spans_total", "Spans that the collector has accepted.", counts.exported),
+            ("thalweg_trace_refused_spans_total", "Spans that the collector has refused for good.", counts.refused),
+            ("thalweg_trace_export_failures_total", "Exports that have failed, and are repeated.", counts.failures),
         ].map { name, help, count in
-            let name = "thalweg_trace_\(name)_total"
-            return "# HELP \(name) \(help)\n# TYPE \(name) counter\n\(name) \(count)\n"
+            "# HELP \(name) \(help)\n# TYPE \(name) counter\n\(name) \(count)\n"
         }.joined()
     }
 
@@ -75,8 +74,7 @@ final class TraceExporter: NodeService {
         guard let stored = await keep("") else { return }
         var cursor = EventCursor(stored) ?? EventCursor()
         if stored.isEmpty {
-            // Other nodes may have started a little earlier.
-            cursor = try await reader.latest().rewound(to: startedAt.later(by: -Self.idleSaving))
+            cursor = try await recent(in: reader)
             _ = await keep(cursor.text)
         }
         var saved = cursor
@@ -89,7 +87,10 @@ final class TraceExporter: NodeService {
                     "events expired before they were exported as spans",
                     metadata: ["group": "\(group)"]
                 )
-                cursor[group] = try await reader.earliest()[group]
+                cursor = try await reader.skippingExpired(cursor).cursor
+                continue
+            } catch EventStreamError.abandoned {
+                cursor = try await recent(in: reader)
                 continue
             }
             let spans = batch.events.compactMap(Spans.span)
@@ -101,6 +102,11 @@ final class TraceExporter: NodeService {
             }
             if batch.isAtEnd, !batch.events.isEmpty { try await Task.sleep(for: Self.pause) }
         }
+    }
+
+    /// Where to begin without a cursor of this cluster's history. Other nodes may have started a little earlier.
+    private func recent(in reader: EventReader) async throws -> EventCursor {
+        try await reader.latest().rewound(to: startedAt.later(by: -Self.idleSaving))
     }
 
     private func send(_ spans: [JSONValue], to client: CheckedClient) async throws {

@@ -26,8 +26,13 @@ package struct DirectoryOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The subtree with the groups. Default: users have no groups.", valueName: "dn"))
     var ldapGroupBase: String?
 
-    @Option(help: ArgumentHelp("Finds the one entry of the name {user}.", valueName: "filter"))
-    var ldapUserFilter = Directory.standardUserFilter
+    @Option(
+        help: ArgumentHelp(
+            "Finds the entry of the name {user}. Default: by uid, sAMAccountName or userPrincipalName.",
+            valueName: "filter"
+        )
+    )
+    var ldapUserFilter: String?
 
     @Option(help: ArgumentHelp("The attribute that names a user. Default: sAMAccountName, or uid.", valueName: "name"))
     var ldapNameAttribute: String?
@@ -50,7 +55,7 @@ package struct DirectoryOptions: ParsableArguments {
     package func directory(hasLogin: Bool) throws -> Directory? {
         guard !ldapUrl.isEmpty else {
             let others = [ldapBindDn, ldapBindPasswordFile, ldapUserBase, ldapGroupBase, ldapNameAttribute, ldapCaFile]
-            guard others.allSatisfy({ $0 == nil }), !ldapInsecure, ldapUserFilter == Directory.standardUserFilter else {
+            guard others.allSatisfy({ $0 == nil }), !ldapInsecure, ldapUserFilter == nil else {
                 throw ValidationError("The other LDAP options require --ldap-url.")
             }
             return nil
@@ -62,7 +67,8 @@ package struct DirectoryOptions: ParsableArguments {
         if let wrong = ldapUrl.first(where: { $0.wholeMatch(of: server) == nil }) {
             throw ValidationError("--ldap-url must be an address like ldaps://dc1.example.com, not '\(wrong)'.")
         }
-        guard ldapUserFilter.hasPrefix("("), ldapUserFilter.contains(Directory.placeholder) else {
+        let filter = ldapUserFilter ?? Directory.standardUserFilter
+        guard filter.hasPrefix("("), filter.contains(Directory.placeholder) else {
             throw ValidationError("--ldap-user-filter must be a filter with {user}, like (mail={user}).")
         }
         if let ldapCaFile, access(ldapCaFile, R_OK) != 0 {
@@ -70,7 +76,7 @@ package struct DirectoryOptions: ParsableArguments {
         }
         guard Directory.isLibraryInstalled else { throw ValidationError(Directory.missingLibrary + ".") }
         var directory = Directory(urls: ldapUrl, userBase: ldapUserBase)
-        (directory.groupBase, directory.userFilter, directory.account) = (ldapGroupBase, ldapUserFilter, try account())
+        (directory.groupBase, directory.userFilter, directory.account) = (ldapGroupBase, filter, try account())
         (directory.authorityFile, directory.allowsPlainText) = (ldapCaFile, ldapInsecure)
         if let ldapNameAttribute { directory.nameAttributes = [ldapNameAttribute] }
         return directory
