@@ -679,6 +679,20 @@ let targets: [Target] = [
     .clang("Features/Insight/Console", named: "CInsightConsole", exclude: ["assets"]),
     .library("Features/Insight/Model", named: "Insight"),
     .library(
+        "Features/JobLimits",
+        named: "JobLimitsFeature",
+        uses: [
+            "CommandLineClient", "FeatureKit", "HTTPAPI", "JobLimitsCommands", "JSON", "ProcessEngine",
+            "ProcessesFeature", nioHTTP1,
+        ]
+    ),
+    .library(
+        "Features/JobLimits/Commands",
+        named: "JobLimitsCommands",
+        .cold,
+        uses: ["CommandLineClient", "JSON", "ProcessKit", argumentParser]
+    ),
+    .library(
         "Features/Lake",
         named: "LakeFeature",
         uses: [
@@ -985,9 +999,9 @@ let targets: [Target] = [
             "AlarmsFeature", "AuthoringFeature", "BackupFeature", "BundlesFeature", "ChangesFeature",
             "ClusterAdminFeature", "ConnectorsFeature", "DataTypesFeature", "DecisionsFeature", "DoctorFeature",
             "EventsFeature", "FeatureKit", "FleetFeature", "Identifiers", "IdentityFeature", "InboxFeature",
-            "InsightFeature", "LakeFeature", "Node", "ObjectsFeature", "PluginsFeature", "ProcessesFeature", "Records",
-            "RunnersFeature", "Schedules", "SchedulesFeature", "ServicesFeature", "StateMachine",
-            "SubscriptionsFeature", "TracingFeature", "WebDAVFeature",
+            "InsightFeature", "JobLimitsFeature", "LakeFeature", "Node", "ObjectsFeature", "PluginsFeature",
+            "ProcessesFeature", "Records", "RunnersFeature", "Schedules", "SchedulesFeature",
+            "ServicesFeature", "StateMachine", "SubscriptionsFeature", "TracingFeature", "WebDAVFeature",
         ]
     ),
     .library(

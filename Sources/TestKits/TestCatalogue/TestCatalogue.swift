@@ -17,7 +17,8 @@ extension Catalogue {
     /// The modules that tests run without a node and a web layer, in the order of `installedFeatures`. The event
     /// stream is left out, because it would add its notes to every entry.
     package static let installed = Catalogue([
-        .processEngine, .changes, .services, .clusterState, .alarms, .identity, .runners, .connectors, .schedules,
+        .processEngine, .changes, .services, .clusterState, .alarms, .identity, .runners, .jobLimits, .connectors,
+        .schedules,
         .subscriptions, .objects, .inbox, .plugins,
     ])
 

@@ -14,6 +14,7 @@ import FleetFeature
 import IdentityFeature
 import InboxFeature
 import InsightFeature
+import JobLimitsFeature
 import LakeFeature
 import ObjectsFeature
 import PluginsFeature
@@ -39,6 +40,7 @@ package let installedFeatures: [any Feature] = [
     AlarmsFeature(),
     IdentityFeature(),
     RunnersFeature(),
+    JobLimitsFeature(),
     ConnectorsFeature(),
     SchedulesFeature(),
     SubscriptionsFeature(trigger: DeliverEvents.self),

@@ -20,6 +20,12 @@ extension CodingSamples {
         ("taskNoteRemoved", TaskNoteRemoved(key)),
     ]
 
+    static let jobLimitEvents: [(name: String, event: any EventKind)] = [
+        ("jobTicketSaved", JobTicketSaved(JobTicketRecord(id: key, serial: other, queue: text, state: .offered))),
+        ("jobRateSaved", JobRateSaved(JobRateRecord(id: key, tenantID: text, ends: [5], counts: [2], dueAt: 5))),
+        ("jobsSwept", JobsSwept(JobSweepRecord(lastJob: key))),
+    ]
+
     static let secretEvents: [(name: String, event: any EventKind)] = [
         ("secretSaved", SecretSaved(SecretRecord(id: key, name: text, sealed: "s", hosts: ["h"]))),
         ("secretRemoved", SecretRemoved(key)),

@@ -404,6 +404,7 @@ enum CodingSamples {
         [
             instructions, kinds, batches, deliveries, schedules, runnerEvents, objectEvents, slotEvents, decisions,
             regionEvents, stateChangeEvents, changeEvents, secretEvents, subscriptionEvents, pluginEvents,
+            jobLimitEvents,
             inboxEvents,
         ]
         .flatMap { $0 }.map { ($0.name, Event($0.event)) }

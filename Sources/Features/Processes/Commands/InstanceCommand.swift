@@ -139,8 +139,26 @@ struct InstanceCommand: AsyncParsableCommand {
             timers: try await items("/timers", root: APIRequest.ownRoot),
             conditions: try await items("/condition-subscriptions", root: APIRequest.ownRoot),
             locks: hasLocks ? try await items("/variable-locks", root: APIRequest.ownRoot) : [],
-            calls: try await self.latest(connection, calls, andAllWith: ("endDate", Self.absent)).items
+            calls: try await self.latest(connection, calls, andAllWith: ("endDate", Self.absent)).items,
+            limits: try await self.limits(connection, of: search("/jobs"))
         )
+    }
+
+    /// Asks about the first jobs that no worker has.
+    private func limits(_ connection: ServerConnection, of search: SearchRequest) async throws -> [String: [JSONValue]]
+    {
+        var (search, limits) = (search, [String: [JSONValue]]())
+        (search.filter["endTime"], search.filter["deadline"]) = (Self.absent, Self.absent)
+        for key in try await self.page(connection, search).items.prefix(20).map({ $0.text("jobKey") }) {
+            let request = APIRequest(.get, "jobs", key, "limits", root: APIRequest.ownRoot, about: "job \(key)")
+            do {
+                limits[key] = try await connection.send(request).member("items")?.arrayValue
+            } catch let failure as ClientFailure where failure.code == .refused {
+                // A server of an earlier release has no limits.
+                break
+            }
+        }
+        return limits
     }
 
     /// As a filter: the field has no value.

@@ -11,6 +11,8 @@ struct InstanceWaits: Equatable, Sendable {
     var locks: [JSONValue] = []
     /// Instances that were called from here.
     var calls: [JSONValue] = []
+    /// The limits that keep jobs waiting, by the job's key.
+    var limits: [String: [JSONValue]] = [:]
 
     /// One line for each, in the order of the elements.
     func table(jobs: [JSONValue], userTasks: [JSONValue], elements: [JSONValue]) -> Table {
@@ -31,7 +33,8 @@ struct InstanceWaits: Equatable, Sendable {
             guard item.digits("retries") != "0" else {
                 return (item.text("elementId"), "job \(item.text("type")) has no retries left; resolve its incident")
             }
-            let place = worker.isEmpty ? "no worker has it" : "with worker \(worker)"
+            let reached = (self.limits[item.text("jobKey")] ?? []).map(Self.reason).joined(separator: " and ")
+            let place = !worker.isEmpty ? "with worker \(worker)" : reached.isEmpty ? "no worker has it" : reached
             return (item.text("elementId"), "job \(item.text("type")), \(place), \(item.digits("retries")) retries")
         }
         waits += userTasks.filter { $0.text("state") == "CREATED" }.map { item in
@@ -49,6 +52,12 @@ struct InstanceWaits: Equatable, Sendable {
         var table = Table([.text("ELEMENT"), .message("WAITS FOR")])
         for wait in waits { table.append([wait.element, wait.text]) }
         return table
+    }
+
+    private static func reason(_ limit: JSONValue) -> String {
+        let use =
+            limit.text("reached") == "RATE" ? "rate \(limit.text("rate"))" : "\(limit.digits("concurrency")) at once"
+        return "held by the limit of \(limit.text("name")) (\(use))"
     }
 
     /// The path that the instance took: the elements that it entered, in order.

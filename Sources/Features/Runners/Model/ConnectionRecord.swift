@@ -1,4 +1,5 @@
 package import Identifiers
+import ProcessEngine
 package import Records
 package import StateMachine
 
@@ -26,11 +27,7 @@ package struct ConnectionRecord: Hashable, Sendable {
         return "The process '\(processID)' may not use the connection '\(name)'. Add it to the connection's processes"
     }
 
-    /// Whether the text has 1 to 64 letters, digits, dots, hyphens and underscores, and nothing else.
-    package static func isName(_ text: String) -> Bool {
-        (1...64).contains(text.utf8.count)
-            && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
-    }
+    package static func isName(_ text: String) -> Bool { JobConnections.isName(text) }
 }
 
 extension Permission {

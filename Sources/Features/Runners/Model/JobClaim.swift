@@ -1,5 +1,4 @@
 package import Identifiers
-import JSON
 package import ProcessEngine
 package import Records
 
@@ -119,8 +118,7 @@ package struct ShowClaim: CommandKind, FieldCoded {
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         let state = transaction.state
         let (job, attempt) = try lease.resolve(in: state, mayBeOver: mayBeOver)
-        let own = try state.variable("with", scope: job.elementInstanceKey, processInstance: job.processInstanceKey)
-        let with = try state.serviceRequest(of: job) ?? own?.value
+        let connections = try JobConnections(of: job, in: state)
         let (instance, processID) = try state.origin(of: job)
         let claim = JobClaim(
             type: job.type,
@@ -129,21 +127,12 @@ package struct ShowClaim: CommandKind, FieldCoded {
             elementID: job.elementID,
             processInstanceKey: job.processInstanceKey,
             age: transaction.now.rawValue - job.createdAt.rawValue,
-            connection: with.flatMap { Self.connection(in: $0) },
+            connection: connections.own,
             rootInstanceKey: instance.rootInstanceKey,
             attempt: attempt,
-            sourceConnection: with.flatMap { Self.member("from", of: $0) }.flatMap(Self.connection),
-            targetConnection: with.flatMap { Self.member("to", of: $0) }.flatMap(Self.connection)
+            sourceConnection: connections.source,
+            targetConnection: connections.target
         )
         return .content(claim)
-    }
-
-    private static func member(_ name: String, of object: [UInt8]) -> [UInt8]? {
-        (try? JSONScanner.topLevelMembers(of: object))?.first { $0.key == name }.map { Array(object[$0.value]) }
-    }
-
-    private static func connection(in arguments: [UInt8]) -> String? {
-        let name = member("connection", of: arguments).flatMap { try? JSONParser.parse($0) }?.stringValue
-        return name.flatMap { ConnectionRecord.isName($0) ? $0 : nil }
     }
 }

@@ -86,6 +86,9 @@ extension Command.ChangeSetting {
         case .listener(let listener):
             try access.require(tenant: defaultTenantID)
             try access.require(.globalListener(verb), on: listener.listenerID)
+        case .limit(let limit):
+            try access.require(tenant: limit.tenantID)
+            try access.require(.updateSystem)
         case .options:
             try access.require(tenant: defaultTenantID)
             try access.require(.updateSystem)

@@ -37,6 +37,10 @@ extension WatchJobs: EngineCommand, FieldCoded {
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
         guard try execution.jobs.activatableJobs(activation, limit: 1).isEmpty else { return .done }
+        if try execution.jobTickets.isInUse(), try !execution.jobAdmission.admissible(for: activation, limit: 1).isEmpty
+        {
+            return .done
+        }
         execution.transaction.isEmptyHanded = true
         return emptyAnswer
     }

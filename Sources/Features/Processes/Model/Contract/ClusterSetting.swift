@@ -6,6 +6,9 @@ package enum ClusterSetting: Hashable, Sendable {
     case variable(ClusterVariableRecord)
     case listener(GlobalListenerRecord)
     case options(EngineOptionsRecord)
+    case limit(JobLimitRecord)
+
+    var isJobLimit: Bool { if case .limit = self { true } else { false } }
 
     /// Its name in messages.
     var title: String {
@@ -14,6 +17,7 @@ package enum ClusterSetting: Hashable, Sendable {
             "cluster variable '\(variable.name)'" + (variable.tenantID.map { " of tenant '\($0)'" } ?? "")
         case .listener(let listener): "global task listener '\(listener.listenerID)'"
         case .options: "the engine's options"
+        case .limit(let limit): limit.title
         }
     }
 }
@@ -32,6 +36,9 @@ extension ClusterSetting: PackedValue {
         case .options(let options):
             writer.write(UInt8(2))
             options.write(to: &writer)
+        case .limit(let limit):
+            writer.write(UInt8(3))
+            limit.write(to: &writer)
         }
     }
 
@@ -40,6 +47,7 @@ extension ClusterSetting: PackedValue {
         case 0: self = .variable(try ClusterVariableRecord(from: &reader))
         case 1: self = .listener(try GlobalListenerRecord(from: &reader))
         case 2: self = .options(try EngineOptionsRecord(from: &reader))
+        case 3: self = .limit(try JobLimitRecord(from: &reader))
         case let other: throw DecodingFailure("Expected a known kind of setting, but got \(other)")
         }
     }

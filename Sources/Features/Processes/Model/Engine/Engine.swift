@@ -17,6 +17,7 @@ package final class Engine: ModuleRuntime {
     let messageCursors = MessageCursors()
     /// The element whose input mappings are being stored. It may not be in the state yet.
     var mappingElement: (key: Key, process: CompiledProcess, index: Int)?
+    let jobLimits = JobLimitCache()
 
     package init(environment: EngineEnvironment) { self.environment = environment }
 
@@ -42,6 +43,7 @@ package final class Engine: ModuleRuntime {
         slots.removeAll()
         changes.mayHaveReentries = nil
         messageCursors.removeAll()
+        jobLimits.isInUse = nil
     }
 
     // MARK: Scheduled work

@@ -132,6 +132,8 @@ package struct EngineEnvironment: Sendable {
     package var leaseSeed: [UInt8] = []
     /// Nil unless new instances are traced. See `TraceParent`.
     package var traceSeed: String?
+    /// Whether the state has the tables of `Module.jobLimits`.
+    var hasJobLimits = false
 
     package init(
         modelReader: any ModelReader,

@@ -127,5 +127,8 @@ extension UsesSlotCache { var slotCache: SlotCache { core.execution.slotCache } 
 protocol UsesChangeCache: EnginePart {}
 extension UsesChangeCache { var changeCache: ChangeCache { core.execution.changeCache } }
 
+protocol UsesJobLimitCache: EnginePart {}
+extension UsesJobLimitCache { var limitCache: JobLimitCache { core.execution.limitCache } }
+
 protocol UsesMessageCursors: EnginePart {}
 extension UsesMessageCursors { var messageCursors: MessageCursors { core.execution.messageCursors } }

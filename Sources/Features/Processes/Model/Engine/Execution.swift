@@ -38,6 +38,7 @@ package final class Execution {
     let slotCache: SlotCache
     let changeCache: ChangeCache
     let messageCursors: MessageCursors
+    let limitCache: JobLimitCache
     private let definitions: DefinitionCache
     private var contexts: [Key: InstanceContext] = [:]
     private var steps: [Step] = []
@@ -56,6 +57,7 @@ package final class Execution {
         slotCache = engine.slots
         changeCache = engine.changes
         messageCursors = engine.messageCursors
+        limitCache = engine.jobLimits
         steps.reserveCapacity(8)
     }
 
@@ -71,8 +73,10 @@ package final class Execution {
             )
         }
         do {
+            let firstEvent = transaction.events.count
             let value = try body(execution)
             try execution.run()
+            try execution.jobTickets.follow(eventsFrom: firstEvent)
             return value
         } catch let failure as StepFailure where failure.isMisfit {
             throw Rejection(.invalidArgument, failure.message)

@@ -48,6 +48,12 @@ extension UsesInstanceAuthorization { var authorization: InstanceAuthorization {
 protocol UsesInstances: PartUser {}
 extension UsesInstances { var instances: Instances { part() } }
 
+protocol UsesJobAdmission: PartUser {}
+extension UsesJobAdmission { var jobAdmission: JobAdmission { part() } }
+
+protocol UsesJobTickets: PartUser {}
+extension UsesJobTickets { var jobTickets: JobTickets { part() } }
+
 protocol UsesJobs: PartUser {}
 extension UsesJobs { var jobs: Jobs { part() } }
 
@@ -165,5 +171,6 @@ extension Execution: UsesAdHocSubProcesses, UsesAddedGroups, UsesBatchOperations
     UsesRegions, UsesRemoteStarts, UsesRewinds, UsesRuleMigrations, UsesRunRetries, UsesRuntimeInstructions,
     UsesServiceData,
     UsesServiceNodes, UsesServiceSelector, UsesSharedSettings, UsesSignals, UsesSlots, UsesStartTriggers,
-    UsesSuspensions, UsesTimers, UsesTransfers, UsesTriggers, UsesUserTasks, UsesVariableLocks, UsesVariables
+    UsesSuspensions, UsesTimers, UsesTransfers, UsesTriggers, UsesUserTasks, UsesVariableLocks, UsesVariables,
+    UsesJobAdmission, UsesJobTickets
 {}

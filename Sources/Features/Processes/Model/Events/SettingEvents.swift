@@ -32,6 +32,7 @@ package struct SettingChanged: EventKind, FieldCoded {
         case .variable(let variable): try store(variable)
         case .listener(let listener): try store(listener)
         case .options(let options): try store(options)
+        case .limit(let limit): try store(limit)
         }
     }
 }

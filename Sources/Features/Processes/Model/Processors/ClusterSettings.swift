@@ -35,6 +35,12 @@ struct SharedSettings: EnginePart, EmitsEvents, UsesTransaction, UsesTransfers {
                 )
             }
             return .listener(listener)
+        case .limit(var limit):
+            limit.id = try key(
+                for: command,
+                known: state.jobLimit(limit.kind, limit.name, tenantID: limit.tenantID)?.id
+            )
+            return .limit(limit)
         case .options: return command.setting
         }
     }
@@ -64,7 +70,9 @@ struct SharedSettings: EnginePart, EmitsEvents, UsesTransaction, UsesTransfers {
 
     /// The settings to send to a new group.
     func allSettings() throws -> [ClusterSetting] {
-        try state.clusterVariables().map { .variable($0) } + state.globalListeners().map { .listener($0) }
+        let limits = environment.hasJobLimits ? try state.rows(JobLimitRecord.self).scan(limit: .max) : []
+        return try limits.map(ClusterSetting.limit) + state.clusterVariables().map { .variable($0) }
+            + state.globalListeners().map { .listener($0) }
             + state.rows(EngineOptionsRecord.self).scan(limit: 1).map { .options($0) }
     }
 }

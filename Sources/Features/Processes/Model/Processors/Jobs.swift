@@ -5,7 +5,7 @@ import Records
 /// Creates jobs, hands them to workers and takes their outcomes.
 struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, UsesDataTypes, UsesErrors,
     UsesExecutionListeners, UsesExpressions, UsesIncidents, UsesLifecycle, UsesLinkedResources, UsesServiceData,
-    UsesServiceNodes, UsesSuspensions, UsesTriggers, UsesUserTasks, UsesVariables
+    UsesServiceNodes, UsesSuspensions, UsesTriggers, UsesUserTasks, UsesVariables, UsesJobAdmission, UsesJobTickets
 {
     let core: Core<Self>
 
@@ -15,6 +15,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         // Each activation is an event with the worker's name and a place in the receipt.
         let eventBytes = Self.activationEventBytes + command.worker.utf8.count
         let most = min(Int(command.limit), limits.jobsPerActivation, max(1, limits.activationEventBytes / eventBytes))
+        if try jobTickets.isInUse() { try jobAdmission.admit(for: command, limit: most) }
         var jobs: [Answer.ActivatedJob] = []
         var bytesLeft = limits.activationBytes
         var (seen, page, hasRoom) = (0, Self.firstPageSize, true)
@@ -68,6 +69,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         _ jobs: inout [Answer.ActivatedJob],
         _ bytesLeft: inout Int
     ) throws -> Bool {
+        if try jobTickets.holdsBack(job) { return true }
         guard let element = try state.elementInstance(job.elementInstanceKey),
             let record = try state.processInstance(job.processInstanceKey)
         else { throw ExecutionFault("Expected the element instance of job \(job.key), but it is not there") }

@@ -60,7 +60,10 @@ struct Suspensions: EnginePart, EmitsEvents, QueuesSteps, UsesConditions, UsesMe
 
     private func beginSuspension(of instance: InstanceContext, _ elements: [ElementInstanceRecord]) throws {
         for element in elements {
-            guard let job = try state.awaitedJob(of: element), job.state == .activatable else { continue }
+            // One that is held already waits for a limit, and gives up its ticket.
+            guard let job = try state.awaitedJob(of: element), job.state == .activatable || job.state == .held else {
+                continue
+            }
             try emit(JobHeld(key: job.key))
         }
         try emit(InstanceSuspended(key: instance.key, time: now))

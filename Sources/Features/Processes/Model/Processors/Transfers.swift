@@ -3,7 +3,7 @@ import Records
 
 /// Sends transfers to other groups through the outbox, and applies those that arrive.
 struct Transfers: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations, UsesDataTypes, UsesDeployments,
-    UsesLifecycle, UsesMessageDeliveries, UsesMessages, UsesRemoteStarts, UsesSignals, UsesSlots
+    UsesJobTickets, UsesLifecycle, UsesMessageDeliveries, UsesMessages, UsesRemoteStarts, UsesSignals, UsesSlots
 {
     let core: Core<Self>
 
@@ -64,7 +64,12 @@ struct Transfers: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations,
                     try tellAllGroups { _ in transfer }
                 }
             case .groups(let counts, _): try messages.takeOver(counts)
-            case .setting(let change): try emit(change)
+            case .setting(let change):
+                try emit(change)
+                if case .limit(let limit) = change.setting {
+                    try jobTickets.takeOver(limit, isRemoved: change.isRemoved)
+                }
+            case .tickets(let tickets): try jobTickets.takeOver(tickets)
             case .slots(let content):
                 let mayAct = !isQuarantined(sequence, from: sourceGroup)
                 guard try slots.takeOver(content, from: sourceGroup, mayAct: mayAct) else { return }

@@ -8,6 +8,7 @@ extension Transfer: PackedValue {
         case .signal(let signal): signal.variables.heldBytes
         case .setting(let change): change.contentBytes
         case .slots(let content): content.heldBytes
+        case .tickets(let tickets): tickets.reduce(0) { $0 + $1.queue.utf8.count }
         case .deletion, .messageTaken, .groups, .batch, .report, .cancellation, .quarantinedStart: 0
         }
     }
@@ -52,6 +53,9 @@ extension Transfer: PackedValue {
         case .report(let report):
             writer.write(UInt8(10))
             report.write(to: &writer)
+        case .tickets(let tickets):
+            writer.write(UInt8(90))
+            writer.write(list: tickets)
         case .cancellation(let instance): writer.writeStep(11, instance)
         case .quarantinedStart(let definition, let eventID):
             writer.writeStep(12, definition)
@@ -81,6 +85,7 @@ extension Transfer: PackedValue {
         case 10: self = .report(try RunReport(from: &reader))
         case 11: self = .cancellation(try reader.key())
         case 12: self = .quarantinedStart(definition: try reader.key(), eventID: try reader.string())
+        case 90: self = .tickets(try reader.list { try JobTicketRecord(from: &$0) })
         case 61: self = .setting(try SettingChanged(from: &reader))
         case let other: throw DecodingFailure("Expected a known kind of transfer, but got \(other)")
         }

@@ -74,12 +74,16 @@ package enum Transfer: Hashable, Sendable {
     case cancellation(Key)
     /// For the first group of instances: an instance of this start event has crashed the server.
     case quarantinedStart(definition: Key, eventID: String)
+    /// For the first group of instances: how jobs under a limit stand. From it: offers.
+    case tickets([JobTicketRecord])
 }
 
 extension Transfer {
     /// The feature level that a group needs to store it.
     var neededLevel: FeatureLevel {
         switch self {
+        case .tickets: 3
+        case .setting(let change) where change.setting.isJobLimit: 3
         case .files(let files, _) where files.contains(where: { $0.kind != nil || $0.imports != nil }): 2
         case .definitions(let definitions, _) where definitions.contains(where: { $0.connectorRules != nil }): 3
         case .definitions(let definitions, _) where definitions.contains(where: { $0.hasStartForm != nil }): 2

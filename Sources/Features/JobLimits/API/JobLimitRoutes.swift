@@ -1,0 +1,117 @@
+import HTTPAPI
+import JSON
+import JobLimitsCommands
+import NIOHTTP1
+import ProcessEngine
+import ProcessesFeature
+
+/// Sets limits, and shows how much of each is used (docs/guides/job-limits.md).
+enum JobLimitRoutes {
+    private static let root = "/thalweg/v1/job-limits"
+    private static let nameBytes = 256
+
+    private static let list: Shape = [
+        "items": [
+            [
+                "kind": .words(JobLimitRecord.Kind.allCases.map(\.rawValue)), "name tenantId": .text,
+                "concurrency": .integer.orNull, "rate reached": .text.orNull, "running waiting recentStarts": .integer,
+            ]
+        ]
+    ]
+
+    static let routes: [Route] =
+        [
+            Route(
+                .GET,
+                root,
+                "List the job limits, with the jobs that run and wait",
+                needs: .oneOf([.readInstance, .updateSystem]),
+                audit: .resource,
+                query: .inTenant,
+                gives: list,
+                note: "`reached` is `CONCURRENCY`, `RATE` or null"
+            ) { call in
+                let tenantID = try call.queriedTenantID()
+                try call.authorize { try $0.require(tenant: tenantID) }
+                return try await report(ReadJobLimits(tenantID: tenantID, job: nil), call)
+            },
+            Route(
+                .GET,
+                "/thalweg/v1/jobs/{jobKey}/limits",
+                "List the limits that keep a job waiting",
+                needs: .login,
+                audit: .job,
+                gives: list,
+                note: "Needs permission to read the job"
+            ) { call in
+                let key = try call.key("jobKey")
+                let tenantID = try await call.existingRow(.job, key).text("tenantId", of: .job)
+                return try await report(ReadJobLimits(tenantID: tenantID, job: key), call)
+            },
+        ] + changes(.jobType, "job-types", "a job type") + changes(.connection, "connections", "a connection")
+
+    private static func changes(_ kind: JobLimitRecord.Kind, _ segment: String, _ noun: String) -> [Route] {
+        let (path, need) = ("\(root)/\(segment)/{name}", RouteNeed.oneOf([.updateSystem]))
+        return [
+            Route(
+                .PUT,
+                path,
+                "Set the limit of \(noun)",
+                needs: need,
+                audit: .resource,
+                takes: ["concurrency?": .integer(in: JobRate.counts), "rate?": .name],
+                query: .inTenant,
+                note: "`rate` is like `10/s` or `500/15m`"
+            ) { try await save(try limit(kind, $0), $0) },
+            Route(.DELETE, path, "Remove the limit of \(noun)", needs: need, audit: .resource, query: .inTenant) {
+                try await $0.perform(Command(ChangeJobLimit(try limit(kind, $0))))
+            },
+        ]
+    }
+
+    private static func limit(_ kind: JobLimitRecord.Kind, _ call: Call) throws -> JobLimitRecord {
+        var limit = JobLimitRecord.blank
+        (limit.kind, limit.name, limit.tenantID) = (
+            kind, Call.unescaped(call.parameter.utf8), try call.queriedTenantID()
+        )
+        guard kind == .connection ? JobConnections.isName(limit.name) : limit.name.utf8.count <= nameBytes else {
+            throw Problem.invalid(
+                "\(Problem.quoted(limit.name)) cannot have a limit. A job type has up to \(nameBytes) bytes, and a "
+                    + "connection's name up to 64 letters, digits, '.', '-' and '_'"
+            )
+        }
+        return limit
+    }
+
+    private static func save(_ limit: JobLimitRecord, _ call: Call) async throws -> Response {
+        var limit = limit
+        let body = try call.object()
+        limit.concurrency = try body.integer("concurrency", in: JobRate.counts)
+        if let text = try body.string("rate") {
+            guard let rate = JobRate(text) else { throw Problem.invalid("'rate' \(JobRate.requirement)") }
+            (limit.rate, limit.period) = (rate.count, rate.period)
+        }
+        guard limit.concurrency != nil || limit.rate != nil else {
+            throw Problem.invalid("The limit is empty. Give it a 'concurrency', a 'rate' or both")
+        }
+        return try await call.perform(Command(ChangeJobLimit(limit)))
+    }
+
+    private static func report(_ command: ReadJobLimits, _ call: Call) async throws -> Response {
+        guard let report = try await call.submitAsNode(command).as(JobLimitReport.self) else {
+            throw Call.unexpectedAnswer(ReadJobLimits.name)
+        }
+        let items = report.items.map { status in
+            let limit = status.limit
+            let reached = status.running >= limit.concurrency ?? .max ? "CONCURRENCY" : "RATE"
+            return JSONValue(members: [
+                "kind": .string(limit.kind.rawValue), "name": .string(limit.name), "tenantId": .string(limit.tenantID),
+                "concurrency": limit.concurrency.map { .int($0) } ?? .null,
+                "rate": limit.rate.map { .string(JobRate(count: $0, period: limit.period).description) } ?? .null,
+                "running": .int(status.running), "waiting": .int(status.waiting),
+                "recentStarts": .int(status.recentStarts), "reached": status.room > 0 ? .null : .string(reached),
+            ])
+        }
+        return .json(JSONValue(members: ["items": .array(items)]))
+    }
+}
