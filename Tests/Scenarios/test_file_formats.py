@@ -218,7 +218,7 @@ class Formats(FileCase):
         order, packed = {"element": "order"}, gzip.compress(b"a,b\n1,2\n")
         for name, content, options, message in [
             ("a.csv", "a,b;c\n1,2;x\n", {}, "ambiguous.*2 columns at ','.*2 columns at ';'"),
-            ("a.csv", "1;a;9,50\n2;b;9,50\n3;9,50\n", {"header": False}, "Expected 3 fields"),
+            ("a.csv", "1;a;9,50\n2;b;9,50\n3;9,50\n", {"header": False}, "fields instead of 3"),
             ("a.csv", "a,b\n1,2\n", {"skipRows": 2}, "skips the whole file"),
             ("a.txt", "1\r2\r3\r", fixed, "carriage return"),
             ("a.csv.gz", packed[:-3], {}, "damaged or cut off"),

@@ -109,7 +109,7 @@ class SQLTests(DatabaseCase):
             self.assertRegex(self.sql("other", query="select 1").failure(), "^NOT_ALLOWED.*--allow-host")
             self.assert_broken("other", "--runner-allow-host")
         login = {"user": USER, "database": self.maria.name}
-        for source, words in {"elsewhere": "allowed host", "file": "names no server", "none": "not defined"}.items():
+        for source, words in {"elsewhere": "not allow", "file": "names no server", "none": "not defined"}.items():
             self.thalweg.set_connection("source", "odbc", login | {"dsn": source}, {"password": PASSWORD})
             self.assert_broken("source", words)
         self.thalweg.set_connection("source", "odbc", login | {"dsn": "shop"}, {"password": PASSWORD})

@@ -70,7 +70,7 @@ extension Compiler {
                 switch try condition.evaluate(&evaluator) {
                 case .boolean(let outcome): return outcome == isEvery
                 case let other:
-                    evaluator.warn("Expected a boolean behind 'satisfies', but got \(other.typeName)")
+                    evaluator.warn("The condition after 'satisfies' must be a boolean, not \(other.typeName)")
                     hasNull = true
                     return true
                 }
@@ -113,7 +113,7 @@ extension Evaluator {
         if let last = iterator.last {
             let end = try last.evaluate(&self)
             if let sequence = ElementSequence(from: source, through: end, isDescendingAllowed: true) { return sequence }
-            self.warn("Expected numbers or dates around '..', but got \(source.typeName) and \(end.typeName)")
+            self.warn("A range with '..' needs numbers or dates, not \(source.typeName) and \(end.typeName)")
             return nil
         }
         switch source {
@@ -125,10 +125,10 @@ extension Evaluator {
             return ElementSequence(elements: elements)
         case .range(let range):
             if let sequence = ElementSequence(range) { return sequence }
-            self.warn("Expected a closed, ascending range of numbers or dates to iterate")
+            self.warn("Only a closed, ascending range of numbers or dates can be iterated")
             return nil
         case .null:
-            self.warn("Expected a list to iterate, but got Null")
+            self.warn("The list to iterate is Null")
             return nil
         default: return ElementSequence(elements: [source])
         }

@@ -59,7 +59,7 @@ extension Compiler {
                 guard index < template.count else {
                     evaluator.slots.removeLast(evaluator.slots.count - outerCount)
                     evaluator.leave()
-                    return evaluator.null("Expected each key of a context once, but got '\(keys[index])' twice")
+                    return evaluator.null("The context has the key '\(keys[index])' twice")
                 }
                 context.setValue(value, at: index)
                 evaluator.slots.append(value)
@@ -85,7 +85,7 @@ extension Compiler {
             evaluator.leave()
             guard first.isNull || last.isNull || evaluator.order(first, last) != nil else {
                 return evaluator.null(
-                    "Expected end points of one type, but got \(first.typeName) and \(last.typeName)"
+                    "The end points of the range have different types, \(first.typeName) and \(last.typeName)"
                 )
             }
             return .range(
@@ -105,7 +105,7 @@ extension Compiler {
                 switch try conditions[index].evaluate(&evaluator) {
                 case .boolean(true): return try values[index].evaluate(&evaluator)
                 case .boolean(false): continue
-                case let other: evaluator.warn("Expected a boolean behind 'if', but got \(other.typeName)")
+                case let other: evaluator.warn("The condition after 'if' must be a boolean, not \(other.typeName)")
                 }
             }
             return try otherwise.evaluate(&evaluator)

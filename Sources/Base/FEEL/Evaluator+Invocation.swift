@@ -13,7 +13,7 @@ extension Evaluator {
         _ arguments: Compiler.Arguments
     ) throws(FEELEvaluationError) -> FEELValue {
         guard case .function(let function) = value else {
-            return self.null("Expected a function to invoke, but got \(value.typeName)")
+            return self.null("Only a function can be invoked, not \(value.typeName)")
         }
         return try self.invoke(function, arguments, "function")
     }
@@ -59,7 +59,7 @@ extension Evaluator {
         mayOmit: Bool
     ) throws(FEELEvaluationError) -> [FEELValue]? {
         guard values.count == parameters.count || mayOmit && !names.isEmpty else {
-            self.warn("Expected \(parameters.count) arguments of \(name), but got \(values.count)")
+            self.warn("\(name) takes \(parameters.count) arguments, not \(values.count)")
             return nil
         }
         var arguments = values
@@ -67,7 +67,7 @@ extension Evaluator {
             let positions = parameters.map { names.firstIndex(of: $0.name) }
             guard positions.count(where: { $0 != nil }) == names.count else {
                 let (expected, given) = (parameters.map(\.name).joined(separator: ", "), names.joined(separator: ", "))
-                self.warn("Expected the arguments (\(expected)) of \(name), but got (\(given))")
+                self.warn("\(name) takes the arguments (\(expected)), not (\(given))")
                 return nil
             }
             arguments = positions.map { $0.map { values[$0] } ?? .null }
@@ -85,7 +85,7 @@ extension Evaluator {
                     widensDates: self.environment.dialect == .standard
                 )
             else {
-                self.warn("Expected an argument '\(parameter.name)' of its type, but got \(value.typeName)")
+                self.warn("The argument '\(parameter.name)' has the wrong type, \(value.typeName)")
                 return nil
             }
             arguments[index] = argument

@@ -7,7 +7,7 @@ extension Evaluator {
     ) throws(FEELEvaluationError) -> FEELValue {
         if case .number(let first) = left, case .number(let second) = right {
             if let result = Evaluator.apply(operation, first, second) { return .number(result) }
-            return self.null("Expected a result in range, but got none for \(operation.rawValue)")
+            return self.null("The result of \(operation.rawValue) is out of range")
         }
         if case .string(let first) = left, case .string(let second) = right, operation == .add {
             return try self.produce(first + second)
@@ -36,7 +36,7 @@ extension Evaluator {
         case .yearsMonthsDuration(let duration):
             // The parser never yields the one length without an opposite.
             return .yearsMonthsDuration(FEELYearsMonthsDuration(months: 0 &- duration.months))
-        default: return self.null("Expected a number behind '-', but got \(value.typeName)")
+        default: return self.null("The operand of '-' must be a number, not \(value.typeName)")
         }
     }
 

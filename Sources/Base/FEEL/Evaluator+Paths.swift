@@ -34,7 +34,7 @@ extension Evaluator {
         let position = index > 0 ? index - 1 : elements.count + index
         // Only a list's own length bounds the position; an index beyond it adds up to something negative or too large.
         guard index != 0, position >= 0, position < elements.count else {
-            return self.null("Expected an index within the list's \(elements.count) elements, but got \(index)")
+            return self.null("The index \(index) is outside the list's \(elements.count) elements")
         }
         return elements[position]
     }

@@ -200,7 +200,7 @@ struct Evaluator {
         default: return value
         }
         guard case .named(let name) = zone, self.offset(zone: name, utc: 0) == nil else { return value }
-        return self.null("Expected a known time zone, but got '\(name)'")
+        return self.null("The time zone '\(name)' is unknown")
     }
 
     func offset(zone: String, utc: Int64) -> Int? {

@@ -66,10 +66,10 @@ package enum FEELEvaluationError: Error, Sendable, Equatable, CustomStringConver
     /// The limit, or the cause given to `assert`.
     package var description: String {
         switch self {
-        case .stepLimitExceeded(let limit): "Expected an evaluation of at most \(limit) steps, but got more"
-        case .memoryLimitExceeded(let limit): "Expected an evaluation of at most \(limit) bytes, but got more"
-        case .depthLimitExceeded(let limit): "Expected at most \(limit) levels of nesting, but got more"
-        case .assertionFailed(let cause): "Expected the asserted condition to be true, but got: \(cause)"
+        case .stepLimitExceeded(let limit): "The evaluation takes more than \(limit) steps"
+        case .memoryLimitExceeded(let limit): "The evaluation needs more than \(limit) bytes"
+        case .depthLimitExceeded(let limit): "The evaluation is nested more than \(limit) levels deep"
+        case .assertionFailed(let cause): "The assertion failed: \(cause)"
         case .failed(let reason): reason
         }
     }

@@ -44,7 +44,7 @@ extension Evaluator {
     /// What `instance of` says; null is of no type but its own.
     mutating func isInstance(_ value: FEELValue, of type: FEELType) throws(FEELEvaluationError) -> FEELValue {
         if case .named(let name) = type, self.types[name] == nil {
-            return self.null("Expected a type, but got '\(name)'")
+            return self.null("The type '\(name)' is unknown")
         }
         if value.isNull { return .boolean(type == .null) }
         return .boolean(try self.conforms(value, to: type))
@@ -78,7 +78,7 @@ extension Evaluator {
         case (.named(let name), _):
             guard let definition = self.types[name] else {
                 // The warning also keeps the answer from being computed before the types are known.
-                self.warn("Expected a type, but got '\(name)'")
+                self.warn("The type '\(name)' is unknown")
                 return false
             }
             try self.enter()

@@ -119,7 +119,7 @@ struct JSONGrammar<Sink: JSONSink> {
         let token = try self.lexer.string()
         let firstKey = self.innermost.firstKey
         guard self.keys.insert(token, firstKey: firstKey, in: self.lexer.bytes) else {
-            let message = "Expected unique keys in an object, but got one a second time"
+            let message = "An object has the same key twice"
             throw JSONError(.duplicateKey, at: start, in: self.lexer.bytes, message)
         }
         self.sink.key(token, in: self.lexer.bytes)

@@ -39,7 +39,7 @@ struct JSONLexer {
     }
 
     func exceeded(_ what: String, limit: Int, at offset: Int) -> JSONError {
-        JSONError(.limitExceeded, at: offset, in: self.bytes, "Expected at most \(limit) \(what), but got more")
+        JSONError(.limitExceeded, at: offset, in: self.bytes, "The JSON has more than \(limit) \(what)")
     }
 
     // MARK: Literals
@@ -171,7 +171,7 @@ struct JSONLexer {
             .invalidText,
             at: offset,
             in: self.bytes,
-            "Expected a pair of surrogates, but got half of one"
+            "A surrogate escape lacks the other half of its pair"
         )
     }
 
@@ -216,7 +216,7 @@ struct JSONLexer {
             .invalidText,
             at: offset,
             in: self.bytes,
-            "Expected valid UTF-8, but got \(self.bytes.described(at: offset)) in a wrong place"
+            "The text is not valid UTF-8: \(self.bytes.described(at: offset)) is out of place"
         )
     }
 }

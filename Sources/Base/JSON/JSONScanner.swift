@@ -31,7 +31,7 @@ package enum JSONScanner {
                 var lexer = JSONLexer(source, limits: limits)
                 lexer.skipWhitespace()
                 let found = source.described(at: lexer.offset)
-                let message = "Expected an object, but got another value, which begins with \(found)"
+                let message = "The value must be an object, but it begins with \(found)"
                 throw JSONError(.unexpectedKind, at: lexer.offset, in: source, message)
             }
             return grammar.sink.members

@@ -60,10 +60,10 @@ package struct LinearizabilityChecker<Model: SequentialModel>: Sendable {
 
     private static func problem(of operation: HistoryOperation) -> String? {
         if let completed = operation.completed, completed < operation.invoked {
-            return "Expected a completion from \(operation.invoked) on, but got \(completed): \(operation)"
+            return "An operation completes at \(completed), before its invocation at \(operation.invoked): \(operation)"
         }
         if case .ok = operation.outcome, operation.completed == nil {
-            return "Expected the time of an answer, but got none: \(operation)"
+            return "An operation has a response but no completion time: \(operation)"
         }
         return nil
     }

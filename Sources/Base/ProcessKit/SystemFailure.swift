@@ -8,6 +8,6 @@ package struct SystemFailure: Error, Hashable, Sendable, CustomStringConvertible
 
     /// The failure of a system call, with the reason the system gave.
     package static func system(_ what: String, _ number: Int32 = errno) -> SystemFailure {
-        SystemFailure("Expected to \(what), but got: \(SystemText.message(number))")
+        SystemFailure("Cannot \(what): \(SystemText.message(number))")
     }
 }

@@ -109,8 +109,9 @@ extension Database {
     private func changedMeanwhile(_ before: Int, _ now: Int) -> SQLiteError {
         SQLiteError(
             extendedCode: SQLITE_IOERR,
-            message: "Expected \(before) committed frames in the write-ahead file, as a moment before, but got \(now): "
-                + "the device has lost pages; look at the kernel's messages, then start again",
+            message:
+                "The write-ahead file has \(now) committed frames, but had \(before) a moment ago, so the device has "
+                + "lost pages. Check the kernel log, then start again",
             operation: "settling '\(self.path)'"
         )
     }

@@ -21,5 +21,5 @@ package struct StorageError: Error, Sendable, Hashable, CustomStringConvertible 
         self.reason = reason
     }
 
-    package var description: String { "Expected to \(self.operation), but got: \(self.reason)" }
+    package var description: String { "Cannot \(self.operation): \(self.reason)" }
 }

@@ -40,7 +40,7 @@ struct XMLDocumentBuilder {
             self.fail(
                 .wrongRoot,
                 at: position,
-                "Expected a \(self.format.name) '\(self.format.root)' element as root, but got \(quoted(name)).",
+                "The root element is \(quoted(name)), but a \(self.format.name) file needs '\(self.format.root)'.",
                 advice: "Save the model as \(self.format.name) XML."
             )
             return
@@ -84,7 +84,7 @@ struct XMLDocumentBuilder {
             self.fail(
                 .valueTooLong,
                 at: position,
-                "Expected at most \(self.format.valueBytes) bytes of text in an element, but got more.",
+                "An element has more than \(self.format.valueBytes) bytes of text.",
                 advice: "Shorten the expression."
             )
             return
@@ -110,7 +110,7 @@ struct XMLDocumentBuilder {
             self.fail(
                 .tooManyElements,
                 at: position,
-                "Expected at most \(self.format.elementCount) XML elements, but got more.",
+                "The file has more than \(self.format.elementCount) XML elements.",
                 advice: "Split the model into several files."
             )
             return false
@@ -119,7 +119,7 @@ struct XMLDocumentBuilder {
             self.fail(
                 .tooDeep,
                 at: position,
-                "Expected XML elements nested at most \(self.format.depth) deep, but got more.",
+                "XML elements are nested more than \(self.format.depth) deep.",
                 advice: self.format.nestingAdvice
             )
             return false
@@ -131,8 +131,8 @@ struct XMLDocumentBuilder {
         self.fail(
             .tooManyAttributes,
             at: position,
-            "Expected at most \(self.format.attributeCount) attributes of at most \(self.format.valueBytes) bytes "
-                + "each, but got more in \(quoted(name)).",
+            "\(quoted(name)) has more than \(self.format.attributeCount) attributes, or one of more than "
+                + "\(self.format.valueBytes) bytes.",
             advice: "Move long content out of the model."
         )
     }

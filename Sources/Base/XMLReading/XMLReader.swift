@@ -7,7 +7,7 @@ package struct XMLReader {
             throw XMLFailure(
                 rule: .tooLarge,
                 position: start,
-                message: "Expected at most \(format.fileBytes) bytes, but got \(bytes.count).",
+                message: "The file has \(bytes.count) bytes, and the limit is \(format.fileBytes).",
                 advice: "Split the model into several files."
             )
         }
@@ -15,7 +15,7 @@ package struct XMLReader {
             throw XMLFailure(
                 rule: .notWellFormed,
                 position: start,
-                message: "Expected an XML file, but got \(bytes.count) bytes.",
+                message: "The file is not XML: it has \(bytes.count) bytes.",
                 advice: "Save the model as \(format.name) XML."
             )
         }
@@ -48,14 +48,14 @@ private final class DocumentHandler: XMLEventHandler {
             return XMLFailure(
                 rule: .notWellFormed,
                 position: self.position,
-                message: "Expected an encoding that is known here, but got \(quoted(encoding)).",
+                message: "The encoding \(quoted(encoding)) is not supported.",
                 advice: "Save the model in UTF-8."
             )
         }
         return XMLFailure(
             rule: .notWellFormed,
             position: self.position,
-            message: "Expected well-formed XML, but got: \(error?.reason ?? "unknown").",
+            message: "The XML is not well-formed: \(error?.reason ?? "unknown").",
             advice: "Repair the file; it may be cut off or not in the encoding it declares."
         )
     }
@@ -84,7 +84,7 @@ private final class DocumentHandler: XMLEventHandler {
         throw XMLFailure(
             rule: .doctype,
             position: self.position,
-            message: "Expected XML without a document type declaration, but got a DOCTYPE.",
+            message: "The file has a DOCTYPE, which is not allowed.",
             advice: "Remove it: models need neither a DTD nor entities."
         )
     }

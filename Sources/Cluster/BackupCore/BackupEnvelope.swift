@@ -18,13 +18,14 @@ package enum BackupEnvelope {
 
     static func decode<Value>(_ bytes: [UInt8], _ content: (inout ByteReader) throws -> Value) throws -> Value {
         guard bytes.count > 4, checksum(bytes.dropLast(4)).elementsEqual(bytes.suffix(4)) else {
-            throw DecodingFailure("Expected content that matches its checksum, but it is damaged or truncated")
+            throw DecodingFailure("The content does not match its checksum. It is damaged or truncated")
         }
         var reader = ByteReader(bytes, in: 0..<bytes.count - 4)
         let found = try reader.byte()
         guard found == version else {
             throw DecodingFailure(
-                "Expected backup format \(version), but got \(found); use the version of Thalweg that wrote it"
+                "The backup has format \(found), and this version reads format \(version). Use the version of Thalweg "
+                    + "that wrote it"
             )
         }
         let value = try content(&reader)

@@ -18,7 +18,7 @@ final class PrivateKey {
         }
         guard let key else {
             throw .input(
-                "Expected a private key without password in PEM form in '\(name)', but got: "
+                "Cannot read a private key in PEM without a password from '\(name)': "
                     + CertificateError.lastReason()
             )
         }
@@ -59,7 +59,7 @@ final class Certificate {
         }
         guard isComplete == true, !found.isEmpty else {
             let reason = found.count > countLimit ? "more than \(countLimit)" : CertificateError.lastReason()
-            throw .input("Expected certificates in PEM form in '\(name)', but got: \(reason)")
+            throw .input("Cannot read certificates in PEM from '\(name)': \(reason)")
         }
         ERR_clear_error()
         return found

@@ -21,7 +21,7 @@ package struct CertificateError: Error, Equatable, Sendable, CustomStringConvert
 
     /// Wraps OpenSSL's last error on this thread, and clears the error queue.
     static func openSSL(_ what: String) -> CertificateError {
-        .system("Expected \(what), but OpenSSL failed: \(Self.lastReason())")
+        .system("OpenSSL cannot create \(what): \(Self.lastReason())")
     }
 
     /// Returns OpenSSL's last error message on this thread, and clears the error queue.

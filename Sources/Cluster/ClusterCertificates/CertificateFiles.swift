@@ -21,7 +21,7 @@ struct CertificateFiles {
 
     static func read(path: String) throws(CertificateError) -> [UInt8] {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-        guard descriptor >= 0 else { throw .input("Expected to read '\(path)', but got: \(lastError())") }
+        guard descriptor >= 0 else { throw .input("Cannot read '\(path)': \(lastError())") }
         defer { close(descriptor) }
         var bytes: [UInt8] = []
         var chunk = [UInt8](repeating: 0, count: 65_536)
@@ -30,11 +30,11 @@ struct CertificateFiles {
             if count == 0 { return bytes }
             guard count > 0 else {
                 if errno == EINTR { continue }
-                throw .input("Expected to read '\(path)', but got: \(lastError())")
+                throw .input("Cannot read '\(path)': \(lastError())")
             }
             bytes.append(contentsOf: chunk[..<count])
             guard bytes.count <= bytesLimit else {
-                throw .input("Expected at most \(bytesLimit) bytes in '\(path)', but got more")
+                throw .input("'\(path)' is larger than \(bytesLimit) bytes")
             }
         }
     }
@@ -42,7 +42,7 @@ struct CertificateFiles {
     /// Creates the folder and its missing parents with mode 0700. An existing folder is left unchanged.
     func makeFolder() throws(CertificateError) {
         guard !folder.isEmpty, !folder.utf8.contains(0) else {
-            throw .input("Expected the name of a folder, but got '\(folder)'")
+            throw .input("'\(folder)' is not the name of a folder")
         }
         var partial = ""
         for part in folder.split(separator: "/", omittingEmptySubsequences: false) {
@@ -50,11 +50,11 @@ struct CertificateFiles {
             if mkdir(partial, 0o700) == 0 || errno == EEXIST || errno == EROFS && access(partial, F_OK) == 0 {
                 continue
             }
-            throw .system("Expected to make the folder '\(partial)', but got: \(Self.lastError())")
+            throw .system("Cannot make the folder '\(partial)': \(Self.lastError())")
         }
         var facts = stat()
         guard stat(folder, &facts) == 0, facts.st_mode & S_IFMT == S_IFDIR else {
-            throw .input("Expected a folder, but '\(folder)' is none; choose another name")
+            throw .input("'\(folder)' is not a folder. Choose another name")
         }
     }
 
@@ -71,7 +71,7 @@ struct CertificateFiles {
         _ = unlink(target)
         // Create exclusively, so that an existing symbolic link is never followed.
         let descriptor = open(target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
-        guard descriptor >= 0 else { throw .system("Expected to write '\(target)', but got: \(Self.lastError())") }
+        guard descriptor >= 0 else { throw .system("Cannot write '\(target)': \(Self.lastError())") }
         var rest = bytes[...]
         while !rest.isEmpty {
             let count = rest.withUnsafeBytes { writeBytes(descriptor, $0.baseAddress, $0.count) }
@@ -85,14 +85,14 @@ struct CertificateFiles {
         close(descriptor)
         guard isWritten else {
             _ = unlink(target)
-            throw .system("Expected to write '\(target)', but got: \(reason)")
+            throw .system("Cannot write '\(target)': \(reason)")
         }
     }
 
     /// Renames the file from ``prepare(_:_:isSecret:)`` to its final name.
     func install(_ name: String) throws(CertificateError) {
         guard rename(path(name + Self.newSuffix), path(name)) == 0, syncFolder() else {
-            throw .system("Expected to replace '\(path(name))', but got: \(Self.lastError())")
+            throw .system("Cannot replace '\(path(name))': \(Self.lastError())")
         }
     }
 
@@ -107,11 +107,11 @@ struct CertificateFiles {
     func locked<Result>(_ body: () throws(CertificateError) -> Result) throws(CertificateError) -> Result {
         let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard descriptor >= 0 else {
-            throw .input("Expected the folder '\(folder)', but got: \(Self.lastError())")
+            throw .input("Cannot open the folder '\(folder)': \(Self.lastError())")
         }
         defer { close(descriptor) }
         guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
-            throw .refused("Expected to change '\(folder)', but another command is doing so; wait until it has ended")
+            throw .refused("Another command is changing '\(folder)'. Wait until it has finished")
         }
         return try body()
     }
@@ -128,13 +128,13 @@ struct CertificateFiles {
     func checkSecret(_ name: String) throws(CertificateError) {
         var facts = stat()
         guard stat(path(name), &facts) == 0 else {
-            throw .input("Expected to read '\(path(name))', but got: \(Self.lastError())")
+            throw .input("Cannot read '\(path(name))': \(Self.lastError())")
         }
         let mode = facts.st_mode & 0o777
         guard mode & 0o037 == 0 else {
             throw .input(
-                "Expected a key that only its owner can read, but '\(path(name))' has the mode "
-                    + "\(String(mode, radix: 8)); run: chmod 600 '\(path(name))'"
+                "Others than its owner can read the key '\(path(name))' (mode \(String(mode, radix: 8))). Run: chmod "
+                    + "600 '\(path(name))'"
             )
         }
     }

@@ -55,22 +55,21 @@ package enum CertificateFolder {
         for authority in authorities {
             guard let subject = authority.names.subject, subject.nodeID == nil, authority.isAuthority else {
                 throw .input(
-                    "Expected certificates of a cluster's authority in '\(files.path(authorityName))', but got another"
+                    "'\(files.path(authorityName))' has a certificate that is not of a cluster's authority"
                 )
             }
             guard subject.clusterID == identity.clusterID else {
                 throw .input(
-                    "Expected an authority of cluster \(identity.clusterID) in '\(files.path(authorityName))', but got "
-                        + "one of cluster \(subject.clusterID); the files of two clusters are mixed up"
+                    "'\(files.path(authorityName))' has an authority of cluster \(subject.clusterID) instead of "
+                        + "cluster \(identity.clusterID). The files of two clusters are mixed up"
                 )
             }
         }
         try checkTime(identity, now: now, name: name)
         if let problem = pair.certificate.problem(against: authorities, at: now) {
             throw .input(
-                "Expected '\(name)' to be signed by an authority of '\(files.path(authorityName))' and good for a "
-                    + "node, "
-                    + "but: \(problem)"
+                "'\(name)' is not a valid node certificate signed by an authority in '\(files.path(authorityName))': "
+                    + "\(problem)"
             )
         }
         return NodeCertificate(
@@ -106,8 +105,8 @@ package enum CertificateFolder {
         let certificate = try Certificate.all(pem: pem, name: files.path(certificateName))[0]
         guard certificate.fits(key) else {
             throw .input(
-                "Expected '\(files.path(keyName))' to be the key of '\(files.path(certificateName))', but they do not "
-                    + "fit; restore both files of one pair, or make a new pair with 'thalweg certs create-node'"
+                "'\(files.path(keyName))' is not the key of '\(files.path(certificateName))'. Restore both files of "
+                    + "one pair, or create a new pair with 'thalweg certs create-node'"
             )
         }
         return Pair(certificate: certificate, certificatePEM: pem, keyPEM: keyPEM)
@@ -118,13 +117,13 @@ package enum CertificateFolder {
         let names = certificate.names
         guard let subject = names.subject, let nodeID = subject.nodeID else {
             throw .input(
-                "Expected one name of the form thalweg://CLUSTER/node/N in '\(name)', but got "
+                "'\(name)' must have one name of the form thalweg://CLUSTER/node/N, but has "
                     + (names.uris.isEmpty ? "none" : names.uris.map { "'\($0.prefix(80))'" }.joined(separator: ", "))
                     + "; make the certificate with 'thalweg certs create-node'"
             )
         }
         guard let notBefore = certificate.notBefore, let notAfter = certificate.notAfter else {
-            throw .input("Expected a time of validity in '\(name)', but it cannot be read")
+            throw .input("The validity period of '\(name)' cannot be read")
         }
         return NodeCertificateIdentity(
             clusterID: subject.clusterID,
@@ -142,14 +141,14 @@ package enum CertificateFolder {
     ) throws(CertificateError) {
         guard now <= identity.notAfter else {
             throw .input(
-                "Expected a certificate that is valid now (\(UTCTime.text(now))), but '\(name)' expired at "
-                    + "\(UTCTime.text(identity.notAfter)); renew it with 'thalweg certs renew'"
+                "The certificate '\(name)' expired at \(UTCTime.text(identity.notAfter)), and it is now "
+                    + "\(UTCTime.text(now)). Renew it with 'thalweg certs renew'"
             )
         }
         guard now >= identity.notBefore else {
             throw .input(
-                "Expected a certificate that is valid now (\(UTCTime.text(now))), but '\(name)' is valid from "
-                    + "\(UTCTime.text(identity.notBefore)) only; check the machine's clock"
+                "The certificate '\(name)' is not valid before \(UTCTime.text(identity.notBefore)), and it is now "
+                    + "\(UTCTime.text(now)). Check the machine's clock"
             )
         }
     }

@@ -20,7 +20,7 @@ package struct Validity: Hashable, Sendable {
     /// Valid for 1 to ``daysLimit`` days.
     package init(now: Int64, days: Int64) throws(CertificateError) {
         guard (1...Validity.daysLimit).contains(days) else {
-            throw .input("Expected 1 to \(Validity.daysLimit) days, but got \(days)")
+            throw .input("The validity must be 1 to \(Validity.daysLimit) days, not \(days)")
         }
         self.init(now: now, seconds: days * 86_400)
     }

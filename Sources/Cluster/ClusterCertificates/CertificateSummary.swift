@@ -38,7 +38,7 @@ package struct CertificateSummary: Equatable, Sendable {
                 .map { CertificateSummary($0, file: path, now: now) }
         }
         guard !names.isEmpty else {
-            throw .input("Expected ca.pem or node.pem in the folder '\(path)', but found none of them")
+            throw .input("The folder '\(path)' has neither ca.pem nor node.pem")
         }
         var summaries: [CertificateSummary] = []
         for name in names {
@@ -76,7 +76,7 @@ package struct CertificateSummary: Equatable, Sendable {
         notAfter = certificate.notAfter
         guard let notBefore, let notAfter else {
             state = .unusable
-            problem = "Expected a time of validity in '\(file)', but it cannot be read"
+            problem = "The validity period of '\(file)' cannot be read"
             return
         }
         if now > notAfter {

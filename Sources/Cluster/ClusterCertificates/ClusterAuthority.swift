@@ -21,9 +21,8 @@ package enum ClusterAuthority {
             let names = [CertificateFolder.authorityName, CertificateFolder.authorityKeyName]
             if let name = names.first(where: { files.exists($0) }), !isForced {
                 throw .refused(
-                    "Expected a folder without an authority, but '\(files.path(name))' is there; without its key no "
-                        + "certificate of that cluster can be renewed. Choose another folder, or add --force to "
-                        + "replace it"
+                    "The folder already has an authority, '\(files.path(name))'. Without its key, no certificate of "
+                        + "that cluster can be renewed. Choose another folder, or add --force to replace it"
                 )
             }
             let subject = CertificateSubject(clusterID: clusterID, nodeID: nil)
@@ -48,25 +47,25 @@ package enum ClusterAuthority {
         isForced: Bool = false,
         now: Int64 = UTCTime.now()
     ) throws(CertificateError) -> Issued {
-        guard nodeID > 0 else { throw .input("Expected a node id of at least 1, but got 0") }
+        guard nodeID > 0 else { throw .input("A node id must be at least 1") }
         guard (1...HostName.countLimit).contains(hosts.count) else {
-            throw .input("Expected 1 to \(HostName.countLimit) hosts, but got \(hosts.count)")
+            throw .input("A certificate takes 1 to \(HostName.countLimit) hosts, not \(hosts.count)")
         }
         let authority = try Authority(folder: authorityFolder, now: now)
         let files = CertificateFiles(folder: folder)
         try files.makeFolder()
         guard !files.isSame(as: CertificateFiles(folder: authorityFolder)) else {
             throw .input(
-                "Expected a folder of the node's own, but got the authority's '\(folder)': its key must never lie on a "
-                    + "node; choose another folder with --out"
+                "'\(folder)' is the authority's folder, whose key must never be on a node. Choose another folder with "
+                    + "--out"
             )
         }
         return try files.locked { () throws(CertificateError) in
             let names = [CertificateFolder.certificateName, CertificateFolder.keyName]
             if let name = names.first(where: { files.exists($0) }), !isForced {
                 throw .refused(
-                    "Expected a folder without a node's certificate, but '\(files.path(name))' is there; renew it with "
-                        + "'thalweg certs renew', or add --force to replace it"
+                    "The folder already has a node's certificate, '\(files.path(name))'. Renew it with 'thalweg certs "
+                        + "renew', or add --force to replace it"
                 )
             }
             try files.prepare(CertificateFolder.authorityName, authority.pem)
@@ -97,18 +96,16 @@ package enum ClusterAuthority {
             let old = try CertificateFolder.identity(of: pair.certificate, name: name)
             guard old.clusterID == authority.clusterID else {
                 throw .input(
-                    "Expected the authority of cluster \(old.clusterID), which '\(name)' belongs to, but got the "
-                        + "one of "
-                        + "cluster \(authority.clusterID); name another folder with --ca"
+                    "'\(name)' belongs to cluster \(old.clusterID), but the authority is that of cluster "
+                        + "\(authority.clusterID). Name another folder with --ca"
                 )
             }
             let trustedName = files.path(CertificateFolder.authorityName)
             let trusted = try Certificate.all(pem: try files.read(CertificateFolder.authorityName), name: trustedName)
             guard trusted.contains(where: { $0.fits(authority.key) }) else {
                 throw .input(
-                    "Expected the authority that '\(trustedName)' trusts, but got a newer one of the same cluster; "
-                        + "first "
-                        + "append its ca.pem to the ca.pem of every node, then renew"
+                    "'\(trustedName)' does not trust this newer authority of the same cluster yet. First append its "
+                        + "ca.pem to the ca.pem of every node, then renew"
                 )
             }
             let subject = CertificateSubject(clusterID: old.clusterID, nodeID: old.nodeID)
@@ -166,25 +163,25 @@ private struct Authority {
         let name = files.path(CertificateFolder.authorityName)
         guard files.exists(CertificateFolder.authorityName) else {
             throw .input(
-                "Expected a cluster's authority in '\(folder)', but there is no ca.pem; make one with "
-                    + "'thalweg certs create-ca --out \(folder)', or name its folder with --ca"
+                "There is no ca.pem in '\(folder)'. Create an authority with 'thalweg certs create-ca --out "
+                    + "\(folder)', or name its folder with --ca"
             )
         }
         pem = try files.read(CertificateFolder.authorityName)
         certificate = try Certificate.all(pem: pem, name: name)[0]
         guard let subject = certificate.names.subject, subject.nodeID == nil, certificate.isAuthority else {
-            throw .input("Expected a cluster's authority in '\(name)', but got another certificate")
+            throw .input("'\(name)' is not the certificate of a cluster's authority")
         }
         clusterID = subject.clusterID
         try files.checkSecret(CertificateFolder.authorityKeyName)
         let keyName = files.path(CertificateFolder.authorityKeyName)
         key = try PrivateKey(pem: try files.read(CertificateFolder.authorityKeyName), name: keyName)
         guard certificate.fits(key) else {
-            throw .input("Expected '\(keyName)' to be the key of '\(name)', but they do not fit; restore both files")
+            throw .input("'\(keyName)' is not the key of '\(name)'. Restore both files")
         }
         guard let end = certificate.notAfter, now <= end else {
             throw .input(
-                "Expected an authority that is valid now, but '\(name)' expired"
+                "The authority '\(name)' expired"
                     + (certificate.notAfter.map { " at \(UTCTime.text($0))" } ?? "")
                     + "; make a new one with the same --cluster-id"
             )

@@ -10,7 +10,7 @@ package struct ClusterIdentifier: Hashable, Sendable, CustomStringConvertible {
         }
         guard digits.count == 16, isHex, digits.contains(where: { $0 != UInt8(ascii: "0") }) else {
             throw .input(
-                "Expected a cluster id of 16 hexadecimal digits like 9f3c01d2a4b56e78, but got '\(text.prefix(40))'"
+                "'\(text.prefix(40))' is not a cluster id. Use 16 hexadecimal digits like 9f3c01d2a4b56e78"
             )
         }
         description = String(decoding: digits, as: UTF8.self)

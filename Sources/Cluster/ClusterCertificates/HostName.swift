@@ -28,8 +28,8 @@ package struct HostName: Hashable, Sendable, CustomStringConvertible {
         let name = text.lowercased()
         guard HostName.isName(name) else {
             throw .input(
-                "Expected a host name or an IP address without a port, like db1.example.com or 10.0.0.1, but got "
-                    + "'\(text.prefix(80))'"
+                "'\(text.prefix(80))' is not a host. Use a name or an IP address without a port, like db1.example.com "
+                    + "or 10.0.0.1"
             )
         }
         form = .name(name)

@@ -171,7 +171,7 @@ package final class ClusterTransport: Sendable {
     ) {
         let limit = self.configuration.limits.frameBytes - OutgoingFrame.requestOverhead
         guard payload.count <= limit else {
-            let text = "Expected a request of up to \(limit) bytes, but got \(payload.count)"
+            let text = "The request has \(payload.count) bytes, and the limit is \(limit)"
             return finish(.failure(TransportError(.invalid, text)))
         }
         var request = WireRequest()

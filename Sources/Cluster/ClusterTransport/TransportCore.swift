@@ -104,7 +104,7 @@ final class TransportCore {
         guard code == 0 else {
             throw TransportError(
                 .invalid,
-                "Expected to listen on \(address), but got: \(EventLoop.text(of: code)); choose another address"
+                "Cannot listen on \(address): \(EventLoop.text(of: code)). Choose another address"
             )
         }
         var size = Int32(MemoryLayout<sockaddr_storage>.size)
@@ -125,7 +125,7 @@ final class TransportCore {
         let code = getaddrinfo(address.host, String(address.port), &hints, &list)
         defer { if list != nil { freeaddrinfo(list) } }
         guard code == 0, let first = NameLookup.addresses(list).first else {
-            throw TransportError(.invalid, "Expected an address of this host, but got '\(address.host)'")
+            throw TransportError(.invalid, "'\(address.host)' is not an address of this host")
         }
         return first
     }
@@ -138,7 +138,7 @@ final class TransportCore {
         if self.strangers.count > self.limits.unauthenticatedConnections {
             let limit = self.limits.unauthenticatedConnections
             self.strangers[0].refuse(
-                Refusal(.tooMany, "Expected up to \(limit) connections that have not said hello, but got more")
+                Refusal(.tooMany, "More than \(limit) connections have not said hello")
             )
         }
         connection.secure()
@@ -168,10 +168,10 @@ final class TransportCore {
             // Shorten the id: the refused node reads this too, and could impersonate the other with the whole id.
             throw Refusal(
                 .duplicateNode,
-                "Expected node \(node) with the data folder \(Identity.shown(known, limit: 8))..., but got one with "
-                    + "\(Identity.shown(directory)): it was formatted anew, or two nodes have the same identifier; a "
-                    + "node that lost its disk must not come back under its old one: run 'thalweg cluster remove "
-                    + "\(node)', then let it join as a new node with 'thalweg cluster join'"
+                "Node \(node) now has the data folder \(Identity.shown(directory)) instead of "
+                    + "\(Identity.shown(known, limit: 8))...: it was formatted anew, or two nodes have the same "
+                    + "identifier. A node that lost its disk must not return under its old identifier. Run 'thalweg "
+                    + "cluster remove \(node)', then add it as a new node with 'thalweg cluster join'"
             )
         }
         peer.directoryID = directory

@@ -29,9 +29,9 @@ extension ClusterSettings {
         }
         guard identity.clusterID == settings.clusterID, identity.nodeID == settings.nodeID else {
             throw DataFolderError(
-                "Expected '\(folder)' to be of one node, but '\(path)' names node \(settings.nodeID) of cluster "
+                "'\(folder)' mixes the files of two folders: '\(path)' names node \(settings.nodeID) of cluster "
                     + "\(settings.clusterID), and 'identity' names node \(identity.nodeID) of cluster "
-                    + "\(identity.clusterID); files of two folders are mixed up"
+                    + "\(identity.clusterID)"
             )
         }
         return settings
@@ -70,13 +70,10 @@ extension ClusterSettings {
         // An interrupted formatting wrote the note, but the node never ran.
         guard access("\(folder)/\(Self.fileName)", F_OK) != 0 else { return }
         throw DataFolderError(
-            "Expected a node that was never there before, but '\(FolderOwner.path(of: folder))' says that node "
-                + "\(nodeID) of "
-                + "cluster \(clusterID) had its data in '\(folder)'. If its file system is not mounted, mount it. If "
-                + "the data "
-                + "is lost, remove the node from the cluster and let it join anew under another id (thalweg cluster "
-                + "join). "
-                + "If the whole cluster is to begin anew, delete that file first"
+            "'\(FolderOwner.path(of: folder))' says that node \(nodeID) of cluster \(clusterID) had its data in "
+                + "'\(folder)'. If its file system is not mounted, mount it. If the data is lost, remove the node "
+                + "from the cluster and let it join under another id (thalweg cluster join). To create the whole "
+                + "cluster again, delete that file first"
         )
     }
 
@@ -91,14 +88,13 @@ extension ClusterSettings {
         guard DataFolder.isFormatted(folder) || access("\(folder)/log", F_OK) == 0 else { return }
         if let settings = try? load(folder: folder) {
             throw DataFolderError(
-                "Expected a new or empty data folder, but '\(folder)' is formatted already, for node "
-                    + "\(settings.nodeID) "
-                    + "of cluster \(settings.clusterID); start it with: thalweg serve --data \(folder)"
+                "'\(folder)' is formatted already, for node \(settings.nodeID) of cluster \(settings.clusterID). Start "
+                    + "it with: thalweg serve --data \(folder)"
             )
         }
         throw DataFolderError(
-            "Expected a new or empty data folder, but '\(folder)' holds the data of a single node; give another folder "
-                + "with --data, or keep its data and use 'thalweg cluster open'"
+            "'\(folder)' holds the data of a single node. Give another folder with --data, or keep its data and use "
+                + "'thalweg cluster open'"
         )
     }
 
@@ -106,7 +102,7 @@ extension ClusterSettings {
     package static func absolute(_ path: String) throws -> String {
         if path.hasPrefix("/") { return path }
         guard let current = getcwd(nil, 0) else {
-            throw DataFolderError("Expected a current folder, but got: \(DataFolder.lastError())")
+            throw DataFolderError("Cannot find the current folder: \(DataFolder.lastError())")
         }
         defer { free(current) }
         return "\(String(cString: current))/\(path)"
@@ -156,12 +152,12 @@ extension ClusterSettings {
         let version = try fields.integer("version")
         guard version <= Self.version else {
             throw DataFolderError(
-                "Expected settings of version \(Self.version), but got version \(version), which a newer version of "
-                    + "Thalweg wrote"
+                "The settings have version \(version), which a newer version of Thalweg wrote. This one reads version "
+                    + "\(Self.version)"
             )
         }
         guard version == Self.version else {
-            throw DataFolderError("Expected settings of version \(Self.version), but got version \(version)")
+            throw DataFolderError("The settings have version \(version) instead of \(Self.version)")
         }
         var settings = ClusterSettings(
             clusterID: try fields.string("clusterId"),
@@ -172,7 +168,7 @@ extension ClusterSettings {
         )
         let origin = try fields.string("origin")
         guard let known = Origin(rawValue: origin) else {
-            throw DataFolderError("Expected 'founder' or 'joiner' as 'origin', but got '\(origin.prefix(32))'")
+            throw DataFolderError("'origin' must be 'founder' or 'joiner', not '\(origin.prefix(32))'")
         }
         settings.origin = known
         for item in try fields.array("members") {
@@ -212,7 +208,7 @@ private struct StrictFields {
 
     init(_ value: JSONValue, name: String) throws {
         guard let object = value.objectValue else {
-            throw DataFolderError("Expected an object for \(name), but got \(value.kindName)")
+            throw DataFolderError("An object is required for \(name), not \(value.kindName)")
         }
         self.name = name
         self.object = object
@@ -224,7 +220,7 @@ private struct StrictFields {
     }
 
     private func mismatch(_ expected: String, _ key: String, _ value: JSONValue) -> DataFolderError {
-        DataFolderError("Expected \(expected) for '\(key)' of \(name), but got \(value.kindName)")
+        DataFolderError("'\(key)' of \(name) must be \(expected), not \(value.kindName)")
     }
 
     mutating func string(_ key: String) throws -> String {
@@ -247,7 +243,7 @@ private struct StrictFields {
     mutating func node(_ key: String) throws -> UInt64 {
         let number = try integer(key)
         guard let node = UInt64(exactly: number), ClusterSettings.nodeIDs.contains(node) else {
-            throw DataFolderError("Expected a node id for '\(key)' of \(name), but got \(number)")
+            throw DataFolderError("'\(key)' of \(name) must be a node id, not \(number)")
         }
         return node
     }
@@ -255,7 +251,7 @@ private struct StrictFields {
     mutating func address(_ key: String) throws -> NodeAddress {
         let text = try string(key)
         guard let address = NodeAddress(text) else {
-            throw DataFolderError("Expected HOST:PORT for '\(key)' of \(name), but got '\(text.prefix(80))'")
+            throw DataFolderError("'\(key)' of \(name) must be HOST:PORT, not '\(text.prefix(80))'")
         }
         return address
     }
@@ -264,13 +260,13 @@ private struct StrictFields {
         let value = value(key)
         guard let elements = value.arrayValue else { throw mismatch("an array", key, value) }
         guard elements.count <= ClusterSettings.memberLimit else {
-            throw DataFolderError("Expected at most \(ClusterSettings.memberLimit) members, but got \(elements.count)")
+            throw DataFolderError("A cluster has at most \(ClusterSettings.memberLimit) members, not \(elements.count)")
         }
         return elements
     }
 
     func end() throws {
         guard let key = object.keys.first(where: { !read.contains($0) }) else { return }
-        throw DataFolderError("Expected no '\(key.prefix(32))' in \(name)")
+        throw DataFolderError("'\(key.prefix(32))' is not allowed in \(name)")
     }
 }

@@ -59,8 +59,8 @@ package struct ClusterSettings: Hashable, Sendable {
         guard let own = members.first(where: { $0.node == nodeID }) else {
             let nodes = members.map { String($0.node) }.joined(separator: ", ")
             throw DataFolderError(
-                "Expected node \(nodeID), which the certificate is for, among the members, but got the nodes \(nodes); "
-                    + "use the certificate folder of one of them, or correct --members"
+                "The certificate is for node \(nodeID), but the members are the nodes \(nodes). Use the certificate "
+                    + "folder of one of them, or correct --members"
             )
         }
         self.clusterID = clusterID
@@ -124,14 +124,14 @@ package struct ClusterSettings: Hashable, Sendable {
     package func check(certificateCluster: String, certificateNode: UInt64) throws {
         guard certificateCluster == clusterID else {
             throw DataFolderError(
-                "Expected the certificate in '\(certificates)' to be of cluster \(clusterID), which the data folder "
-                    + "belongs to, but got one of cluster \(certificateCluster)"
+                "The certificate in '\(certificates)' is of cluster \(certificateCluster), but the data folder belongs "
+                    + "to cluster \(clusterID)"
             )
         }
         guard certificateNode == nodeID else {
             throw DataFolderError(
-                "Expected the certificate in '\(certificates)' to be of node \(nodeID), which the data folder belongs "
-                    + "to, but got one of node \(certificateNode)"
+                "The certificate in '\(certificates)' is of node \(certificateNode), but the data folder belongs to "
+                    + "node \(nodeID)"
             )
         }
     }
@@ -142,7 +142,7 @@ package struct ClusterSettings: Hashable, Sendable {
     package static func members(_ text: String) throws -> [ClusterMember] {
         let parts = text.split(separator: ",", omittingEmptySubsequences: false)
         guard parts.count <= memberLimit else {
-            throw DataFolderError("Expected at most \(memberLimit) members, but got \(parts.count)")
+            throw DataFolderError("A cluster has at most \(memberLimit) members, not \(parts.count)")
         }
         return try parts.map { try member($0) }
     }
@@ -152,7 +152,7 @@ package struct ClusterSettings: Hashable, Sendable {
         let halves = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
         guard halves.count == 2, let node = node(halves[0]), let address = NodeAddress(halves[1]) else {
             throw DataFolderError(
-                "Expected a member like '1=10.0.0.1:9301' (node id, address, port), but got '\(text.prefix(80))'"
+                "'\(text.prefix(80))' is not a member like '1=10.0.0.1:9301' (node id, address, port)"
             )
         }
         return ClusterMember(node: node, address: address)
@@ -167,43 +167,42 @@ package struct ClusterSettings: Hashable, Sendable {
     /// Validates the settings, whether they were given or loaded.
     func check() throws {
         guard Self.isClusterID(clusterID) else {
-            throw DataFolderError("Expected a cluster id of 16 hexadecimal digits, but got '\(clusterID.prefix(40))'")
+            throw DataFolderError("The cluster id must have 16 hexadecimal digits, but is '\(clusterID.prefix(40))'")
         }
         for node in [nodeID] + members.map(\.node) where !Self.nodeIDs.contains(node) {
             let (first, last) = (Self.nodeIDs.lowerBound, Self.nodeIDs.upperBound)
-            throw DataFolderError("Expected node ids from \(first) to \(last), but got \(node)")
+            throw DataFolderError("A node id must be from \(first) to \(last), not \(node)")
         }
         try GroupCount.check(groups)
         guard certificates.hasPrefix("/"), !certificates.utf8.contains(0) else {
-            throw DataFolderError("Expected the whole path of a certificate folder, but got '\(certificates)'")
+            throw DataFolderError("The path of the certificate folder must be absolute, but is '\(certificates)'")
         }
         guard (1...Self.memberLimit).contains(members.count) else {
-            throw DataFolderError("Expected 1 to \(Self.memberLimit) members, but got \(members.count)")
+            throw DataFolderError("A cluster has 1 to \(Self.memberLimit) members, not \(members.count)")
         }
         var all = members
         if origin == .joiner { all.append(ClusterMember(node: nodeID, address: address)) }
         for (index, member) in all.enumerated() {
             if let other = all[..<index].first(where: { $0.node == member.node }) {
                 throw DataFolderError(
-                    "Expected every node once, but node \(member.node) is at \(other.address) and at \(member.address)"
+                    "Node \(member.node) is listed twice, at \(other.address) and at \(member.address)"
                 )
             }
             if let other = all[..<index].first(where: { $0.address == member.address }) {
                 throw DataFolderError(
-                    "Expected an address of its own for every node, but nodes \(other.node) and \(member.node) are "
-                        + "both "
-                        + "at \(member.address)"
+                    "Nodes \(other.node) and \(member.node) are both at \(member.address). Give every node an address "
+                        + "of its own"
                 )
             }
             guard !["0.0.0.0", "::"].contains(member.address.host) else {
                 throw DataFolderError(
-                    "Expected an address under which others reach node \(member.node), but got \(member.address); to "
-                        + "listen on all addresses use --listen"
+                    "Other nodes cannot reach node \(member.node) at \(member.address). To listen on all addresses, "
+                        + "use --listen"
                 )
             }
         }
         guard origin == .joiner || members.contains(ClusterMember(node: nodeID, address: address)) else {
-            throw DataFolderError("Expected node \(nodeID) at \(address) among the founders, but it is not")
+            throw DataFolderError("Node \(nodeID) at \(address) is not among the founders")
         }
     }
 

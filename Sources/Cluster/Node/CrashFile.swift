@@ -42,12 +42,12 @@ final class CrashFile: @unchecked Sendable {
         let path = "\(folder.path)/crash"
         let descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o640)
         guard descriptor >= 0, ftruncate(descriptor, off_t(CrashFile.length)) == 0 else {
-            throw DataFolderError("Expected to open '\(path)', but got: \(DataFolder.lastError())")
+            throw DataFolderError("Cannot open '\(path)': \(DataFolder.lastError())")
         }
         defer { close(descriptor) }
         let mapped = mmap(nil, CrashFile.length, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor, 0)
         guard let mapped, mapped != MAP_FAILED else {
-            throw DataFolderError("Expected to map '\(path)', but got: \(DataFolder.lastError())")
+            throw DataFolderError("Cannot map '\(path)': \(DataFolder.lastError())")
         }
         page = mapped
         guard page.load(fromByteOffset: CrashFile.markPosition, as: UInt64.self) != CrashFile.layoutMark else { return }

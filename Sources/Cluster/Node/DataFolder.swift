@@ -104,7 +104,7 @@ package final class DataFolder: Sendable {
                 // Best effort: the parent may not be readable.
                 _ = syncFolder(above)
             } else if errno != EEXIST {
-                throw DataFolderError("Expected to make the folder '\(partial)', but got: \(lastError())")
+                throw DataFolderError("Cannot make the folder '\(partial)': \(lastError())")
             }
         }
     }
@@ -112,14 +112,14 @@ package final class DataFolder: Sendable {
     package static func lockFolder(_ path: String) throws -> Int32 {
         let descriptor = open("\(path)/lock", O_RDWR | O_CREAT | O_CLOEXEC, 0o640)
         guard descriptor >= 0 else {
-            throw DataFolderError("Expected to open '\(path)/lock', but got: \(lastError()); check its permissions")
+            throw DataFolderError("Cannot open '\(path)/lock': \(lastError()). Check its permissions")
         }
         guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
             let owner = readText("\(path)/lock").map { " (process \($0))" } ?? ""
             close(descriptor)
             throw DataFolderError(
-                "Expected the data folder '\(path)' to be free, but another process uses it\(owner); "
-                    + "stop that one, or give this one another folder with --data"
+                "Another process uses the data folder '\(path)'\(owner). Stop that one, or give this one another "
+                    + "folder with --data"
             )
         }
         return descriptor
@@ -155,8 +155,8 @@ extension DataFolder {
         }
         if file.marks.contains(.cluster), access("\(path)/\(ClusterSettings.fileName)", F_OK) != 0 {
             throw DataFolderError(
-                "Expected the file 'cluster' in '\(path)', which is the folder of a cluster's node, but it is "
-                    + "gone; restore it, or replace the node"
+                "The file 'cluster' is missing from '\(path)', the folder of a cluster's node. Restore it, or replace "
+                    + "the node"
             )
         }
         try checkLog(path, file)
@@ -164,8 +164,7 @@ extension DataFolder {
 
     static func interrupted(_ path: String) -> DataFolderError {
         DataFolderError(
-            "Expected a formatted data folder, but the formatting of '\(path)' was interrupted; run the same "
-                + "'thalweg cluster' command again"
+            "The formatting of '\(path)' was interrupted. Run the same 'thalweg cluster' command again"
         )
     }
 
@@ -174,8 +173,8 @@ extension DataFolder {
         let text = readText("\(path)/format") ?? ""
         guard let version = Int(text), version > 0 else {
             throw DataFolderError(
-                "Expected a version number in '\(path)/format', but got '\(text.prefix(32))'. Put the file back, or "
-                    + "restore a backup"
+                "'\(path)/format' has '\(text.prefix(32))' instead of a version number. Put the file back, or restore "
+                    + "a backup"
             )
         }
         guard version <= FolderLevel.formatVersion else {
@@ -198,8 +197,8 @@ extension DataFolder {
         let states = ["state/0", "state/1"].filter { access("\(path)/\($0)", F_OK) == 0 }
         for name in (SegmentRaftLog.isThere(in: "\(path)/log") ? ["log"] : []) + states {
             throw DataFolderError(
-                "Expected the file 'identity' in '\(path)', which holds data ('\(name)'), but it is gone; restore the "
-                    + "whole folder from a backup, or give another folder with --data"
+                "The file 'identity' is missing from '\(path)', which holds data ('\(name)'). Restore the whole folder "
+                    + "from a backup, or give another folder with --data"
             )
         }
         try FolderOwner.checkEmpty(path)
@@ -209,7 +208,7 @@ extension DataFolder {
     private static func checkLog(_ path: String, _ file: IdentityFile) throws {
         guard file.marks.contains(.log), !SegmentRaftLog.isThere(in: "\(path)/log") else { return }
         let what =
-            "Expected the log of this server in '\(path)/log', but it is gone, and with it what was acknowledged. "
+            "The log in '\(path)/log' is gone, and with it what this server acknowledged. "
         guard file.marks.contains(.cluster) else {
             throw DataFolderError(
                 what
@@ -240,7 +239,7 @@ extension DataFolder {
         let text = readText("\(path)/\(IdentityFile.name)") ?? ""
         guard let file = IdentityFile(text: text) else {
             throw DataFolderError(
-                "Expected cluster, node and folder in '\(path)/identity', but got '\(text.prefix(80))'; restore it "
+                "'\(path)/identity' has '\(text.prefix(80))' instead of a cluster, a node and a folder. Restore it "
                     + "from a backup"
             )
         }

@@ -39,11 +39,10 @@ struct FolderOwner: Hashable {
     static func checkEmpty(_ folder: String) throws {
         guard let owner = read(of: folder) else { return }
         throw DataFolderError(
-            "Expected the data of node \(owner.nodeID) of cluster \(owner.clusterID) in '\(folder)', but there is "
-                + "none. "
-                + "If its file system is not mounted, mount it. If the data is lost, remove the node from the cluster "
-                + "and let it join anew under another id (thalweg cluster join). For a new server of its own here, "
-                + "delete '\(path(of: folder))' first"
+            "The data of node \(owner.nodeID) of cluster \(owner.clusterID) is missing from '\(folder)'. If its file "
+                + "system is not mounted, mount it. If the data is lost, remove the node from the cluster and let it "
+                + "join under another id (thalweg cluster join). For a new single server here, delete "
+                + "'\(path(of: folder))' first"
         )
     }
 }

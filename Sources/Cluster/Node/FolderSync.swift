@@ -16,7 +16,7 @@ enum FolderSync {
         guard let stream = opendir(path) else {
             // Not a folder of ours, such as `lost+found`.
             if errno == EACCES, depth > 0 { return }
-            throw DataFolderError("Expected to list the folder '\(path)', but got: \(DataFolder.lastError())")
+            throw DataFolderError("Cannot list the folder '\(path)': \(DataFolder.lastError())")
         }
         defer { closedir(stream) }
         while let entry = readdir(stream) {
@@ -40,13 +40,13 @@ enum FolderSync {
         let descriptor = open(path, flags | O_CLOEXEC)
         guard descriptor >= 0 else {
             if errno == EACCES || errno == ENOENT { return }
-            throw DataFolderError("Expected to open '\(path)', but got: \(DataFolder.lastError())")
+            throw DataFolderError("Cannot open '\(path)': \(DataFolder.lastError())")
         }
         defer { close(descriptor) }
         guard fsync(descriptor) == 0 else {
             throw DataFolderError(
-                "Expected to make '\(path)' durable, but got: \(DataFolder.lastError()); the device or its file system "
-                    + "fails, look at the kernel's messages"
+                "Cannot make '\(path)' durable: \(DataFolder.lastError()). The device or its file system is failing; "
+                    + "check the kernel log"
             )
         }
         if !keepsCached { posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED) }

@@ -18,8 +18,8 @@ enum GroupCount {
         if let settled {
             guard let wanted, wanted != settled else { return settled }
             throw DataFolderError(
-                "Expected \(settled) as the number of groups, which the data folder '\(folder.path)' was made with, "
-                    + "but got \(wanted). Leave --groups out; a cluster gets more with 'thalweg cluster groups add'"
+                "The data folder '\(folder.path)' was created with a number of groups of \(settled), not \(wanted). "
+                    + "Leave --groups out; a cluster gets more with 'thalweg cluster groups add'"
             )
         }
         let count = wanted ?? 1
@@ -44,7 +44,7 @@ enum GroupCount {
 
     static func check(_ count: Int) throws {
         guard (1...EngineGroups.countLimit).contains(count) else {
-            throw DataFolderError("Expected 1 to \(EngineGroups.countLimit) groups of instances, but got \(count)")
+            throw DataFolderError("There must be 1 to \(EngineGroups.countLimit) groups of instances, not \(count)")
         }
     }
 
@@ -55,7 +55,7 @@ enum GroupCount {
         let text = String(decoding: bytes, as: UTF8.self)
         guard text.hasSuffix("\n"), let count = Int(text.dropLast()), (2...EngineGroups.countLimit).contains(count)
         else {
-            throw DataFolderError("Expected a number of groups in '\(path)', but got '\(text)'; restore the file")
+            throw DataFolderError("'\(path)' has '\(text)' instead of a number of groups. Restore the file")
         }
         return count
     }

@@ -39,8 +39,8 @@ struct GroupStarter {
         let needed = otherFiles + groups * filesPerGroup
         guard limit < needed else { return }
         throw NodeFailure(
-            "Expected a limit of at least \(needed) open files for \(groups) groups, but it is \(limit); raise it "
-                + "(LimitNOFILE, ulimit -n)"
+            "The limit of open files is \(limit), but \(groups) groups need at least \(needed). Raise it (LimitNOFILE, "
+                + "ulimit -n)"
         )
     }
 
@@ -170,17 +170,16 @@ struct GroupStarter {
         guard index >= log.snapshot.index else {
             throw StateStoreError(
                 .missing,
-                "Expected the state of group \(log.group) to have all up to entry \(log.snapshot.index), which the log "
-                    + "holds no more, but it ends at entry \(index): it was damaged or replaced by an older one. "
-                    + "Replace it by another member's with 'thalweg cluster reset-state', or restore a backup"
+                "The state of group \(log.group) ends at entry \(index), and the log no longer holds the entries up to "
+                    + "\(log.snapshot.index): the state was damaged or replaced by an older one. Replace it by "
+                    + "another member's with 'thalweg cluster reset-state', or restore a backup"
             )
         }
         guard index <= log.lastIndex else {
             throw StateStoreError(
                 .missing,
-                "Expected the log of group \(log.group) to have all up to entry \(index), which the state has, but it "
-                    + "ends at entry \(log.lastIndex): it has lost what was acknowledged. Replace this node, or "
-                    + "restore a backup"
+                "The log of group \(log.group) ends at entry \(log.lastIndex), but the state is at entry \(index): the "
+                    + "log has lost what was acknowledged. Replace this node, or restore a backup"
             )
         }
     }
@@ -190,9 +189,9 @@ struct GroupStarter {
         guard try !log.groups().contains(group) else { return }
         guard !folder.hasLog else {
             throw DataFolderError(
-                "Expected group \(group) in the log of '\(folder.path)', which held it before, but it is not there: "
-                    + "the log is not the one this server wrote last, or the file 'groups' is damaged. Restore the "
-                    + "whole folder from a backup, or replace the node"
+                "Group \(group) is missing from the log of '\(folder.path)', which held it before: the log is not the "
+                    + "one this server wrote last, or the file 'groups' is damaged. Restore the whole folder from a "
+                    + "backup, or replace the node"
             )
         }
         let founding = members.map { Founding.snapshot($0) } ?? SnapshotMetadata()

@@ -239,8 +239,8 @@ final class HistoryRunner: Sendable {
             guard first >= logBegin else {
                 throw StateStoreError(
                     .gap,
-                    "Expected the log of group \(group) to have entry \(first), which the history needs next, but it "
-                        + "begins with entry \(logBegin): what is between them is lost here"
+                    "The history of group \(group) needs entry \(first) next, but the log begins with entry "
+                        + "\(logBegin). The entries between them are lost on this node"
                 )
             }
             guard first <= applied else { return }

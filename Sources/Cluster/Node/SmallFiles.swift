@@ -8,7 +8,7 @@ extension DataFolder {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else {
             if errno == ENOENT || errno == ENOTDIR { return nil }
-            throw DataFolderError("Expected to read '\(path)', but got: \(lastError())")
+            throw DataFolderError("Cannot read '\(path)': \(lastError())")
         }
         defer { close(descriptor) }
         var buffer = [UInt8](repeating: 0, count: limit + 1)
@@ -18,12 +18,12 @@ extension DataFolder {
             let more = buffer.withUnsafeMutableBytes { read(descriptor, $0.baseAddress?.advanced(by: count), length) }
             if more < 0 && errno == EINTR { continue }
             guard more >= 0 else {
-                throw DataFolderError("Expected to read '\(path)', but got: \(lastError())")
+                throw DataFolderError("Cannot read '\(path)': \(lastError())")
             }
             if more == 0 { return Array(buffer[..<count]) }
             count += more
         }
-        throw DataFolderError("Expected at most \(limit) bytes in '\(path)', but got more")
+        throw DataFolderError("'\(path)' is larger than \(limit) bytes")
     }
 
     /// The first line of a small file; nil if there is none.
@@ -47,14 +47,14 @@ extension DataFolder {
         let temporary = "\(folder)/\(name).new"
         let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
         guard descriptor >= 0 else {
-            throw DataFolderError("Expected to write '\(temporary)', but got: \(lastError())")
+            throw DataFolderError("Cannot write '\(temporary)': \(lastError())")
         }
         // A short write sets no error of its own.
         errno = ENOSPC
         let isWritten = write(descriptor, bytes, bytes.count) == bytes.count && fsync(descriptor) == 0
         close(descriptor)
         guard isWritten, rename(temporary, "\(folder)/\(name)") == 0, syncFolder(folder) else {
-            throw DataFolderError("Expected to write '\(folder)/\(name)', but got: \(lastError())")
+            throw DataFolderError("Cannot write '\(folder)/\(name)': \(lastError())")
         }
     }
 
@@ -69,7 +69,7 @@ extension DataFolder {
     /// The sorted names in a folder.
     package static func names(in directory: String) throws -> [String] {
         guard access("\(directory)/.", R_OK) == 0 else {
-            throw NodeFailure("Expected a folder at '\(directory)', but got: \(DataFolder.lastError())")
+            throw NodeFailure("Cannot open the folder '\(directory)': \(DataFolder.lastError())")
         }
         return try FileManager.default.contentsOfDirectory(atPath: directory).sorted()
     }

@@ -121,7 +121,7 @@ struct LogView {
             // The host may compact at any moment; the caller falls back to a snapshot.
             return
         case .unavailable, .snapshotTemporarilyUnavailable:
-            self.fail(.storageFailed("Expected entry \(index) to be readable, but got: \(error)"))
+            self.fail(.storageFailed("Cannot read entry \(index): \(error)"))
         case .failed(let reason):
             self.fail(.storageFailed(reason))
         }
@@ -200,7 +200,7 @@ struct LogView {
         let room = max(self.maxApplyingBytes - self.applyingBytes, 1)
         let entries = self.slice(from: self.applying.next, to: end, maxBytes: room)
         if entries == nil, self.fault == nil {
-            self.fail(.storageFailed("Expected committed entry \(self.applying.next), but it was compacted away"))
+            self.fail(.storageFailed("Committed entry \(self.applying.next) was compacted away"))
         }
         return entries ?? []
     }

@@ -41,7 +41,8 @@ package enum GroupRecord {
     package static func decode(_ bytes: [UInt8], of group: GroupID) throws(RaftLogError) -> GroupStatus {
         guard let version = Self.checkedVersion(bytes, of: group) else { throw Self.damaged(group) }
         guard version <= Self.version else {
-            let message = "Expected a group record of at most version \(Self.version), but got version \(version)"
+            let message =
+                "A group record has version \(version), and this program reads at most version \(Self.version)"
             throw RaftLogError(.newerVersion, group: group, message)
         }
         guard version == Self.version, let status = Self.decode(bytes, for: group) else { throw Self.damaged(group) }
@@ -49,7 +50,7 @@ package enum GroupRecord {
     }
 
     private static func damaged(_ group: GroupID) -> RaftLogError {
-        RaftLogError(.corrupted, group: group, "Expected a sound group record, but got a damaged one")
+        RaftLogError(.corrupted, group: group, "A group record is damaged")
     }
 
     /// The record's version; nil if its checksum is wrong.

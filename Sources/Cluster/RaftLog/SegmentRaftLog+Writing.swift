@@ -14,7 +14,7 @@ extension SegmentRaftLog {
             do throws(RaftLogError) { try self.checkUsable() } catch { return (error, nil) }
             guard self.turns.queuedBytes + work.bytes <= self.options.queuedBytesLimit else {
                 let limit = self.options.queuedBytesLimit
-                let message = "Expected at most \(limit) bytes to wait for the disk, but got more"
+                let message = "More than \(limit) bytes are waiting for the disk"
                 return (RaftLogError(.overloaded, message), nil)
             }
             self.turns.enqueue(work)
@@ -89,7 +89,7 @@ extension SegmentRaftLog {
         signal?.wait()
     }
 
-    static let closedError = RaftLogError(.closed, "Expected an open log, but got a closed one")
+    static let closedError = RaftLogError(.closed, "The log is closed")
 
     /// Queues the request and returns when it is durable. If this thread gets the turn, it performs all queued
     /// requests.

@@ -128,8 +128,7 @@ package enum BatchEntry {
         let found = try reader.byte()
         guard found == version || found == compressedVersion else {
             throw DecodingFailure(
-                "Expected a batch of version \(version) or \(compressedVersion), but got \(found): a newer version "
-                    + "wrote this log"
+                "A newer version wrote this log: a batch has version \(found), not \(version) or \(compressedVersion)"
             )
         }
         let time = try reader.groupTime()

@@ -42,7 +42,7 @@ package struct EntryReplay {
         }
         guard let content = try batch(in: entry) else { return }
         guard content.header.chain == content.chain(after: position.chain) else {
-            throw DecodingFailure("Expected entry \(entry.index) to continue the chain of checksums, but it does not")
+            throw DecodingFailure("Entry \(entry.index) does not continue the chain of checksums")
         }
         try state.begin()
         _ = try content.applyEvents(by: catalogue, to: state)

@@ -253,7 +253,7 @@ extension Replica {
             let content = try BatchEntry.open(entry.payload, by: decompressor)
             let (expected, found) = (content.header.chain, content.chain(after: chain))
             guard expected == found else {
-                throw DecodingFailure("Expected events with the checksum \(expected), but got \(found)")
+                throw DecodingFailure("The events have the checksum \(found) instead of \(expected)")
             }
             let events = try content.applyEvents(by: machine.catalogue, to: state)
             return (content.header, events)

@@ -111,7 +111,7 @@ extension Replica {
     private struct OversizedEvents: Error {
         var byteCount: Int
         var description: String {
-            "Expected a command whose effects take less than \(BatchEntry.byteLimit) bytes, but got \(byteCount)"
+            "The command's effects take \(byteCount) bytes, and must take less than \(BatchEntry.byteLimit)"
         }
     }
 

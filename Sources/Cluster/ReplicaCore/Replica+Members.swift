@@ -102,13 +102,13 @@ extension Replica {
         case .addLearner(let node, let address):
             guard !address.isEmpty, address.utf8.count <= Membership.addressByteLimit else {
                 return .impossible(
-                    reason: "Expected an address of 1 to \(Membership.addressByteLimit) bytes, but got another one"
+                    reason: "An address must have 1 to \(Membership.addressByteLimit) bytes"
                 )
             }
             if raft.members.allMembers.count >= Membership.memberLimit {
                 return .impossible(reason: "the cluster has too many members")
             }
-            return node.rawValue == 0 ? .impossible(reason: "Expected a node id from 1 on, but got 0") : nil
+            return node.rawValue == 0 ? .impossible(reason: "A node id must be at least 1") : nil
         case .leaveJoint: return nil
         }
     }

@@ -61,8 +61,8 @@ struct InapplicableEntry: Error, CustomStringConvertible {
     var isUnknown: Bool
 
     var description: String {
-        "Expected entry \(index) of the log to fit the state, but got: \(reason). The state or the log is damaged, and "
-            + "there is no other member to get it from: restore a backup"
+        "Entry \(index) of the log does not fit the state: \(reason). The state or the log is damaged, and no other "
+            + "member has a copy. Restore a backup"
     }
 }
 

@@ -143,7 +143,7 @@ package final class Catalogue: Sendable {
     }
 
     private static func unknown(_ what: String, _ number: UInt16) -> DecodingFailure {
-        DecodingFailure("Expected a \(what) of this version, but got one of kind \(number): a newer version sent it")
+        DecodingFailure("A newer version sent a \(what) of kind \(number), which this version does not know")
     }
 }
 

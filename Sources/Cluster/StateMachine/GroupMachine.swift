@@ -288,8 +288,8 @@ package final class GroupMachine {
         let remedy = runtimes.lazy.compactMap { $0.remedy(for: record) }.first ?? "Correct what is in it"
         throw Rejection(
             .invalidState,
-            "Expected a command that can be executed, but \(record.title) is quarantined: \(record.reason) \(remedy), "
-                + "or run 'thalweg quarantine lift \(record.subject) --group \(group)' to try it again."
+            "The command cannot be executed, because \(record.title) is quarantined: \(record.reason) \(remedy), or "
+                + "run 'thalweg quarantine lift \(record.subject) --group \(group)' to try it again."
         )
     }
 }

@@ -104,7 +104,7 @@ final class RowCheck {
             guard let found, found != scan.expected else { return }
             throw StateStoreError(
                 .otherRows,
-                "Expected rows with digest \(scan.expected) in the state, but got \(found)"
+                "The state's rows have the digest \(found) instead of \(scan.expected)"
             )
         }
     }

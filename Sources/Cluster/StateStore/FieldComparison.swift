@@ -13,7 +13,7 @@ struct FieldComparison {
         case .notIn: return try self.membership(values, isMember: false)
         case .equal, .notEqual, .less, .lessOrEqual, .greater, .greaterOrEqual, .like, .exists:
             guard values.count == 1 else {
-                throw .invalid("Expected one value for '\(self.field.name)', but got \(values.count)")
+                throw .invalid("'\(self.field.name)' takes one value, not \(values.count)")
             }
         }
         let value = values[0]
@@ -128,7 +128,7 @@ struct FieldComparison {
     private func like(_ value: ViewValue) throws(SearchError) -> SQLText {
         try self.check(value)
         guard case .text(let pattern) = value else {
-            throw .invalid("Expected a field of text for a pattern, but got '\(self.field.name)'")
+            throw .invalid("'\(self.field.name)' is not a text field, so it takes no pattern")
         }
         var result = SQLText()
         result.append("\(self.expression) GLOB ")
@@ -138,7 +138,7 @@ struct FieldComparison {
 
     private func existence(_ value: ViewValue) throws(SearchError) -> SQLText {
         guard value == .integer(0) || value == .integer(1) else {
-            throw .invalid("Expected true or false for whether '\(self.field.name)' exists, but got another value")
+            throw .invalid("Whether '\(self.field.name)' exists must be true or false")
         }
         var result = SQLText()
         result.append("\(self.expression) IS \(value == .integer(1) ? "NOT " : "")NULL")
@@ -149,7 +149,7 @@ struct FieldComparison {
         let isText = self.field.type.isText
         guard value != .null, value.isText == isText else {
             throw .invalid(
-                "Expected a \(isText ? "text" : "number") for '\(self.field.name)', but got another value"
+                "'\(self.field.name)' must be a \(isText ? "text" : "number")"
             )
         }
     }

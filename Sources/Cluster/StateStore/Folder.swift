@@ -8,7 +8,7 @@ package struct FolderError: Error, Hashable, Sendable, CustomStringConvertible {
     package let number: Int32
 
     package var description: String {
-        "Expected to \(self.operation) '\(self.path)', but got \(String(cString: strerror(self.number)))"
+        "Cannot \(self.operation) '\(self.path)': \(String(cString: strerror(self.number)))"
     }
 
     /// No space is left, or a quota is exhausted.

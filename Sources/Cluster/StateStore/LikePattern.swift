@@ -9,14 +9,14 @@ enum LikePattern {
     static func glob(_ pattern: String) throws(SearchError) -> String {
         guard pattern.utf8.count <= self.byteLimit else {
             throw SearchError.invalid(
-                "Expected a pattern of at most \(self.byteLimit) bytes, but got \(pattern.utf8.count)"
+                "A pattern must have at most \(self.byteLimit) bytes, not \(pattern.utf8.count)"
             )
         }
         var glob: [UInt8] = []
         var wildcards = 0
         var isEscaped = false
         for byte in pattern.utf8 {
-            if byte == 0 { throw SearchError.invalid("Expected a pattern without NUL characters, but got one") }
+            if byte == 0 { throw SearchError.invalid("A pattern must not contain NUL characters") }
             if isEscaped {
                 self.append(literal: byte, to: &glob)
                 isEscaped = false
@@ -37,7 +37,7 @@ enum LikePattern {
         // A backslash with nothing after it stands for itself.
         if isEscaped { glob.append(UInt8(ascii: "\\")) }
         guard wildcards <= self.wildcardLimit else {
-            throw SearchError.invalid("Expected at most \(self.wildcardLimit) '*' in a pattern, but got \(wildcards)")
+            throw SearchError.invalid("A pattern must have at most \(self.wildcardLimit) '*', not \(wildcards)")
         }
         return String(decoding: glob, as: UTF8.self)
     }

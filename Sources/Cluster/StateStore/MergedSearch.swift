@@ -18,8 +18,8 @@ package struct MergedSearch: Sendable {
         if case .offset(let offset) = request.position {
             guard offset <= SearchQuery.rowLimit - request.limit else {
                 throw SearchError.invalid(
-                    "Expected a page among the first \(SearchQuery.rowLimit) rows, because instances are in several "
-                        + "groups, but got rows from \(offset) on; use the cursor of the page before"
+                    "With instances in several groups, an offset must stay within the first \(SearchQuery.rowLimit) "
+                        + "rows, but this page begins at \(offset). Use the cursor of the page before"
                 )
             }
             part.position = .offset(0)

@@ -132,7 +132,7 @@ package final class ReaderPool: Sendable {
     ///   - byteLimit: bytes of payload after which no further entry is added.
     /// - Throws: as `search`.
     package func entries(after index: LogIndex, limit: Int, byteLimit: Int = 8 << 20) throws -> [HistoryEntry] {
-        guard limit > 0 else { throw SearchError.invalid("Expected a limit of 1 or more, but got \(limit)") }
+        guard limit > 0 else { throw SearchError.invalid("The limit must be 1 or more, not \(limit)") }
         return try self.withReader { try $0.entries(after: index, limit: limit, byteLimit: byteLimit) }
     }
 

@@ -40,11 +40,11 @@ struct SearchCondition {
         depth: Int
     ) throws -> SQLText {
         guard depth <= Self.depthLimit else {
-            throw SearchError.invalid("Expected filters nested at most \(Self.depthLimit) deep, but got more")
+            throw SearchError.invalid("Filters are nested more than \(Self.depthLimit) deep")
         }
         self.conditions += 1
         guard self.conditions <= Self.conditionLimit else {
-            throw SearchError.invalid("Expected at most \(Self.conditionLimit) conditions, but got more")
+            throw SearchError.invalid("The filter has more than \(Self.conditionLimit) conditions")
         }
         switch filter {
         case .all(let filters):
@@ -115,7 +115,7 @@ struct SearchCondition {
         }
         guard self.relatedDepth < Self.relatedLimit else {
             throw SearchError.invalid(
-                "Expected related views nested at most \(Self.relatedLimit) deep, but got more"
+                "Related views are nested more than \(Self.relatedLimit) deep"
             )
         }
         self.relatedDepth += 1
@@ -186,7 +186,7 @@ struct SearchCondition {
     private mutating func count(_ values: [ViewValue]) throws {
         self.values += values.count
         guard self.values <= Self.valueLimit else {
-            throw SearchError.invalid("Expected at most \(Self.valueLimit) values in a filter, but got more")
+            throw SearchError.invalid("The filter has more than \(Self.valueLimit) values")
         }
     }
 

@@ -10,8 +10,8 @@ package enum SearchError: Error, Hashable, Sendable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .invalid(let reason): reason
-        case .timeLimit: "Expected the query to end within its time limit, but it did not"
-        case .closed: "Expected an open state, but it was closed"
+        case .timeLimit: "The query exceeded its time limit. Narrow its filter"
+        case .closed: "The state was closed"
         }
     }
 }

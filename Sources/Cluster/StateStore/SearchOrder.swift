@@ -21,7 +21,7 @@ struct SearchOrder: Sendable {
     init(view: View, sort: [SearchSort], isByValues: Bool = false) throws {
         let fields = view.fields
         guard sort.count <= fields.count else {
-            throw SearchError.invalid("Expected at most \(fields.count) sort criteria, but got \(sort.count)")
+            throw SearchError.invalid("A search takes at most \(fields.count) sort criteria, not \(sort.count)")
         }
         let columns = ViewTable.of(view).columns
         for criterion in sort {

@@ -29,7 +29,7 @@ struct SearchQuery: Sendable {
 
     init(_ request: SearchRequest) throws {
         guard (1...Self.rowLimit).contains(request.limit) else {
-            throw SearchError.invalid("Expected a limit from 1 to \(Self.rowLimit), but got \(request.limit)")
+            throw SearchError.invalid("The limit must be from 1 to \(Self.rowLimit), not \(request.limit)")
         }
         self.table = ViewTable.of(request.view)
         self.aliases = self.table.aliases(level: 0)
@@ -41,7 +41,7 @@ struct SearchQuery: Sendable {
         let order = try SearchOrder(view: request.view, sort: request.sort, isByValues: isByValues)
         switch request.position {
         case .offset(let offset):
-            guard offset >= 0 else { throw SearchError.invalid("Expected an offset of 0 or more, but got \(offset)") }
+            guard offset >= 0 else { throw SearchError.invalid("The offset must be 0 or more, not \(offset)") }
             (self.offset, self.start, self.order, self.isReversed) = (offset, nil, order, false)
         case .after(let cursor):
             (self.offset, self.order, self.isReversed) = (0, order, false)
@@ -65,7 +65,7 @@ struct SearchQuery: Sendable {
     private static func entry(_ cursor: [ViewValue], _ request: SearchRequest) throws -> SearchEntry {
         guard cursor.count == request.sort.count + 1, case .integer(let key)? = cursor.last else {
             throw SearchError.invalid(
-                "Expected a cursor of \(request.sort.count) sort values and a key, but got another one"
+                "The cursor does not fit this search, which needs \(request.sort.count) sort values and a key"
             )
         }
         let fields = request.view.fields
@@ -73,8 +73,8 @@ struct SearchQuery: Sendable {
             let isText = fields[criterion.field].type.isText
             if value == .null || value.isText == isText { continue }
             throw SearchError.invalid(
-                "Expected a cursor with a \(isText ? "text" : "number") for '\(fields[criterion.field].name)', "
-                    + "but got another value"
+                "The cursor does not fit this search, which needs a \(isText ? "text" : "number") for "
+                    + "'\(fields[criterion.field].name)'"
             )
         }
         return SearchEntry(values: Array(cursor.dropLast()), key: key, source: 0)

@@ -33,7 +33,7 @@ package enum SnapshotMaker {
         rest: @escaping Rest = { _ in },
         onDraft: (SnapshotManifest) throws -> Void = { _ in },
         waitForHistory: () throws -> Void = {
-            throw StateStoreError(.gap, "Expected a history that is as far as the state, but got one that is behind")
+            throw StateStoreError(.gap, "The history is behind the state")
         }
     ) throws -> SnapshotManifest {
         let pinned = try PinnedSnapshot(
@@ -83,7 +83,7 @@ package enum SnapshotMaker {
         )
         let found = try SQLiteState.recomputeDigest(database, schema: copy.schema)
         guard found != digest else { return }
-        throw StateStoreError(.otherRows, "Expected rows with digest \(digest) in the state, but got \(found)")
+        throw StateStoreError(.otherRows, "The state's rows have the digest \(found) instead of \(digest)")
     }
 
     /// Copies what the open transaction of a connection sees, by SQLite's backup interface.

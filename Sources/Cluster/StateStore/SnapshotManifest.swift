@@ -119,9 +119,9 @@ package struct SnapshotManifest: Hashable, Sendable {
         guard self.files.count <= Self.fileLimit, self.membership.count <= StateLimits.membershipBytes else {
             throw StateStoreError(
                 .tooLarge,
-                "Expected at most \(Self.fileLimit) files and \(StateLimits.membershipBytes) bytes of members in a "
-                    + "snapshot, but got \(self.files.count) files and \(self.membership.count) bytes; a shorter "
-                    + "retention of the history makes fewer files"
+                "The snapshot has \(self.files.count) files and \(self.membership.count) bytes of members, and the "
+                    + "limits are \(Self.fileLimit) and \(StateLimits.membershipBytes). A shorter history retention "
+                    + "makes fewer files"
             )
         }
         var writer = ByteWriter(reserving: 256 + 64 * self.files.count)

@@ -59,8 +59,7 @@ package struct StateFolder: Hashable, Sendable {
         guard try mayCreate || Folder.size(of: path) ?? 0 > 0 else {
             throw StateStoreError(
                 .missing,
-                "Expected the state of group \(self.group) at '\(path)', but got none: "
-                    + "the data folder is not complete"
+                "The state of group \(self.group) is missing at '\(path)'. The data folder is not complete"
             )
         }
         return try SQLiteState(folder: folder, schema: self.schema, options: options)

@@ -26,8 +26,8 @@ extension StateReader {
             }
             guard keys.count <= SearchCondition.valueLimit else {
                 throw SearchError.invalid(
-                    "Expected a filter that names at most \(SearchCondition.valueLimit) instances by rows of "
-                        + "\(other.name), but got \(keys.count)"
+                    "The filter names \(keys.count) instances by rows of \(other.name), and the limit is "
+                        + "\(SearchCondition.valueLimit). Narrow it"
                 )
             }
             let field = view.position("processInstanceKey")

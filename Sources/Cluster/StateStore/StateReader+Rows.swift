@@ -29,8 +29,8 @@ extension StateReader {
             } catch is PageTooLarge {
                 // A shorter page would be taken for the last one.
                 throw SearchError.invalid(
-                    "Expected a page of at most \(Self.pageByteLimit >> 20) MiB, but these \(entries.count) rows have "
-                        + "more; ask for fewer with 'page.limit'"
+                    "These \(entries.count) rows exceed the limit of \(Self.pageByteLimit >> 20) MiB for a page. Ask "
+                        + "for fewer with 'page.limit'"
                 )
             }
         }

@@ -117,7 +117,7 @@ package struct RunnerOptions: ParsableArguments {
         guard !self.supervised else { return try await self.runForNode(zones: zones, interrupts: interrupts) }
         BuiltInJobs.protectProcess()
         if let metricsFile, (try? Files.write([], to: metricsFile)) == nil {
-            throw ValidationError("Expected a file that can be written for --metrics-file, but got '\(metricsFile)'.")
+            throw ValidationError("Cannot write '\(metricsFile)'. Give another path to --metrics-file.")
         }
         try await self.common.perform { session in
             let (isJSON, kinds) = (session.isJSON, self.settings.kinds.joined(separator: ", "))

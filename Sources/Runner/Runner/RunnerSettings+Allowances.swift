@@ -42,7 +42,7 @@ extension RunnerSettings {
     func validateAllowances() throws {
         func require(_ texts: [String], _ expected: String, _ isValid: (String) -> Bool) throws {
             for (text, entry) in zip(texts, Self.entries(texts)) where entry.tenant == "" || !isValid(entry.value) {
-                throw ValidationError("Expected \(expected), but got '\(text)'.")
+                throw ValidationError("'\(text)' is not valid. Use \(expected).")
             }
         }
         try require(self.commands + self.folders, "absolute paths of allowed commands and folders") {

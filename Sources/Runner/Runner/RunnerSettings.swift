@@ -36,20 +36,22 @@ package struct RunnerSettings: Sendable {
                 && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
         }
         guard self.labels.count <= Self.labelLimit, self.labels.allSatisfy(isLabel) else {
-            throw ValidationError("Expected at most \(Self.labelLimit) labels of letters, digits, '.', '-' and '_'.")
+            throw ValidationError(
+                "A runner takes at most \(Self.labelLimit) labels, of letters, digits, '.', '-' and '_'."
+            )
         }
         try self.validateAllowances()
         if let file = self.authorities.first(where: { (try? NIOSSLCertificate.fromPEMFile($0))?.isEmpty ?? true }) {
-            throw ValidationError("Expected a readable file with certificates in PEM at '\(file)'.")
+            throw ValidationError("Cannot read certificates in PEM from '\(file)'.")
         }
         guard !self.takesConnectors || !self.hosts.isEmpty else {
             throw ValidationError("Connectors reach only the hosts that their runner allows. Allow at least one.")
         }
         guard (1...256).contains(self.parallel) else {
-            throw ValidationError("Expected 1 to 256 parallel jobs, but got \(self.parallel).")
+            throw ValidationError("A runner takes 1 to 256 parallel jobs, not \(self.parallel).")
         }
         guard (.seconds(1)...Duration.seconds(3_600)).contains(self.leaseDuration) else {
-            throw ValidationError("Expected a lease of 1s to 1h, but got '\(self.lease)'.")
+            throw ValidationError("The lease must be between 1s and 1h, not '\(self.lease)'.")
         }
     }
 

@@ -12,7 +12,7 @@ import Synchronization
 extension AllowedHosts {
     func check(_ url: URL) throws {
         guard let origin = url.origin, url.user == nil else {
-            throw JobFailure.invalid("Expected an address like https://api.example.com/orders, without a login")
+            throw JobFailure.invalid("The address must be like https://api.example.com/orders, without a login")
         }
         try check(host: origin.host, port: origin.port)
     }
@@ -135,7 +135,7 @@ package final class WebClient: JobResource {
             bytes += piece
             guard bytes.count <= limit else {
                 throw JobFailure.tooLarge(
-                    "Expected an answer of at most \(limit >> 20) MiB, but got more; use 'saveTo'"
+                    "The response is larger than \(limit >> 20) MiB. Use 'saveTo'"
                 )
             }
         }
@@ -189,7 +189,7 @@ package final class WebClient: JobResource {
     /// The client credentials grant of RFC 6749, section 4.4; or section 6 if there is a `refreshToken`.
     private func fetchToken(_ connection: Connection, _ attempt: Attempt) async throws -> String {
         guard let url = URL(string: connection.settings["tokenUrl"] ?? "") else {
-            throw JobFailure("CONNECTION", "Expected an address for the connection's 'tokenUrl'", isFinal: true)
+            throw JobFailure("CONNECTION", "The connection's 'tokenUrl' is not a valid address", isFinal: true)
         }
         let (id, secret) = (connection.settings["clientId"] ?? "", connection.secrets["clientSecret"] ?? "")
         var headers = HTTPHeaders([
@@ -209,7 +209,7 @@ package final class WebClient: JobResource {
         let answer = (try? JSONParser.parse(await Self.body(of: response, from: url, limit: 1 << 20)))?.objectValue
         guard response.status == .ok, let token = answer?["access_token"]?.stringValue else {
             let reason = answer?["error"]?.stringValue.map { " (\(quoted(attempt.secrets.masked($0))))" } ?? ""
-            let text = "Expected a token from \(url.origin?.host ?? ""), but got \(response.status.code)\(reason)"
+            let text = "\(url.origin?.host ?? "") gave no token, but the status \(response.status.code)\(reason)"
             let description = answer?["error_description"]?.stringValue.map {
                 ": "
                     + attempt.secrets.masked($0).split(whereSeparator: \.isWhitespace).joined(separator: " ").prefix(

@@ -86,7 +86,7 @@ struct AccessOptions: ParsableArguments {
             }
         }
         for name in allowHost where name.isEmpty || name.contains(where: { ":/*, ".contains($0) }) {
-            throw ValidationError("Expected a name like thalweg.example.com for --allow-host, but got '\(name)'.")
+            throw ValidationError("--allow-host takes a name like thalweg.example.com, not '\(name)'.")
         }
     }
 

@@ -62,6 +62,6 @@ struct BackupOptions: ParsableArguments {
 
     private static func duration(_ text: String, _ option: String) throws -> Duration {
         if let duration = Duration(option: text) { return duration }
-        throw ValidationError("Expected a duration like 30s, 12h or 7d for \(option), but got '\(text)'.")
+        throw ValidationError("\(option) takes a duration like 30s, 12h or 7d, not '\(text)'.")
     }
 }

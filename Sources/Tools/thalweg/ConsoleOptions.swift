@@ -28,7 +28,7 @@ struct ConsoleOptions: ParsableArguments {
             throw ValidationError("--console-colour must be one of \(Self.colours).")
         }
         if let wrong = consoleUrl.first(where: { Origin($0) == nil }) {
-            throw ValidationError("Expected an address like https://thalweg.example.com:8080, but got '\(wrong)'.")
+            throw ValidationError("'\(wrong)' is not an address like https://thalweg.example.com:8080.")
         }
     }
 

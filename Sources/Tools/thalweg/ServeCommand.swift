@@ -249,7 +249,7 @@ struct ServeCommand: AsyncParsableCommand {
         }
         try access.check(host: host, login: login)
         guard let level = Logger.Level(rawValue: logLevel) else {
-            throw ValidationError("Expected a log level like 'info' or 'warning', but got '\(logLevel)'.")
+            throw ValidationError("The log level '\(logLevel)' is unknown. Use one like 'info' or 'warning'.")
         }
         Self.raiseFileLimit()
         var logger = Logger(label: "thalweg") { [logFormat] in LineLogHandler(label: $0, format: logFormat) }
@@ -482,13 +482,13 @@ struct ServeCommand: AsyncParsableCommand {
 
     private func retentionDuration() throws -> Duration {
         if let duration = Duration(option: historyRetention) { return duration }
-        throw ValidationError("Expected a retention like 12h or 30d, but got '\(historyRetention)'.")
+        throw ValidationError("The retention must be a duration like 12h or 30d, not '\(historyRetention)'.")
     }
 
     private func clockAheadDuration() throws -> Duration {
         guard let clockAhead else { return .zero }
         if let duration = Duration(option: clockAhead) { return duration }
-        throw ValidationError("Expected a duration like 90s or 2h for --clock-ahead, but got '\(clockAhead)'.")
+        throw ValidationError("--clock-ahead takes a duration like 90s or 2h, not '\(clockAhead)'.")
     }
 }
 

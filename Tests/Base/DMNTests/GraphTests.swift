@@ -53,11 +53,11 @@ struct GraphTests {
     }
 
     @Test(arguments: [
-        (literal("f(n + 1)"), "levels of nesting"), (table(inputs: ["n"], [["f(?) = 1", "1"]]), "levels of nesting"),
-        (table(inputs: ["n"], [["-", "f(n)"]]), "levels of nesting"),
+        (literal("f(n + 1)"), "levels deep"), (table(inputs: ["n"], [["f(?) = 1", "1"]]), "levels deep"),
+        (table(inputs: ["n"], [["-", "f(n)"]]), "levels deep"),
         (
             "<context><contextEntry><invocation>\(literal("f"))<binding><parameter name=\"n\"/></binding></invocation></contextEntry></context>",
-            "levels of nesting"
+            "levels deep"
         ),
         (literal("if n = 0 then 0 else sum(for i in 1..60 return f(n - 1))"), "steps"),
     ])

@@ -28,7 +28,7 @@ struct ParsingTests {
             decision("d", String(repeating: "<list>", count: 40) + String(repeating: "</list>", count: 40)),
             "at most 32 deep"
         ),
-        ("<decision>", "a.dmn:3:3: Expected well-formed XML"),
+        ("<decision>", "a.dmn:3:3: The XML is not well-formed"),
     ])
     func `a broken file is refused with its place`(elements: String, message: String) throws {
         let error = try #require(throws: DMNError.self) { try DecisionModel.parse(file(elements)) }

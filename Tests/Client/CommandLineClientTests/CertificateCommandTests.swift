@@ -89,7 +89,7 @@ import Testing
 
         #expect(report.isFailure)
         #expect(
-            report.lines(width: 80, style: .plain).last?.hasPrefix("Error: Expected certificates in PEM form") == true
+            report.lines(width: 80, style: .plain).last?.hasPrefix("Error: Cannot read certificates in PEM") == true
         )
     }
 }

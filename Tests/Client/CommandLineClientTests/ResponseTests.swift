@@ -136,7 +136,7 @@ import Testing
         #expect(VariablesSource(argument: "-") == .standardInput)
         #expect(VariablesSource(argument: "@a.json") == .file("a.json"))
         #expect(try VariablesSource(argument: #"{"a":1}"#).load().compactText == #"{"a":1}"#)
-        #expect(throws: ClientFailure.usage("Expected a JSON object in the variables, but got an array")) {
+        #expect(throws: ClientFailure.usage("the variables must be a JSON object, not an array")) {
             try VariablesSource.inline("[1]").load()
         }
         #expect(throws: ClientFailure.usage("cannot read /nonexistent/x: no such file or directory")) {

@@ -75,7 +75,7 @@ import Testing
     @Test(
         arguments: [
             ("other.db", "7", 0, "There is no file 'other.db' in snapshot 7"),
-            ("state.db", "7", 101, "offset of up to 100"),
+            ("state.db", "7", 101, "beyond the file's 100 bytes"),
         ] as [(String, String, UInt64, String)]
     )
     func `what cannot be sent is refused with the reason`(
@@ -176,7 +176,7 @@ import Testing
             try await first.transport.fetch(file: "state.db", of: "7", from: second.node, offset: 0) { _ in }
         }
 
-        #expect(error?.text.contains("up to 1 transfers") == true)
+        #expect(error?.text.contains("More than 1 transfers") == true)
         gate.signal()
         #expect(try await held == 8_000_000)
         await first.transport.stop()

@@ -143,7 +143,7 @@ import Testing
         var wire = WireRaft()
         wire.body = .appendRequest(request)
         let error = #expect(throws: UnknownMessage.self) { try RaftMessage(wire, attachments: [[1]]) }
-        #expect(error?.text == "Expected a kind of entry from 0 to 2, but got 9; upgrade this node")
+        #expect(error?.text == "The peer sent an entry of the unknown kind 9. Upgrade this node")
 
         var vote = WireVoteRequest()
         vote.phase = .UNRECOGNIZED(5)

@@ -102,7 +102,7 @@ import Testing
         #expect(second.transport.certificateSecondsLeft < 0)
         let third = try TestNode(3, authority)
         third.transport.setPeers([second.node: second.address])
-        await third.recorder.waitForLog("Connection refused", "an expired one")
+        await third.recorder.waitForLog("Connection refused", "has expired")
         first.transport.send([first.message(to: 2)])
         await second.recorder.waitForMessages(1)
         #expect(Recorder.changes(first.recorder.events, of: 2) == [true])

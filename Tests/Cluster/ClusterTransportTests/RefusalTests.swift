@@ -63,7 +63,7 @@ import Testing
 
         Self.dial(first, third)
 
-        await first.recorder.waitForLog("Connection refused", "Expected node 2 at this address, but got node 3")
+        await first.recorder.waitForLog("Connection refused", "Node 3 is at this address instead of node 2")
         #expect(await first.status(of: 2)?.connectedStreams.isEmpty == true)
         await first.transport.stop()
         await third.transport.stop()
@@ -77,7 +77,7 @@ import Testing
 
         if isDialer { Self.dial(second, first, as: 1) } else { Self.dial(first, second) }
 
-        await first.recorder.waitForLog("Connection refused", "an expired one", "node/2")
+        await first.recorder.waitForLog("Connection refused", "has expired", "node/2")
         await second.recorder.waitForLog("Connection refused", "certificate expired")
         #expect(second.transport.certificateSecondsLeft < 0)
         await first.transport.stop()
@@ -86,8 +86,8 @@ import Testing
 
     @Test(
         arguments: [
-            (1, 1, "supports feature level 4, which this cluster has, but got one that supports 1"),
-            (9, 8, "cluster of feature level 5 or lower, but got one of 8"),
+            (1, 1, "supports feature level 1, but this cluster has level 4"),
+            (9, 8, "cluster has feature level 8, but this node supports only level 5"),
         ] as [(UInt32, UInt32, String)]
     )
     func `a node that does not support the cluster's feature level is refused with what to do`(
@@ -135,7 +135,7 @@ import Testing
 
         Self.dial(stranger, first, as: 1)
 
-        await stranger.recorder.waitForLog("Connection refused", "data folder 01234567..., but")
+        await stranger.recorder.waitForLog("Connection refused", "instead of 01234567...")
         await first.transport.stop()
         await stranger.transport.stop()
     }
@@ -234,7 +234,7 @@ import Testing
         let second = try TestNode(2, authority) { $0.limits.helloMilliseconds = 60 }
         let silent = try RawPeer(to: first)
         silent.write([0x16])
-        await first.recorder.waitForLog("Connection refused", "tooSlow", "handshake within 50 ms")
+        await first.recorder.waitForLog("Connection refused", "tooSlow", "handshake did not finish within 50 ms")
         try await silent.readToEnd()
 
         let shy = try RawPeer(to: second)
@@ -271,7 +271,7 @@ import Testing
         _ = try await half.greet(as: 2, of: authority, stream: .consensus)
 
         await first.recorder.wait { Recorder.changes($0, of: 2) == [true, false] }
-        await first.recorder.waitForLog("Connection lost", "sign of life")
+        await first.recorder.waitForLog("Connection lost", "has been silent")
         #expect(Recorder.hints(first.recorder.events).isEmpty)
         await first.transport.stop()
     }
@@ -321,7 +321,7 @@ import Testing
         await first.recorder.waitForMessages(1)
         #expect(Recorder.messages(first.recorder.events).map(\.from) == [NodeID(2)])
         await first.recorder.waitForLog("error Consensus message dropped", "from 3 to 1")
-        await first.recorder.waitForLog("error Consensus message dropped", "Expected a known kind")
+        await first.recorder.waitForLog("error Consensus message dropped", "an unknown kind")
         await first.recorder.waitForLog("error Frame of unknown kind dropped")
         await first.transport.stop()
     }
@@ -330,7 +330,7 @@ import Testing
         let authority = try TestAuthority.shared.get()
         let other = try authority.certificates(of: 2)
         let error = #expect(throws: TransportError.self) { try TestNode(1, authority, certificates: other) }
-        #expect(error?.text.contains("Expected a certificate of node 1") == true)
+        #expect(error?.text.contains("but this is node 1") == true)
 
         let nameless = try authority.certificates(of: 1, name: "")
         #expect(throws: TransportError.self) { try TestNode(1, authority, certificates: nameless) }

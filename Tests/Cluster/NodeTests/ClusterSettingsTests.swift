@@ -138,7 +138,7 @@ private func founder(
 
             let text = refusal { try ClusterSettings.initialize(folder: folder, settings: try founder()) }
 
-            #expect(text.contains("another process uses it"), "\(text)")
+            #expect(text.contains("Another process uses"), "\(text)")
             withExtendedLifetime(open) {}
         }
     }
@@ -171,17 +171,17 @@ private func founder(
             try ClusterSettings.initialize(folder: folder, settings: try founder())
             try Data("\(clusterID) 3 ab\n".utf8).write(to: URL(fileURLWithPath: "\(folder)/identity"))
 
-            #expect(refusal { _ = try ClusterSettings.load(folder: folder) }.contains("mixed up"))
+            #expect(refusal { _ = try ClusterSettings.load(folder: folder) }.contains("mixes the files"))
         }
     }
 
     @Test(arguments: [
-        ("", "Expected a member like"), ("1", "Expected a member like"), ("1=", "Expected a member like"),
-        ("1=host", "Expected a member like"), ("1=host:0", "Expected a member like"),
-        ("0=host:1", "Expected a member like"), ("01=host:1", "Expected a member like"),
-        ("x=host:1", "Expected a member like"), ("2147483648=host:1", "Expected a member like"),
-        ("1=a:1,,2=b:1", "Expected a member like"), ("1=a:1,3=c:1", "among the members"),
-        ("2=a:1,2=b:1", "Expected every node once"), ("1=a:1,2=A:1", "an address of its own"),
+        ("", "is not a member like"), ("1", "is not a member like"), ("1=", "is not a member like"),
+        ("1=host", "is not a member like"), ("1=host:0", "is not a member like"),
+        ("0=host:1", "is not a member like"), ("01=host:1", "is not a member like"),
+        ("x=host:1", "is not a member like"), ("2147483648=host:1", "is not a member like"),
+        ("1=a:1,,2=b:1", "is not a member like"), ("1=a:1,3=c:1", "the members are the nodes"),
+        ("2=a:1,2=b:1", "is listed twice"), ("1=a:1,2=A:1", "an address of its own"),
         ("1=0.0.0.0:1,2=b:1", "--listen"), ("1=a:1,2=[::]:1", "--listen"),
     ])
     func `members that cannot be right are refused`(_ members: String, _ expected: String) {
@@ -248,7 +248,7 @@ private func founder(
         ("\"nodeId\":2,\"origin\"", "\"nodeId\":7,\"origin\"", "among the founders"),
         ("\"nodeId\":2,\"origin\"", "\"nodeId\":-2,\"origin\"", "node id"), ("founder", "guest", "'guest'"),
         ("\"10.0.0.1:9301\"", "\"10.0.0.1\"", "HOST:PORT"),
-        ("\"certificates\":\"/", "\"certificates\":\"", "whole path"),
+        ("\"certificates\":\"/", "\"certificates\":\"", "must be absolute"),
         ("\"origin\"", "\"extra\":1,\"origin\"", "'extra'"), ("\"listen\"", "\"listens\"", "'listen'"),
         ("{\"nodeId\":3", "{\"x\":1,\"nodeId\":3", "'x'"), ("}]}", "}]", "Expected"),
         ("{\"version\"", "[{\"version\"", "Expected"),
@@ -273,7 +273,7 @@ private func founder(
             try ClusterSettings.initialize(folder: folder, settings: try founder())
             try Data(repeating: 32, count: 100_000).write(to: URL(fileURLWithPath: "\(folder)/cluster"))
 
-            #expect(refusal { _ = try ClusterSettings.load(folder: folder) }.contains("at most 65536 bytes"))
+            #expect(refusal { _ = try ClusterSettings.load(folder: folder) }.contains("larger than 65536 bytes"))
         }
     }
 }

@@ -105,7 +105,7 @@ private func cluster(_ node: UInt64 = 2) throws -> ClusterSettings {
             try write("\(text)\n", "\(folder)/identity")
             let before = try contents(folder)
 
-            #expect(refusal(folder).contains("Expected cluster, node and folder"))
+            #expect(refusal(folder).contains("instead of a cluster, a node and a folder"))
             #expect(try contents(folder) == before)
         }
     }
@@ -134,7 +134,7 @@ private func cluster(_ node: UInt64 = 2) throws -> ClusterSettings {
 
             let text = refusal(folder)
 
-            #expect(text.contains("log of this server") && text.contains("backup"), "\(text)")
+            #expect(text.contains("what this server acknowledged") && text.contains("backup"), "\(text)")
             #expect(try contents(folder) == before)
         }
     }
@@ -228,7 +228,7 @@ private func cluster(_ node: UInt64 = 2) throws -> ClusterSettings {
             try FileManager.default.moveItem(atPath: "\(folder)-moved", toPath: folder)
 
             #expect(gone?.contains("is gone") == true, "\(gone ?? "")")
-            #expect(replaced?.contains("another file") == true, "\(replaced ?? "")")
+            #expect(replaced?.contains("was replaced") == true, "\(replaced ?? "")")
             #expect(place.loss() == nil)
         }
     }

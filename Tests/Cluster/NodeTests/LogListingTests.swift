@@ -150,13 +150,13 @@ import Testing
     @Test func `what cannot be shown is refused in words`() throws {
         try withFolder(Self.entries) { folder in
             let group = #expect(throws: NodeFailure.self) { try lines(folder, group: 7) }
-            #expect(group?.description == "Expected a group of this log (1), but got 7")
+            #expect(group?.description == "has no group 7. Use one of 1")
             let running = try DataFolder(path: folder)
             let used = #expect(throws: DataFolderError.self) { try lines(folder) }
-            #expect(used?.description.contains("another process uses it") == true)
+            #expect(used?.description.contains("Another process uses") == true)
             withExtendedLifetime(running) {}
         }
         let none = #expect(throws: NodeFailure.self) { try lines("/nowhere") }
-        #expect(none?.description.contains("'/nowhere' is none") == true)
+        #expect(none?.description.contains("'/nowhere' is not the data folder") == true)
     }
 }

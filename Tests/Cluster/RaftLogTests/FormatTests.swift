@@ -70,7 +70,7 @@ struct FormatTests {
         let error = #expect(throws: RaftLogError.self) { try GroupRecord.decode(bytes, of: GroupID(3)) }
 
         #expect(error?.code == .newerVersion)
-        #expect(error?.message == "Expected a group record of at most version 2, but got version 3")
+        #expect(error?.message == "A group record has version 3, and this program reads at most version 2")
     }
 
     @Test func `a group record that is cut, flipped, moved or made up is refused`() {

@@ -174,7 +174,7 @@ struct SegmentDamageTests {
             let error = #expect(throws: RaftLogError.self) { try Self.open(rest) }
             #expect(error?.code == .corrupted)
             #expect(
-                error?.message.contains("Expected segment \(number) of the log") == true,
+                error?.message.contains("Segment \(number) of the log is missing") == true,
                 "\(String(describing: error))"
             )
         }
@@ -220,7 +220,7 @@ struct SegmentDamageTests {
         disk.delete(Self.name(3))
 
         let findings = try log.inspect { _ in }
-        #expect(findings.count == 1 && findings.allSatisfy { $0.contains("Expected segment 3 of the log") })
+        #expect(findings.count == 1 && findings.allSatisfy { $0.contains("Segment 3 of the log is missing") })
     }
 
     @Test func `an open log that lacks a segment is sound again once its group has let go of what was in it`() throws {
@@ -297,7 +297,7 @@ struct SegmentDamageTests {
         var swapped = files
         swapped[Self.name(2)] = files[Self.name(3)]
         let error = #expect(throws: RaftLogError.self) { try Self.open(swapped) }
-        #expect(error?.message.contains("Expected segment 2") == true)
+        #expect(error?.message.contains("instead of segment 2") == true)
     }
 
     @Test func `a log of another node or of another folder is refused`() throws {

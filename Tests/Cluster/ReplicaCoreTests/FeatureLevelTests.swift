@@ -132,7 +132,7 @@ private struct WriteNote: CommandKind, FieldCoded {
         try pass(trio)
 
         #expect(trio[3].replica.block?.isUnknown ?? false)
-        #expect(trio[3].reports.contains { "\($0)".contains("a newer version wrote this log") })
+        #expect(trio[3].reports.contains { "\($0)".contains("A newer version wrote this log") })
         trio.isolated = [leader.id.rawValue]
         let other: UInt64 = leader.id.rawValue == 1 ? 2 : 1
         let successor = try trio.elect(among: [other, 3])

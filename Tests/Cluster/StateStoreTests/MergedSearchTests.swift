@@ -136,7 +136,7 @@ private struct ManyWorlds {
         let error = #expect(throws: SearchError.self) {
             try MergedSearch(SearchRequest(view: .processInstance, position: .offset(9_950), limit: 100))
         }
-        #expect("\(String(describing: error))".contains("use the cursor"))
+        #expect("\(String(describing: error))".contains("Use the cursor"))
         #expect(throws: Never.self) {
             try MergedSearch(SearchRequest(view: .processInstance, position: .offset(9_900), limit: 100))
         }

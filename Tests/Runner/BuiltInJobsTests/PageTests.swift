@@ -117,7 +117,7 @@ import Testing
 
             for action in [#""files""#, #""list""#, #""files","pattern":"*.csv""#] {
                 let failure = try await bench.failure("file", #"{"path":"in","action":\#(action)}"#)
-                #expect(failure.description.hasPrefix("BAD_CONTENT: Expected names in UTF-8"))
+                #expect(failure.description.hasPrefix("BAD_CONTENT: The name"))
             }
             #expect(try await Self.pages(#""action":"files","path":"in","pattern":"*.txt""#, bench).isEmpty)
         }

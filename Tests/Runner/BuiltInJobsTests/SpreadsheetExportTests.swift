@@ -107,7 +107,7 @@ import Testing
         ("town,people\nAlby,10", "no column for 'sku', 'net'; the header has 'town', 'people'"),
         ("net\n1", "no column for 'sku';"), ("sku,x,x\n1,2,3", "is named 'x'"),
         ("SKU,Sku\n1,2", "'SKU', 'Sku' all match the field 'sku'"),
-        ("Title\nsku,net\na,1\n\nb,2,3", "row 2: Expected 2 fields, but got 3 (line 5)"),
+        ("Title\nsku,net\na,1\n\nb,2,3", "row 2: The row has 3 fields instead of 2 (line 5)"),
         ("sku,net,,\na,1,,\n" + String(repeating: "a,1,,\n", count: 100) + "a,1,,x", "Column 4 has a value"),
     ])
     func `a file that does not fit is refused by name`(text: String, message: String) async throws {
@@ -160,8 +160,8 @@ import Testing
             #expect(
                 rejected == """
                     \u{FEFF}_rejection;SKU;net
-                    row 2: Expected a value of type number in 'net', but got 'x' (line 4);'=ä;x
-                    row 3: Expected 2 fields, but got 3 (line 5);''=c;2;3
+                    row 2: 'net' must be of type number, not 'x' (line 4);'=ä;x
+                    row 3: The row has 3 fields instead of 2 (line 5);''=c;2;3
 
                     """
             )

@@ -78,7 +78,7 @@ import Testing
         ("{timer: 10, retries: 2.5}", "{timers: 10}", 6, "timers"),
         ("fault: kill", "fault: explode", 9, "explode"),
         ("target: leader", "target: king", 10, "king"),
-        ("target: node 2", "target: node 4", 14, "node of 1 to 3"),
+        ("target: node 2", "target: node 4", 14, "from 1 to 3"),
         ("    delay: 50ms", "    loss: 0.5", 17, "loss"),
         ("    delay: 50ms\n", "", 14, "delay"),
         ("after: 5s", "after: 5s\n    afterAcknowledged: 5", 9, "either"),

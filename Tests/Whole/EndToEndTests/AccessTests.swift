@@ -106,7 +106,7 @@ import Testing
 
     @Test(arguments: [
         (["--tls-cert", "a"], "requires both"), (["--tls-client-ca", "a"], "requires both"),
-        (["--tls-cert", "/dev/null", "--tls-key", "/dev/null"], "readable PEM certificates"),
+        (["--tls-cert", "/dev/null", "--tls-key", "/dev/null"], "Cannot read PEM certificates"),
         (["--allow-host", "example.com:8080"], "a name like"), (["--max-connections", "1"], "at least 4"),
         (["--max-connections", "1000000"], "at most"), (["--address-rate-limit", "0"], "at least 1"),
     ])

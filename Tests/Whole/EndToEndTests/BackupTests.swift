@@ -59,7 +59,7 @@ import Testing
             #expect(try await server.instanceKeys() == all)
             try await server.finishAll()
             let restore = ["restore", "--from", server.backups, "--data", "\(server.folder)/other", "--until"]
-            try await server.expectRefusal(restore + ["2001-01-01T00:00:00Z"], "when the oldest backup was taken")
+            try await server.expectRefusal(restore + ["2001-01-01T00:00:00Z"], "The oldest backup was taken")
             try await server.expectRefusal(restore + ["2080-01-01T00:00:00Z"], "leave out --until")
         }
     }
@@ -185,7 +185,7 @@ import Testing
             let reply = try await server.send(.post("/thalweg/v1/backups", "{\"directory\":\"\(server.folder)\"}"))
 
             #expect(reply.status == 400)
-            try await server.expectRefusal(["backup"], "Expected a folder at")
+            try await server.expectRefusal(["backup"], "Cannot open the folder")
             #expect(try await server.send(.get("/metrics")).text.contains("thalweg_backup_age_seconds +Inf"))
         }
     }

@@ -48,7 +48,7 @@ import Testing
     @Test func `a flipped, truncated or missing file is named, and nothing starts from it`() async throws {
         try await Self.withBackup { server, backup in
             let restore = ["restore", "--from", server.backups, "--data", server.data]
-            try await server.expectRefusal(restore, "nothing is ever overwritten")
+            try await server.expectRefusal(restore, "Nothing is ever overwritten")
             try await server.burnDown()
             let history = try #require(Files.names(in: "\(backup)/2").first)
 
@@ -85,7 +85,7 @@ import Testing
                 Files.removeTree(copy)
             }
 
-            try await expect("as the server had it") {
+            try await expect("but the server had") {
                 try Self.rewrite(copy, chunks: { $0.runs[1].sample?.digest.low ^= 1 })
             }
             try await expect("a state with digest") {
@@ -95,7 +95,7 @@ import Testing
                     manifest.snapshots[1] = try snapshot.encoded()
                 }
             }
-            try await expect("group 2 is missing") {
+            try await expect("Group 2 is missing") {
                 try Self.rewrite(copy, manifest: { $0.snapshots.removeLast() }, chunks: { $0.runs.removeLast() })
             }
             try await expect("restore it with Thalweg 9.0.0") {
@@ -105,7 +105,7 @@ import Testing
                     (manifest.snapshots[0], manifest.version) = (try snapshot.encoded(), "9.0.0")
                 }
             }
-            try await expect("Expected backups of one cluster", at: server.backups) {
+            try await expect("backups of several clusters", at: server.backups) {
                 try Self.rewrite(copy, manifest: { $0.clusterID = "0123456789abcdef" })
             }
         }
@@ -147,7 +147,10 @@ import Testing
                 manifest: { $0.snapshots[group] = old.manifest.snapshots[group] },
                 chunks: { $0.runs[group] = log }
             )
-            try await server.expectRefusal(["restore", "--from", new, "--data", server.data], "to agree")
+            try await server.expectRefusal(
+                ["restore", "--from", new, "--data", server.data],
+                "disagree on what they have exchanged"
+            )
 
             let gaps = try await onOwnThread {
                 let target = try RestoreTarget(path: server.data, .installed)

@@ -16,7 +16,7 @@ struct DataFolderTests {
 
             #expect(second.ending != .exited(0))
             #expect(second.output.isEmpty)
-            #expect(second.errors.contains("another process uses it"), "\(second)")
+            #expect(second.errors.contains("Another process uses"), "\(second)")
             #expect(second.errors.contains("--data"))
             #expect(try await server.create("one-task").isEmpty == false)
         }
@@ -91,7 +91,7 @@ struct DataFolderTests {
             let refused = try await run(server.command([]))
 
             #expect(refused.ending != .exited(0))
-            #expect(refused.errors.contains("Expected the log of this server"), "\(refused)")
+            #expect(refused.errors.contains("what this server acknowledged"), "\(refused)")
             #expect(!FileManager.default.fileExists(atPath: "\(server.data)/log"))
         }
     }

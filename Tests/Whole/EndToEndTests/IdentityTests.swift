@@ -90,7 +90,7 @@ import Tiers
 
             #expect("\(String(describing: formatted))".contains("cluster join"))
             #expect(started.ending != .exited(0))
-            #expect(started.errors.contains("Expected the data of node 3"), "\(started)")
+            #expect(started.errors.contains("The data of node 3"), "\(started)")
         }
     }
 }

@@ -19,7 +19,7 @@ struct LogShowTests {
             let documents = try await run(command + ["--all", "--json"])
             try await server.start()
 
-            #expect(busy.ending == .exited(2) && busy.errors.contains("another process uses it"), "\(busy)")
+            #expect(busy.ending == .exited(2) && busy.errors.contains("Another process uses"), "\(busy)")
             #expect(text.ending == .exited(0) && text.output.contains("InstanceCreated"), "\(text)")
             #expect(documents.ending == .exited(0) && documents.output.contains("\"\(key)\""), "\(documents)")
             #expect(documents.lines.allSatisfy { $0.hasPrefix(#"{"group":"#) })

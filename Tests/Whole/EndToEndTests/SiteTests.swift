@@ -108,9 +108,9 @@ import Tiers
             try await cluster[1].expectRefusal(["cluster", "groups", "add", "--total", "2"], "node 2 is a learner")
             let id = try await cluster.status(1)["status"].text("clusterId")
             var recover = ["recover", "--from", cluster[2].data, "--data", cluster[4].data]
-            try await cluster[2].expectRefusal(recover, "Expected a stopped survivor")
+            try await cluster[2].expectRefusal(recover, "A server still uses")
             try await cluster[2].stop()
-            try await cluster[2].expectRefusal(recover + ["--confirm", id], "every group still has one")
+            try await cluster[2].expectRefusal(recover + ["--confirm", id], "Every group still has a majority")
             let kept = try await cluster[1].createTasks(10)
             #expect(try await cluster[3].instanceKeys() == kept)
             try await cluster[3].stop()
@@ -122,7 +122,7 @@ import Tiers
             try await Self.launch(cluster, 3, "standby")
 
             recover += ["--wait", "5", "--address", "127.0.0.1:\(try FreePorts.find(1)[0])", "--certs"]
-            try await cluster[2].expectRefusal(recover + ["\(cluster.folder)/certs2"], "belongs to the old one")
+            try await cluster[2].expectRefusal(recover + ["\(cluster.folder)/certs2"], "belongs to the old cluster")
             recover += ["\(cluster.folder)/new-certs", "--new-ca"]
             try await cluster[2].expectRefusal(recover + ["\(cluster.folder)/ca"], "give --new-ca a new folder")
             recover += ["\(cluster.folder)/new-ca"]

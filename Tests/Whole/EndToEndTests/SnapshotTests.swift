@@ -93,7 +93,7 @@ import Tiers
             _ = try await cluster.client(["cluster", "transfer-leader", "--to", "1"], node: 1)
             try await Self.createInstances(cluster)
             let busy = try await run([Locations.binary, "cluster", "reset-state", "--data", cluster[3].data])
-            #expect(busy.ending == .exited(2) && busy.errors.contains("to be free"), "\(busy)")
+            #expect(busy.ending == .exited(2) && busy.errors.contains("Another process uses"), "\(busy)")
             try await cluster[3].stop()
             for group in [0, 1] {
                 let file = "\(cluster[3].data)/state/\(group)/0/state.db"
@@ -136,7 +136,7 @@ import Tiers
 
             // then: it has everything, and counts towards the quorum
             for node in 1...3 { try await cluster.untilHealthy(node) }
-            #expect(cluster[3].log.contains("Expected segment 2 of the log"))
+            #expect(cluster[3].log.contains("Segment 2 of the log is missing"))
             try await cluster[2].stop()
             try await cluster[3].call(.post("/v2/process-instances", #"{"processDefinitionId":"one-task"}"#))
             #expect(try await Self.count(cluster[3]) == 24)

@@ -201,7 +201,7 @@ import Testing
             try await server.stop()
             let other = try await run(server.command(["--groups", "3"]))
             #expect(other.ending != .exited(0), "\(other)")
-            #expect(other.errors.contains("Expected 2 as the number of groups"), "\(other)")
+            #expect(other.errors.contains("a number of groups of 2"), "\(other)")
         }
     }
 

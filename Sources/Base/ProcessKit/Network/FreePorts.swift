@@ -53,7 +53,7 @@ package struct FreePorts: ~Copyable {
         var found: [UInt16] = []
         for _ in 0..<count { if let port = ports.next() { found.append(port) } }
         guard found.count == count else {
-            throw SystemFailure("Expected \(count) free ports, but found \(found.count)")
+            throw SystemFailure("Only \(found.count) of \(count) free ports were found")
         }
         return found
     }

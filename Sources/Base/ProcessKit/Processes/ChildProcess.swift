@@ -193,7 +193,7 @@ package final class ChildProcess: Sendable {
     package func requireEnd(seconds: Double) throws -> Ending {
         if let ending = self.waitForEnd(seconds: seconds) { return ending }
         self.kill()
-        throw SystemFailure("Expected process \(self.identifier) to end within \(seconds) s, but it did not")
+        throw SystemFailure("Process \(self.identifier) did not exit within \(seconds) s")
     }
 
     /// Sends SIGTERM, and kills it if it has not exited in time.

@@ -33,7 +33,7 @@ package struct CommandResult: Sendable, CustomStringConvertible {
         )
         guard let ending = process.waitForEnd(seconds: seconds) else {
             throw SystemFailure(
-                "Expected '\(arguments.joined(separator: " "))' to end within \(seconds) s, but it did not: "
+                "'\(arguments.joined(separator: " "))' did not exit within \(seconds) s: "
                     + (Files.text(errors) ?? "").suffix(1_000)
             )
         }
@@ -52,7 +52,7 @@ package struct CommandResult: Sendable, CustomStringConvertible {
         guard result.isSuccess else {
             let text = (result.errors.isEmpty ? result.output : result.errors).prefix(1_000)
             throw SystemFailure(
-                "Expected exit code 0 of '\(arguments.joined(separator: " "))', but got \(result.ending): \(text)"
+                "'\(arguments.joined(separator: " "))' failed with \(result.ending): \(text)"
             )
         }
         return result

@@ -53,8 +53,8 @@ struct ContextFile: Equatable, Sendable {
         for name in contexts.keys {
             guard let context = ClientContext(document: contexts[name] ?? .null) else {
                 throw .usage(
-                    "Expected only texts for url, caFile, certFile, keyFile, tenant, user, password and token in "
-                        + "context '\(name)' of \(path)"
+                    "In context '\(name)' of \(path), url, caFile, certFile, keyFile, tenant, user, password and token "
+                        + "must be strings, and no other key is allowed"
                 )
             }
             file.contexts[name] = context

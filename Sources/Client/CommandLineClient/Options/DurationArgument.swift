@@ -9,7 +9,7 @@ package struct DurationArgument: Equatable, Sendable {
     package let milliseconds: Int64
 
     /// What was expected, in one sentence, for usage errors.
-    package static let expectation = "Expected a duration like 500ms, 30s, 5m, 1h or PT30S"
+    package static let expectation = "Use a duration like 500ms, 30s, 5m, 1h or PT30S"
 
     /// Longer than any deadline a command takes.
     static let millisecondsLimit = DurationText.longest

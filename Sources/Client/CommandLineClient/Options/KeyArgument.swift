@@ -15,7 +15,7 @@ package struct KeyArgument: Equatable, Hashable, Sendable, CustomStringConvertib
     /// Reads an argument; the error says what was expected.
     package static func argument(_ text: String) throws -> KeyArgument {
         guard let key = KeyArgument(text) else {
-            throw ValidationError("Expected a key, a number like 2251799813685252")
+            throw ValidationError("A key is a number like 2251799813685252")
         }
         return key
     }

@@ -59,10 +59,10 @@ package enum JSONText {
         do {
             value = try JSONParser.parse(bytes)
         } catch {
-            throw .usage("Expected a JSON object in \(source), but got no JSON: \(error.description)")
+            throw .usage("\(source) is not valid JSON: \(error.description)")
         }
         guard value.isObject else {
-            throw .usage("Expected a JSON object in \(source), but got \(value.kindName)")
+            throw .usage("\(source) must be a JSON object, not \(value.kindName)")
         }
         return value
     }

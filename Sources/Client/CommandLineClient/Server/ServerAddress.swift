@@ -11,7 +11,7 @@ package struct ServerAddress: Equatable, Sendable {
     /// Reads an address; throws a usage error that says what was expected.
     package init(_ text: String) throws(ClientFailure) {
         let refused = ClientFailure.usage(
-            "Expected the server's address as http://HOST:PORT or https://HOST:PORT, but got \"\(text)\""
+            "\"\(text)\" is not a server address. Use http://HOST:PORT or https://HOST:PORT"
         )
         guard text.utf8.count <= 2048, text.utf8.allSatisfy({ $0 > 32 && $0 != 127 }) else { throw refused }
         let withScheme = text.contains("://") ? text : "http://" + text

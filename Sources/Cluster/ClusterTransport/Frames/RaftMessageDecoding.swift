@@ -46,7 +46,7 @@ extension RaftMessage {
 
     private static func body(_ wire: WireRaft, payloads: inout Payloads) throws(UnknownMessage) -> Body {
         guard let body = wire.body else {
-            throw UnknownMessage(text: "Expected a known kind of message, but got another; upgrade this node")
+            throw UnknownMessage(text: "The peer sent an unknown kind of message. Upgrade this node")
         }
         switch body {
         case .proposal(let proposal):
@@ -124,7 +124,7 @@ extension EntryKind {
         case .configurationChange: self = .configurationChange
         case .configurationChangeV2: self = .configurationChangeV2
         case .UNRECOGNIZED(let number):
-            throw UnknownMessage(text: "Expected a kind of entry from 0 to 2, but got \(number); upgrade this node")
+            throw UnknownMessage(text: "The peer sent an entry of the unknown kind \(number). Upgrade this node")
         }
     }
 }
@@ -135,7 +135,7 @@ extension ElectionPhase {
         case .preVote: self = .preVote
         case .vote: self = .vote
         case .UNRECOGNIZED(let number):
-            throw UnknownMessage(text: "Expected an election phase 0 or 1, but got \(number); upgrade this node")
+            throw UnknownMessage(text: "The peer sent the unknown election phase \(number). Upgrade this node")
         }
     }
 }

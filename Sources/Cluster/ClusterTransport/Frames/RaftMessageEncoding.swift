@@ -16,7 +16,7 @@ extension OutgoingFrame {
         raft.body = Self.body(of: message, attachments: &attachments)
         try self.init(.raft(raft), attachments: attachments)
         guard self.byteCount - Self.prefixBytes <= limit else {
-            throw TransportError(.invalid, "Expected a message of up to \(limit) bytes, but got \(self.byteCount)")
+            throw TransportError(.invalid, "The message has \(self.byteCount) bytes, and the limit is \(limit)")
         }
     }
 

@@ -27,7 +27,7 @@ final class EventLoop: @unchecked Sendable {
         guard code == 0 else {
             self.handle.deallocate()
             self.wake.deallocate()
-            throw TransportError(.invalid, "Expected an event loop, but got: \(Self.text(of: code))")
+            throw TransportError(.invalid, "Cannot create an event loop: \(Self.text(of: code))")
         }
         uv_async_init(self.handle, self.wake) { wake in
             // The data is set below, before the loop runs.

@@ -105,7 +105,7 @@ final class BulkFetching {
         guard checksum.value == expected else {
             return TransportError(
                 .transfer,
-                "Expected the checksum \(expected) of the bytes from \(part.offset), but got \(checksum.value)"
+                "The bytes from \(part.offset) have the checksum \(checksum.value) instead of \(expected)"
             )
         }
         do {
@@ -154,10 +154,10 @@ extension TransportCore {
         finish: @escaping (Result<UInt64, TransportError>) -> Void
     ) {
         guard let connection = self.peers[node]?[.bulk].usable, !self.isStopping else {
-            return finish(.failure(TransportError(.notSent, "Expected a connection to node \(node), but got none")))
+            return finish(.failure(TransportError(.notSent, "There is no connection to node \(node)")))
         }
         guard let frame = try? OutgoingFrame(.fetch(fetch)), frame.byteCount <= 8_192 else {
-            return finish(.failure(TransportError(.invalid, "Expected names of up to 4 KiB, but got longer ones")))
+            return finish(.failure(TransportError(.invalid, "A name is longer than 4 KiB")))
         }
         self.fetches[fetch.id] = BulkFetching(
             id: fetch.id,
@@ -177,7 +177,7 @@ extension TransportCore {
         self.fetchTimer.start(after: 1_000, repeating: 1_000) { [unowned self] in
             let now = uv_now(self.loop.handle)
             for (id, fetch) in self.fetches where fetch.isStalled(at: now, after: Self.stallMilliseconds) {
-                let text = "Expected bytes of node \(fetch.node), but got none for \(Self.stallMilliseconds / 1_000) s"
+                let text = "Node \(fetch.node) has sent no bytes for \(Self.stallMilliseconds / 1_000) s"
                 self.endFetch(id, .failure(TransportError(.transfer, text)))
             }
             if self.fetches.isEmpty { self.fetchTimer.stop() }
@@ -201,7 +201,7 @@ extension TransportCore {
     func fail(fetchesOn connection: Connection) {
         guard connection.stream == .bulk else { return }
         for (id, fetch) in self.fetches where fetch.connection === connection {
-            let text = "Expected a file of node \(fetch.node), but the connection ended"
+            let text = "The connection ended while node \(fetch.node) was sending a file"
             self.endFetch(id, .failure(TransportError(.transfer, text)), tellPeer: false)
         }
     }
@@ -229,7 +229,7 @@ extension TransportCore {
             guard self.sendingCount < self.limits.bulkTransfers else {
                 var failure = WireFetchFailure()
                 failure.id = fetch.id
-                failure.reason = "Expected up to \(self.limits.bulkTransfers) transfers, but got more; try again later"
+                failure.reason = "More than \(self.limits.bulkTransfers) transfers are in progress. Try again later"
                 return connection.enqueue(.fetchFailure(failure))
             }
             connection.sendings[fetch.id] = BulkSending(self, on: connection, fetch: fetch, peer: node)

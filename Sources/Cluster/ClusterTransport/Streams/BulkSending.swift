@@ -153,14 +153,14 @@ final class BulkFileReader: @unchecked Sendable {
             return .failure(TransportError(.transfer, reason))
         case .file(let path):
             self.file = Glibc.open(path, O_RDONLY | O_CLOEXEC)
-            guard self.file >= 0 else { return .failure(Self.error("a file that can be opened")) }
+            guard self.file >= 0 else { return .failure(Self.error("open the file")) }
             var status = stat()
             guard fstat(self.file, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
-                return .failure(TransportError(.transfer, "Expected a file, but got something else"))
+                return .failure(TransportError(.transfer, "The source is not a regular file"))
             }
             self.size = UInt64(max(0, status.st_size))
             guard offset <= self.size else {
-                let text = "Expected an offset of up to \(self.size), but got \(offset)"
+                let text = "The offset \(offset) is beyond the file's \(self.size) bytes"
                 return .failure(TransportError(.transfer, text))
             }
             return .success(self.size)
@@ -190,7 +190,7 @@ final class BulkFileReader: @unchecked Sendable {
                     filled += got
                 }
             }
-            guard isWhole else { return .failure(Self.error("\(wanted) bytes at offset \(offset + done)")) }
+            guard isWhole else { return .failure(Self.error("read \(wanted) bytes at offset \(offset + done)")) }
             var checksum = CRC32C()
             checksum.add(bytes)
             var piece = WirePiece()
@@ -210,6 +210,6 @@ final class BulkFileReader: @unchecked Sendable {
 
     private static func error(_ what: String) -> TransportError {
         let reason = strerror(errno).map { String(cString: $0) } ?? "error \(errno)"
-        return TransportError(.transfer, "Expected \(what), but got: \(reason)")
+        return TransportError(.transfer, "Cannot \(what): \(reason)")
     }
 }

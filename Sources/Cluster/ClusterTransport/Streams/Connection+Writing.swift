@@ -11,7 +11,7 @@ extension Connection {
         // The first round is written right here, the second through the loop, so that others get their turn.
         for isFirst in [true, false] {
             if self.phase == .ready || self.phase == .closing || self.phase == .waitingForHello {
-                guard self.encrypt(tls) else { return self.failWriting("Expected to encrypt, but got an error") }
+                guard self.encrypt(tls) else { return self.failWriting("Cannot encrypt") }
             }
             let count = self.takeOutput(tls)
             guard count > 0 else { break }
@@ -50,7 +50,7 @@ extension Connection {
             var buffer = uv_buf_init(start, UInt32(count))
             let result = uv_try_write(self.streamHandle, &buffer, 1)
             if result < 0, result != UV_EAGAIN.rawValue {
-                self.failWriting("Expected to write, but got: \(EventLoop.text(of: result))")
+                self.failWriting("Cannot write: \(EventLoop.text(of: result))")
                 return false
             }
             written = Int(max(0, result))
@@ -64,7 +64,7 @@ extension Connection {
         }
         if code != 0 {
             Unmanaged.passUnretained(self).release()
-            self.failWriting("Expected to write, but got: \(EventLoop.text(of: code))")
+            self.failWriting("Cannot write: \(EventLoop.text(of: code))")
             return false
         }
         self.isWriting = true
@@ -81,7 +81,7 @@ extension Connection {
     private func wrote(_ status: Int32) {
         self.isWriting = false
         guard self.phase != .closed else { return }
-        if status != 0 { return self.close(.failed("Expected to write, but got: \(EventLoop.text(of: status))")) }
+        if status != 0 { return self.close(.failed("Cannot write: \(EventLoop.text(of: status))")) }
         self.flush()
     }
 

@@ -134,14 +134,14 @@ final class Connection {
             return
         }
         self.timer.start(after: self.core.limits.connectMilliseconds) { [unowned self] in
-            self.close(.failed("Expected a TCP connection within \(self.core.limits.connectMilliseconds) ms"))
+            self.close(.failed("No TCP connection was made within \(self.core.limits.connectMilliseconds) ms"))
         }
     }
 
     private func connected(_ status: Int32) {
         guard self.phase == .connecting else { return }
         if status == UV_ECONNREFUSED.rawValue { return self.close(.portRefused) }
-        if status != 0 { return self.close(.failed("Expected a connection, but got: \(EventLoop.text(of: status))")) }
+        if status != 0 { return self.close(.failed("Cannot connect: \(EventLoop.text(of: status))")) }
         self.secure()
     }
 
@@ -158,7 +158,7 @@ final class Connection {
         }
         let limit = self.core.limits.handshakeMilliseconds
         self.timer.start(after: limit) { [unowned self] in
-            self.refuse(Refusal(.tooSlow, "Expected the TLS handshake within \(limit) ms, but got half of it"))
+            self.refuse(Refusal(.tooSlow, "The TLS handshake did not finish within \(limit) ms"))
         }
         guard self.startReading() else { return }
         self.proceed()
@@ -179,7 +179,7 @@ final class Connection {
                 connection.received(count)
             }
         )
-        if code != 0 { self.close(.failed("Expected to read, but got: \(EventLoop.text(of: code))")) }
+        if code != 0 { self.close(.failed("Cannot read: \(EventLoop.text(of: code))")) }
         return code == 0
     }
 
@@ -233,18 +233,18 @@ final class Connection {
         guard name.clusterID == self.core.identity.clusterID else {
             throw Refusal(
                 .wrongCluster,
-                "Expected a node of cluster \(self.core.identity.clusterID), but got one of '\(name.clusterID)'"
+                "The peer is a node of cluster '\(name.clusterID)', not of cluster \(self.core.identity.clusterID)"
             )
         }
         self.phase = .waitingForHello
         let limit = self.core.limits.helloMilliseconds
         self.timer.start(after: limit) { [unowned self] in
-            self.refuse(Refusal(.tooSlow, "Expected a hello within \(limit) ms, but got none"))
+            self.refuse(Refusal(.tooSlow, "The peer sent no hello within \(limit) ms"))
         }
         self.certificate = name
         if case .dialed(let wanted, let stream) = self.role {
             guard name.node == wanted else {
-                throw Refusal(.wrongNode, "Expected node \(wanted) at this address, but got node \(name.node)")
+                throw Refusal(.wrongNode, "Node \(name.node) is at this address instead of node \(wanted)")
             }
             self.enqueue(.hello(self.core.currentIdentity.hello(for: stream)))
         }
@@ -284,7 +284,7 @@ final class Connection {
         do {
             envelope = try WireEnvelope(serializedBytes: frame.header)
         } catch {
-            throw Refusal(.malformed, "Expected a header, but got \(frame.header.count) bytes that are none")
+            throw Refusal(.malformed, "The peer sent a malformed header of \(frame.header.count) bytes")
         }
         if self.phase == .ready {
             try self.core.handle(envelope, frame.attachments, on: self)
@@ -308,7 +308,7 @@ final class Connection {
             self.core.saidGoodbye(name.node)
             self.close(.goodbye)
         default:
-            throw Refusal(.malformed, "Expected a hello, but got another frame")
+            throw Refusal(.malformed, "The peer's first frame is not a hello")
         }
     }
 
@@ -342,7 +342,7 @@ final class Connection {
     private func tick() {
         let silence = uv_now(self.core.loop.handle) &- self.lastReceived
         if silence > self.core.limits.idleMilliseconds {
-            return self.close(.failed("Expected a sign of life, but got none for \(silence) ms"))
+            return self.close(.failed("The peer has been silent for \(silence) ms"))
         }
         // Only the dialling side pings; both sides learn that the other is alive.
         guard case .dialed = self.role else { return }

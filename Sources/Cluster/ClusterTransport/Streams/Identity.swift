@@ -47,26 +47,26 @@ struct Identity: Hashable, Sendable {
         else {
             throw Refusal(
                 .protocolVersion,
-                "Expected protocol version \(self.oldestProtocolVersion) to \(self.protocolVersion), "
-                    + "but got \(hello.oldestProtocolVersion) to \(hello.protocolVersion)"
+                "The peer speaks protocol version \(hello.oldestProtocolVersion) to \(hello.protocolVersion), and this "
+                    + "node \(self.oldestProtocolVersion) to \(self.protocolVersion). Run compatible versions"
             )
         }
         guard hello.clusterID == self.clusterID else {
             throw Refusal(
                 .wrongCluster,
-                "Expected a node of cluster \(self.clusterID), but got one of '\(Self.shown(hello.clusterID))'"
+                "The peer is a node of cluster '\(Self.shown(hello.clusterID))', not of cluster \(self.clusterID)"
             )
         }
         guard hello.node == certificate.node.rawValue else {
             throw Refusal(
                 .wrongNode,
-                "Expected node \(certificate.node), which the certificate names, but got \(hello.node)"
+                "The peer claims to be node \(hello.node), but its certificate names node \(certificate.node)"
             )
         }
         guard hello.node != self.node.rawValue else {
             throw Refusal(
                 .duplicateNode,
-                "Expected another node, but got one that has this node's identifier \(self.node)"
+                "The peer has this node's identifier \(self.node)"
                     + (hello.directoryID == self.directoryID
                         ? ": an address leads back to the node itself" : " and another data folder")
             )
@@ -75,10 +75,10 @@ struct Identity: Hashable, Sendable {
             throw Refusal(
                 .featureLevel,
                 hello.featureLevel < self.oldestFeatureLevel
-                    ? "Expected a node that supports feature level \(self.oldestFeatureLevel), which this cluster has, "
-                        + "but got one that supports \(hello.featureLevel): run it with the version of the others"
-                    : "Expected a cluster of feature level \(self.featureLevel) or lower, but got one of "
-                        + "\(hello.oldestFeatureLevel): run this node with the version of the others"
+                    ? "The peer supports feature level \(hello.featureLevel), but this cluster has level "
+                        + "\(self.oldestFeatureLevel). Run it with the version of the others"
+                    : "The cluster has feature level \(hello.oldestFeatureLevel), but this node supports only level "
+                        + "\(self.featureLevel). Run it with the version of the others"
             )
         }
         guard !hello.directoryID.isEmpty, hello.directoryID.utf8.count <= Self.longestName else {

@@ -97,7 +97,7 @@ final class PeerLane {
     }
 
     private func dialNext() {
-        guard !self.addresses.isEmpty else { return self.failed(.failed("Expected an address, but got none")) }
+        guard !self.addresses.isEmpty else { return self.failed(.failed("No address is known for the peer")) }
         var address = self.addresses.removeFirst()
         let connection = Connection(self.core, role: .dialed(self.peer.node, self.stream))
         self.outgoing = connection
@@ -187,7 +187,7 @@ final class NameLookup {
 
     private func finish(_ status: Int32, _ list: UnsafeMutablePointer<addrinfo>?) {
         guard status == 0 else {
-            let text = "Expected an address of '\(self.address.host)', but got: \(EventLoop.text(of: status))"
+            let text = "Cannot resolve '\(self.address.host)': \(EventLoop.text(of: status))"
             return self.done(.failure(TransportError(.notSent, text)))
         }
         self.done(.success(Self.addresses(list)))

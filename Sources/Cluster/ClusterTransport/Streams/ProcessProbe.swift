@@ -59,9 +59,9 @@ extension TransportCore {
             newcomer.refuse(
                 Refusal(
                     .duplicateProcess,
-                    "Expected one process with the identity of node \(peer.node), but another one is connected from "
-                        + "\(connection.remoteAddress) and alive: a data folder was copied; stop the process at "
-                        + "\(newcomer.remoteAddress) and delete its copy; another node needs an identity of its own"
+                    "Two processes have the identity of node \(peer.node), so a data folder was copied. One is "
+                        + "connected from \(connection.remoteAddress) and alive. Stop the process at "
+                        + "\(newcomer.remoteAddress) and delete its copy: every node needs an identity of its own"
                 )
             )
         }
@@ -79,7 +79,9 @@ extension TransportCore {
         probe.timer.close()
         let limit = self.limits.probeMilliseconds
         for rival in rivals {
-            rival.close(.failed("Expected a sign of life within \(limit) ms, since another process came, but got none"))
+            rival.close(
+                .failed("The peer did not respond within \(limit) ms after another process with its identity connected")
+            )
         }
         for connection in probe.held { self.release(connection) }
     }

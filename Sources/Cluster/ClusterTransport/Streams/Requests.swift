@@ -57,11 +57,11 @@ extension TransportCore {
     /// The connection on which a frame of this size can be sent as a request now.
     private func connection(toAsk node: NodeID, frameBytes: Int) -> Result<Connection, TransportError> {
         guard let peer = self.peers[node], let connection = peer[.requests].usable, !self.isStopping else {
-            return .failure(TransportError(.notSent, "Expected a connection to node \(node), but got none"))
+            return .failure(TransportError(.notSent, "There is no connection to node \(node)"))
         }
         guard peer.outstandingRequests < self.limits.outstandingRequests,
             connection.outbox.byteCount + frameBytes <= self.limits.queuedBytes
-        else { return .failure(TransportError(.notSent, "Expected space for a request, but node \(node) is busy")) }
+        else { return .failure(TransportError(.notSent, "Node \(node) is too busy for another request")) }
         return .success(connection)
     }
 
@@ -115,7 +115,7 @@ extension TransportCore {
     private func sweepRequests() {
         let now = uv_now(self.loop.handle)
         for (id, request) in self.requests.pending where request.deadline <= now {
-            self.cancelRequest(id, because: "Expected an answer of node \(request.node) in time, but got none")
+            self.cancelRequest(id, because: "Node \(request.node) did not respond in time")
         }
         self.flushTouched()
     }
@@ -126,7 +126,7 @@ extension TransportCore {
         for (id, request) in self.requests.pending where request.connection === connection {
             _ = self.removeRequest(id)
             let isUnsent = !request.isStarted && connection.outbox.remove(requestID: id)
-            let text = "Expected an answer of node \(request.node), but the connection ended"
+            let text = "The connection ended before node \(request.node) responded"
             request.finish(.failure(TransportError(isUnsent ? .notSent : .unknown, text)))
         }
     }
@@ -162,7 +162,7 @@ extension TransportCore {
             case .refused:
                 request.finish(.failure(TransportError(.refused, "Node \(node) did not take the request")))
             case .given, .UNRECOGNIZED:
-                request.finish(.failure(TransportError(.unknown, "Expected an answer of node \(node), but got half")))
+                request.finish(.failure(TransportError(.unknown, "The response of node \(node) is incomplete")))
             }
         default:
             return
@@ -201,7 +201,7 @@ extension TransportCore {
         else {
             // Its other responses are lost too; their callers get an unknown outcome.
             return connection.close(
-                .failed("Expected the peer to read its answers, but got \(waiting) bytes waiting")
+                .failed("The peer does not read its responses: \(waiting) bytes are waiting")
             )
         }
         connection.enqueue(frame)

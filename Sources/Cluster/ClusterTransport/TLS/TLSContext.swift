@@ -17,12 +17,12 @@ final class TLSContext: @unchecked Sendable {
     init(folder: String, node: NodeID, clusterID: String) throws(TransportError) {
         ERR_clear_error()
         guard let context = SSL_CTX_new(TLS_method()) else {
-            throw TransportError(.invalid, "Expected a TLS context, but got: \(TLSSession.errorText())")
+            throw TransportError(.invalid, "Cannot create a TLS context: \(TLSSession.errorText())")
         }
         var isKept = false
         defer { if !isKept { SSL_CTX_free(context) } }
         guard copenssl_configure(context) == 1, SSL_CTX_set_ciphersuites(context, Self.ciphers) == 1 else {
-            throw TransportError(.invalid, "Expected OpenSSL with TLS 1.3, but got: \(TLSSession.errorText())")
+            throw TransportError(.invalid, "OpenSSL does not offer TLS 1.3: \(TLSSession.errorText())")
         }
         guard SSL_CTX_use_certificate_chain_file(context, folder + "/node.pem") == 1 else {
             throw Self.unusable("a certificate in \(folder)/node.pem")
@@ -36,15 +36,15 @@ final class TLSContext: @unchecked Sendable {
         guard let own = SSL_CTX_get0_certificate(context), let name = TLSSession.name(in: own) else {
             throw TransportError(
                 .invalid,
-                "Expected one name thalweg://CLUSTER/node/N in \(folder)/node.pem, but got none or several; "
-                    + "make the certificate with 'thalweg certs create-node'"
+                "\(folder)/node.pem must have exactly one name thalweg://CLUSTER/node/N. Create the certificate with "
+                    + "'thalweg certs create-node'"
             )
         }
         guard name.node == node, name.clusterID == clusterID else {
             throw TransportError(
                 .invalid,
-                "Expected a certificate of node \(node) of cluster \(clusterID) in \(folder)/node.pem, "
-                    + "but got one of node \(name.node) of cluster \(name.clusterID)"
+                "\(folder)/node.pem is the certificate of node \(name.node) of cluster \(name.clusterID), but this is "
+                    + "node \(node) of cluster \(clusterID)"
             )
         }
         self.pointer = context
@@ -58,6 +58,6 @@ final class TLSContext: @unchecked Sendable {
     private static let ciphers = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"
 
     private static func unusable(_ what: String) -> TransportError {
-        TransportError(.invalid, "Expected \(what), but got: \(TLSSession.errorText())")
+        TransportError(.invalid, "Cannot load \(what): \(TLSSession.errorText())")
     }
 }

@@ -21,11 +21,11 @@ final class TLSSession {
     /// - Throws: `invalid` when OpenSSL has no memory.
     init(_ context: TLSContext, isServer: Bool) throws(TransportError) {
         guard let session = SSL_new(context.pointer) else {
-            throw TransportError(.invalid, "Expected a TLS session, but got: \(Self.errorText())")
+            throw TransportError(.invalid, "Cannot create a TLS session: \(Self.errorText())")
         }
         guard let incoming = BIO_new(BIO_s_mem()), let outgoing = BIO_new(BIO_s_mem()) else {
             SSL_free(session)
-            throw TransportError(.invalid, "Expected a memory buffer, but got: \(Self.errorText())")
+            throw TransportError(.invalid, "Cannot create a memory buffer: \(Self.errorText())")
         }
         self.session = session
         self.incoming = incoming
@@ -75,11 +75,14 @@ final class TLSSession {
     /// The identity in the peer's certificate.
     func peerName() throws(Refusal) -> CertificateName {
         guard let certificate = SSL_get0_peer_certificate(self.session) else {
-            throw Refusal(.handshake, "Expected a certificate of the peer, but got none")
+            throw Refusal(.handshake, "The peer sent no certificate")
         }
         guard let name = Self.name(in: certificate) else {
             let got = Self.uriName(in: certificate).map { "'\($0)'" } ?? "none"
-            throw Refusal(.wrongNode, "Expected one name thalweg://CLUSTER/node/N in the certificate, but got \(got)")
+            throw Refusal(
+                .wrongNode,
+                "The peer's certificate must have one name thalweg://CLUSTER/node/N, but has \(got)"
+            )
         }
         return name
     }
@@ -123,20 +126,19 @@ final class TLSSession {
             switch verification.code {
             case X509_V_ERR_CERT_HAS_EXPIRED:
                 return
-                    "Expected a valid certificate, but got an expired one\(name); renew it with 'thalweg certs renew'"
+                    "The peer's certificate\(name) has expired. Renew it with 'thalweg certs renew'"
             case X509_V_ERR_CERT_NOT_YET_VALID:
-                return "Expected a valid certificate, but got one that is not valid yet\(name); compare the clocks"
+                return "The peer's certificate\(name) is not valid yet. Compare the clocks"
             case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT, X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN,
                 X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY, X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE,
                 X509_V_ERR_CERT_SIGNATURE_FAILURE, X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
-                return "Expected a certificate of this cluster's CA, but got one of another CA\(name)"
+                return "The peer's certificate\(name) is of another CA than this cluster's"
             default:
                 let reason = X509_verify_cert_error_string(Int(verification.code)).map { String(cString: $0) } ?? ""
-                return "Expected a valid certificate, but got: \(reason)\(name)"
+                return "The peer's certificate\(name) is not valid: \(reason)"
             }
         }
-        return "Expected \(self.isServer ? "a node of the cluster" : "the node") to complete TLS 1.3, but got: "
-            + Self.errorText()
+        return "The \(self.isServer ? "peer" : "node") did not complete TLS 1.3: " + Self.errorText()
     }
 
     /// OpenSSL's error queue for this thread, newest last.

@@ -52,7 +52,7 @@ struct BackupFolder: Sendable {
         return try Self.read(file, limit: LogChunk.byteLimit) { bytes in
             let chunk = try LogChunk(decoding: bytes)
             guard chunk.backup == manifest.id, chunk.number == number else {
-                throw NodeFailure("Expected part \(number) of this backup's log, but got another file")
+                throw NodeFailure("The file is not part \(number) of this backup's log")
             }
             return chunk
         }
@@ -68,7 +68,7 @@ struct BackupFolder: Sendable {
     private static func read<Value>(_ path: String, limit: Int, _ decode: ([UInt8]) throws -> Value) throws -> Value {
         var facts = stat()
         guard stat(path, &facts) == 0, let bytes = try DataFolder.readFile(path, limit: min(limit, facts.st_size))
-        else { throw NodeFailure("Expected to read '\(path)', but got: \(DataFolder.lastError())") }
+        else { throw NodeFailure("Cannot read '\(path)': \(DataFolder.lastError())") }
         do { return try decode(bytes) } catch { throw NodeFailure("\(error) (in '\(path)')") }
     }
 
@@ -88,11 +88,11 @@ struct BackupFolder: Sendable {
         let (backups, faults) = try all(at: path)
         let advice = "name the folder of one backup (see 'thalweg backup list \(path)')"
         if let fault = faults.first { throw NodeFailure("\(fault); \(advice)") }
-        guard let oldest = backups.first else { throw NodeFailure("Expected a backup in '\(path)', but found none") }
+        guard let oldest = backups.first else { throw NodeFailure("There is no backup in '\(path)'") }
         let clusters = Set(backups.map(\.manifest.clusterID)).sorted()
         guard clusters.count == 1 else {
             throw NodeFailure(
-                "Expected backups of one cluster in '\(path)', but found \(clusters.joined(separator: " and ")); "
+                "'\(path)' has backups of several clusters, \(clusters.joined(separator: " and ")); "
                     + advice
             )
         }
@@ -107,7 +107,7 @@ struct BackupFolder: Sendable {
         }
         guard let newest = reaches.first else {
             throw NodeFailure(
-                "Expected a time from \(oldest.manifest.time.text) on, when the oldest backup was taken, but got "
+                "The oldest backup was taken at \(oldest.manifest.time.text), so nothing can be restored as of "
                     + limit.text
             )
         }

@@ -174,7 +174,7 @@ final class BackupService: Sendable {
 
     private func move(_ path: String, to target: String) throws {
         guard rename(path, target) == 0, DataFolder.syncFolder(settings.directory) else {
-            throw NodeFailure("Expected to rename '\(path)' to '\(target)', but got: \(DataFolder.lastError())")
+            throw NodeFailure("Cannot rename '\(path)' to '\(target)': \(DataFolder.lastError())")
         }
     }
 

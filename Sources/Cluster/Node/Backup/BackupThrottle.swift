@@ -51,8 +51,8 @@ extension DataFolder {
             space.available < min(1 << 30, space.total / 4)
         else { return }
         throw NodeFailure(
-            "Expected room in '\(folder)', but its file system has \(space.available >> 20) MiB left, which the "
-                + "data folder needs; free some space or use another disk"
+            "The file system of '\(folder)' has only \(space.available >> 20) MiB left, which the data folder needs. "
+                + "Free some space or use another disk"
         )
     }
 }

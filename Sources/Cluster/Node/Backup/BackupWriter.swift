@@ -122,8 +122,7 @@ struct BackupWriter: Sendable {
 
     static func noQuorum(_ group: GroupID) -> NodeFailure {
         NodeFailure(
-            "Expected a quorum of group \(group) to confirm that this node is up to date, but got no confirmation; "
-                + "see 'thalweg cluster status'"
+            "No quorum of group \(group) has confirmed that this node is up to date. See 'thalweg cluster status'"
         )
     }
 }

@@ -36,11 +36,11 @@ package struct Recovery: Sendable {
     /// - Returns: a report in JSON.
     package func run(logger: Logger, confirm: @escaping @Sendable ([UInt8]) throws -> Void) async throws -> [UInt8] {
         guard let settings = try ClusterSettings.load(folder: survivor.dataFolder) else {
-            throw NodeFailure("Expected the data folder of a cluster's node, but '\(survivor.dataFolder)' is none")
+            throw NodeFailure("'\(survivor.dataFolder)' is not the data folder of a cluster's node")
         }
         try Restore.check(founder, replaces: settings.clusterID)
         guard !DataFolder.isLocked(survivor.dataFolder) else {
-            throw NodeFailure("Expected a stopped survivor, but a server uses '\(survivor.dataFolder)'; stop it first")
+            throw NodeFailure("A server still uses '\(survivor.dataFolder)'. Stop it first")
         }
         let target = try RestoreTarget(path: data, survivor.installation)
         defer { target.discard() }
@@ -71,8 +71,8 @@ package struct Recovery: Sendable {
         let groups = try await survey(access, nodes)
         guard !groups.values.allSatisfy({ $0.contains { $0.excerpt.hasQuorum || $0.excerpt.isConfirmed } }) else {
             throw NodeFailure(
-                "Expected a lost majority, but every group still has one; start this node again, and replace lost "
-                    + "nodes with 'thalweg cluster replace'"
+                "Every group still has a majority, so there is nothing to recover. Start this node again, and replace "
+                    + "lost nodes with 'thalweg cluster replace'"
             )
         }
         let best = groups.compactMapValues { $0.max { $0.excerpt.isBehind($1.excerpt) }?.node }
@@ -99,7 +99,7 @@ package struct Recovery: Sendable {
             report.set("brokenTransfers", .whole(restored.gaps.reduce(0) { $0 + $1.sequences.count }))
             try confirm(JSONValue.object(report).serialized())
             if let node = access.nodes.first(where: { !nodes.contains($0) }) {
-                throw NodeFailure("Expected node \(node) to be lost, but it has just come back; run this again")
+                throw NodeFailure("Node \(node) has just come back. Run this again")
             }
             // Each group may have lost what followed its own last change.
             let ends = restored.groups.filter { $0.group != .cluster }.map { WallTime(reaching: $0.position.time) }
@@ -131,8 +131,7 @@ package struct Recovery: Sendable {
         let replicas = Dictionary(grouping: ordered, by: \.excerpt.run.group)
         if let lost = groups.first(where: { replicas[$0] == nil }) {
             throw NodeFailure(
-                "Expected a sound replica of group \(lost), but no survivor has one; start all other survivors, or "
-                    + "restore a backup"
+                "No survivor has an intact replica of group \(lost). Start all other survivors, or restore a backup"
             )
         }
         return replicas

@@ -54,8 +54,8 @@ struct ReplicaAccess: Sendable {
         }
         if let unconfirmed { return unconfirmed }
         throw NodeFailure(
-            "Expected a node with a sound replica of group \(group), but found none "
-                + "(\(reasons.joined(separator: "; "))); see 'thalweg cluster status'"
+            "No node has an intact replica of group \(group) (\(reasons.joined(separator: "; "))). See 'thalweg "
+                + "cluster status'"
         )
     }
 
@@ -120,7 +120,7 @@ struct ReplicaAccess: Sendable {
     }
 
     private func source(_ group: GroupID) throws -> SnapshotExchange.Source {
-        guard let source = files[group] else { throw NodeFailure("Expected group \(group) here, but it has left") }
+        guard let source = files[group] else { throw NodeFailure("Group \(group) has left this node") }
         return source
     }
 
@@ -132,7 +132,7 @@ struct ReplicaAccess: Sendable {
         into folder: String
     ) async throws -> SnapshotManifest {
         guard let transport = base.link?.files else {
-            throw NodeFailure("Expected a connection to node \(node), but this node has no peers")
+            throw NodeFailure("Cannot reach node \(node), because this node has no peers")
         }
         try await offload { try DataFolder.makeFolder(folder) }
         var search = StateReplacement(
@@ -156,7 +156,7 @@ struct ReplicaAccess: Sendable {
             return try PinnedSnapshot(group: group, from: live, history: source.history, in: folder, mayLink: false) {
                 waits += 1
                 guard waits < 3_000 else {
-                    throw NodeFailure("Expected the history of group \(group) to catch up, but it stays behind")
+                    throw NodeFailure("The history of group \(group) does not catch up")
                 }
                 try pace.rest(seconds: 0.02)
             }

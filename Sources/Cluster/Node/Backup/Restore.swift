@@ -127,8 +127,8 @@ package enum Restore {
     static func check(_ founder: ClusterSettings?, replaces clusterID: String) throws {
         guard let founder, founder.clusterID == clusterID else { return }
         throw NodeFailure(
-            "Expected the certificate of a new cluster, but '\(founder.certificates)' belongs to the old one "
-                + "(\(clusterID)), whose nodes could come back and corrupt it; give a new folder and add --new-ca"
+            "'\(founder.certificates)' belongs to the old cluster (\(clusterID)), whose nodes could come back and "
+                + "corrupt the new one. Give a new folder and add --new-ca"
         )
     }
 }

@@ -38,8 +38,8 @@ final class RestoreTarget: Sendable {
         let names = try DataFolder.names(in: path).filter { $0 != "lost+found" && $0 != "lock" }
         guard let name = names.first, DataFolder.isFormatted(path) || !names.contains(markerName) else { return }
         throw NodeFailure(
-            "Expected a new or empty data folder, but '\(path)' contains '\(name)'; nothing is ever overwritten, so "
-                + "move it away or give another folder with --data"
+            "The data folder '\(path)' is not empty: it contains '\(name)'. Nothing is ever overwritten, so move it "
+                + "away or give another folder with --data"
         )
     }
 
@@ -47,8 +47,7 @@ final class RestoreTarget: Sendable {
     static func checkFinished(_ path: String) throws {
         guard access("\(path)/\(markerName)", F_OK) == 0 else { return }
         throw DataFolderError(
-            "Expected a complete data folder, but the restore into '\(path)' did not finish; run it again, or delete "
-                + "the folder"
+            "The restore into '\(path)' did not finish. Run it again, or delete the folder"
         )
     }
 

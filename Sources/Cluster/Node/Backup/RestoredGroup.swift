@@ -122,8 +122,8 @@ final class RestoredGroup {
     private static func copy(_ file: SnapshotFile, from source: String, to folder: String) throws {
         let target = try IncomingFile(path: "\(folder)/\(file.name)", size: file.byteCount)
         let damage = NodeFailure(
-            "Expected '\(source)/\(file.name)' to match its checksum, but it is damaged or truncated; use another "
-                + "copy or an older backup"
+            "'\(source)/\(file.name)' does not match its checksum: it is damaged or truncated. Use another copy or an "
+                + "older backup"
         )
         try file.read(in: source) { piece in
             guard target.size + UInt64(piece.count) <= file.byteCount else { throw damage }
@@ -170,8 +170,8 @@ final class RestoredGroup {
             if let expected = samples[entry.index] {
                 guard !expected.contradicts(state.digest) else {
                     throw NodeFailure(
-                        "Expected digest \(expected) after entry \(entry.index) of group \(group), as the server had "
-                            + "it, but got \(state.digest); use another backup and report this"
+                        "After entry \(entry.index) of group \(group), the state has digest \(state.digest), but the "
+                            + "server had \(expected). Use another backup and report this"
                     )
                 }
                 comparedDigests += 1
@@ -210,7 +210,7 @@ final class RestoredGroup {
     /// Starts the group's new incarnation: new members, new keys, and a log that begins where the state ends.
     func refound(with members: Membership, in log: any DurableLog) throws {
         guard let counter = KeyJump.counter(after: position.keyCounter, now: NodeClock.wall) else {
-            throw NodeFailure("Expected room for new keys in group \(group), but there is none; check the clock")
+            throw NodeFailure("Group \(group) has run out of keys. Check the clock")
         }
         position.keyCounter = counter
         // Otherwise the save in progress would be mistaken for the durable one.

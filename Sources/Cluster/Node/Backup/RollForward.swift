@@ -80,8 +80,8 @@ struct RollForward {
         }
         if purpose == .verify, let first = lostObjects.first {
             throw NodeFailure(
-                "Expected the content of all objects in '\(backup.path)', but some is missing or damaged "
-                    + "(\(lostObjects.count), the first is \(first)); take a new backup"
+                "The content of some objects in '\(backup.path)' is missing or damaged (\(lostObjects.count), the "
+                    + "first is \(first)). Take a new backup"
             )
         }
     }
@@ -113,7 +113,7 @@ struct RollForward {
                 ends.append(Founding.index)
             }
             guard chunk.runs.map(\.group) == groups.map(\.group) else {
-                throw NodeFailure("Expected the backup's groups in part \(number) of its log, but got others")
+                throw NodeFailure("Part \(number) of the backup's log has other groups than the backup")
             }
             for (place, run) in chunk.runs.enumerated() {
                 if let sample = run.sample { groups[place].samples[sample.index] = sample.digest }
@@ -127,8 +127,8 @@ struct RollForward {
         }
         if let until, time < until {
             throw NodeFailure(
-                "Expected an archived log that reaches \(until.text), but it ends at \(time.text): either nothing "
-                    + "happened after that or it was not archived. Give that time, or leave out --until"
+                "The archived log ends at \(time.text), before \(until.text): either nothing happened after that or it "
+                    + "was not archived. Give that time, or leave out --until"
             )
         }
         time = min(time, limit)
@@ -136,7 +136,7 @@ struct RollForward {
         for (group, end) in zip(groups, ends) {
             guard group.earliestEnd <= end else {
                 throw NodeFailure(
-                    "Expected entry \(group.earliestEnd) of group \(group.group), but its log ends at \(end)"
+                    "The log of group \(group.group) ends at \(end), but entry \(group.earliestEnd) is needed"
                 )
             }
             bounds[group.group] = group.earliestEnd...end
@@ -165,7 +165,7 @@ struct RollForward {
     private func checkCompleteness() throws {
         let needed = [GroupID.cluster] + (try groups.first?.state.instanceGroups() ?? [])
         if let missing = needed.first(where: { !groups.map(\.group).contains($0) }) {
-            throw NodeFailure("Expected every group in '\(backup.path)', but group \(missing) is missing")
+            throw NodeFailure("Group \(missing) is missing from '\(backup.path)'")
         }
         for group in groups {
             _ = try installation.machine(of: group.group, for: nil).featureLevel(of: group.state)
@@ -177,8 +177,7 @@ struct RollForward {
         // A lost message harms one instance. Groups that disagree about definitions would harm all later ones.
         guard isAllowed, source != .cluster, target != .cluster else {
             throw NodeFailure(
-                "Expected groups \(source) and \(target) to agree on what they have exchanged, but they differ in "
-                    + "transfers \(gap.sequences); "
+                "Groups \(source) and \(target) disagree on what they have exchanged, in transfers \(gap.sequences); "
                     + (isAllowed ? "start more survivors, or restore a backup" : "use another backup and report this")
             )
         }

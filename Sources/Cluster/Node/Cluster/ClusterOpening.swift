@@ -23,8 +23,7 @@ package enum ClusterOpening {
         if access("\(folder)/\(wishName)", F_OK) != 0, let present = try ClusterSettings.load(folder: folder) {
             guard present != wish else { return }
             throw DataFolderError(
-                "Expected a single server, but '\(folder)' is node \(present.nodeID) of a cluster already; add nodes "
-                    + "with 'thalweg cluster join'"
+                "'\(folder)' is already node \(present.nodeID) of a cluster. Add nodes with 'thalweg cluster join'"
             )
         }
         try check(wish, folder)
@@ -36,8 +35,8 @@ package enum ClusterOpening {
         while access("\(folder)/\(wishName)", F_OK) == 0 {
             guard ContinuousClock.now < deadline else {
                 throw DataFolderError(
-                    "Expected the server to open within two minutes, but it has not; look at its log. It opens at its "
-                        + "next start, unless you delete '\(folder)/\(wishName)'"
+                    "The server has not opened within two minutes. Check its log. It opens at its next start, unless "
+                        + "you delete '\(folder)/\(wishName)'"
                 )
             }
             try await Task.sleep(for: .milliseconds(50))
@@ -62,7 +61,7 @@ package enum ClusterOpening {
         try DataFolder.writeDurably(file.text + "\n", to: IdentityFile.name, in: folder)
         let settings = "\(folder)/\(ClusterSettings.fileName)"
         guard rename("\(folder)/\(wishName)", settings) == 0, DataFolder.syncFolder(folder) else {
-            throw DataFolderError("Expected to write '\(settings)', but got: \(DataFolder.lastError())")
+            throw DataFolderError("Cannot write '\(settings)': \(DataFolder.lastError())")
         }
     }
 
@@ -98,14 +97,14 @@ package enum ClusterOpening {
     /// Throws if the node could not start with these settings.
     private static func check(_ wish: ClusterSettings, _ folder: String) throws {
         guard let identity = try DataFolder.readIdentity(folder)?.identity else {
-            throw DataFolderError("Expected the data folder of a server, but '\(folder)' has none; correct --data")
+            throw DataFolderError("'\(folder)' is not the data folder of a server. Correct --data")
         }
         // Keep the id, so that the server's backups stay valid for the cluster.
         let own = String(repeating: "0", count: max(0, 16 - identity.clusterID.count)) + identity.clusterID
         guard wish.clusterID == own, wish.nodeID == identity.nodeID else {
             throw DataFolderError(
-                "Expected a certificate for node \(identity.nodeID) of cluster \(own), but got one for node "
-                    + "\(wish.nodeID) of cluster \(wish.clusterID); make it with 'thalweg certs create-ca --cluster-id "
+                "The certificate is for node \(wish.nodeID) of cluster \(wish.clusterID), but this is node "
+                    + "\(identity.nodeID) of cluster \(own). Create one with 'thalweg certs create-ca --cluster-id "
                     + "\(own)' and 'thalweg certs create-node --node \(identity.nodeID)'"
             )
         }
@@ -113,7 +112,7 @@ package enum ClusterOpening {
         try wish.check(certificateCluster: "\(certificate.clusterID)", certificateNode: certificate.nodeID)
         if let obstacle = PortProbe.obstacle(host: wish.listen.host, port: Int(wish.listen.port)) {
             throw DataFolderError(
-                "Expected to listen on \(wish.listen), but got: \(obstacle); correct --address, or add --listen"
+                "Cannot listen on \(wish.listen): \(obstacle). Correct --address, or add --listen"
             )
         }
     }
@@ -124,7 +123,7 @@ package enum ClusterOpening {
         guard stat("\(folder)/\(IdentityFile.name)", &facts) == 0, facts.st_uid != geteuid() else { return }
         let name = getpwuid(facts.st_uid).map { String(cString: $0.pointee.pw_name) } ?? "\(facts.st_uid)"
         throw DataFolderError(
-            "Expected to run as \(name), who owns '\(folder)'; put 'runuser --user \(name) --' before the command"
+            "This must run as \(name), who owns '\(folder)'. Put 'runuser --user \(name) --' before the command"
         )
     }
 }

@@ -75,8 +75,9 @@ final class IncomingFolder: Sendable {
             !SpaceLimit.admits(bytes, available: available, total: total)
         else { return }
         throw InsufficientSpace(
-            description: "Expected room for a snapshot of \(bytes >> 20) MiB and a reserve in '\(path)', but only "
-                + "\(available >> 20) MiB are free; free some space or enlarge the volume"
+            description:
+                "'\(path)' has only \(available >> 20) MiB free, too little for a snapshot of \(bytes >> 20) MiB and a "
+                + "reserve. Free some space or enlarge the volume"
         )
     }
 
@@ -153,18 +154,18 @@ final class IncomingFile: @unchecked Sendable {
         self.expected = expected
         descriptor = Glibc.open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o640)
         guard descriptor >= 0 else {
-            throw NodeFailure("Expected to write '\(path)', but got: \(DataFolder.lastError())")
+            throw NodeFailure("Cannot write '\(path)': \(DataFolder.lastError())")
         }
         var facts = stat()
         guard fstat(descriptor, &facts) == 0, facts.st_size >= 0 else {
-            throw NodeFailure("Expected the size of '\(path)', but got: \(DataFolder.lastError())")
+            throw NodeFailure("Cannot read the size of '\(path)': \(DataFolder.lastError())")
         }
         size = UInt64(facts.st_size)
         if size == 0 { sum = SnapshotFileHasher() }
         synced = size
         guard size > expected else { return }
         guard ftruncate(descriptor, 0) == 0 else {
-            throw NodeFailure("Expected to write '\(path)', but got: \(DataFolder.lastError())")
+            throw NodeFailure("Cannot write '\(path)': \(DataFolder.lastError())")
         }
         size = 0
     }
@@ -179,13 +180,13 @@ final class IncomingFile: @unchecked Sendable {
 
     func append(piece bytes: UnsafeRawBufferPointer) throws {
         guard size + UInt64(bytes.count) <= expected else {
-            throw NodeFailure("Expected \(expected) bytes for '\(path)', but got more")
+            throw NodeFailure("More than the announced \(expected) bytes arrived for '\(path)'")
         }
         var written = 0
         while written < bytes.count {
             let count = write(descriptor, bytes.baseAddress?.advanced(by: written), bytes.count - written)
             guard count > 0 else {
-                throw NodeFailure("Expected to write '\(path)', but got: \(DataFolder.lastError())")
+                throw NodeFailure("Cannot write '\(path)': \(DataFolder.lastError())")
             }
             written += count
             size += UInt64(count)
@@ -208,13 +209,13 @@ final class IncomingFile: @unchecked Sendable {
     /// Checks that the file is complete and that no sync has failed.
     func finish() throws {
         guard size == expected else {
-            throw NodeFailure("Expected \(expected) bytes for '\(path)', but got \(size)")
+            throw NodeFailure("\(size) bytes arrived for '\(path)' instead of \(expected)")
         }
         syncing.sync {}
         let error = syncError.load(ordering: .relaxed)
         guard error == 0 else {
             unlink(path)
-            throw NodeFailure("Expected to write '\(path)', but got: \(String(cString: strerror(error)))")
+            throw NodeFailure("Cannot write '\(path)': \(String(cString: strerror(error)))")
         }
     }
 }

@@ -107,8 +107,8 @@ final class PeerDirectories: DirectoryRegistry {
 
     private static func damaged(_ path: String) -> DataFolderError {
         DataFolderError(
-            "Expected the data folders of the other nodes in '\(path)', but got something else; restore the file from "
-                + "a backup, or delete it if no other node has lost its disk since this one ran"
+            "'\(path)', which lists the data folders of the other nodes, is damaged. Restore it from a backup, or "
+                + "delete it if no other node has lost its disk since this one ran"
         )
     }
 }

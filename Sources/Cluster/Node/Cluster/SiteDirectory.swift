@@ -82,8 +82,8 @@ extension NodeConfiguration {
         let priority = electionPriority ?? NodeLabels.standard.priority
         guard let valid = NodeLabels(site: site, priority: priority) else {
             throw NodeFailure(
-                "Expected a --site of 1 to 32 lowercase letters, digits and hyphens and an --election-priority of 0 "
-                    + "to 100, but got '\(site?.prefix(40) ?? "")' and \(priority)"
+                "--site must have 1 to 32 lowercase letters, digits and hyphens, and --election-priority must be 0 to "
+                    + "100. They are '\(site?.prefix(40) ?? "")' and \(priority)"
             )
         }
         labels = valid

@@ -226,7 +226,7 @@ final class SnapshotExchange: SnapshotInstalling {
     private func waitForHistory(_ group: GroupID, _ number: UInt64) throws {
         let mayWait = state.withLock { $0[group]?.departure.historyLags(number: number, now: clock.now) ?? false }
         guard mayWait else {
-            throw NodeFailure("Expected the history to be as far as the state by now, but it is behind")
+            throw NodeFailure("The history is still behind the state")
         }
         Thread.sleep(forTimeInterval: 0.02)
     }
@@ -292,7 +292,7 @@ final class SnapshotExchange: SnapshotInstalling {
         let offer = try SnapshotOffer(decoding: snapshot.data)
         if let prepared = state.withLock({ $0[group]?.prepared }), prepared.id == offer.id { return prepared.snapshot }
         guard let files = receiver.take(offer.id, group: group) else {
-            throw NodeFailure("Expected the files of snapshot \(offer.id) to be here, but they are not")
+            throw NodeFailure("The files of snapshot \(offer.id) are missing")
         }
         let isChecked = files.areRowsChecked(of: offer.manifest)
         let installed = try place(offer.manifest, from: files.path, areRowsChecked: isChecked, group: group)
@@ -312,7 +312,7 @@ final class SnapshotExchange: SnapshotInstalling {
         group: GroupID
     ) throws -> InstalledSnapshot {
         guard let source = files[group] else {
-            throw NodeFailure("Expected a group of this node, but got group \(group)")
+            throw NodeFailure("This node has no group \(group)")
         }
         let generation = source.generation + 1
         try SnapshotInstaller.install(
@@ -334,7 +334,7 @@ final class SnapshotExchange: SnapshotInstalling {
 
     func open(_ installed: InstalledSnapshot, group: GroupID) throws -> SQLiteState {
         guard let source = files[group] else {
-            throw NodeFailure("Expected a group of this node, but got group \(group)")
+            throw NodeFailure("This node has no group \(group)")
         }
         let options = GroupStarter.stateOptions(groups: groups.placement.visibleCount)
         return try source.folder.open(installed.generation, mayCreate: false, options: options)

@@ -44,9 +44,8 @@ struct StateFetch {
                 action = replacement.turned(now: clock.now)
             case .giveUp:
                 throw NodeFailure(
-                    "Expected a member that sends its state of group \(group), but \(obstacle). Look at "
-                        + "'thalweg cluster status' on another node; in a cluster where nothing happens, "
-                        + "'thalweg cluster transfer-leader' helps; then repeat"
+                    "No member sends its state of group \(group): \(obstacle). Check 'thalweg cluster status' on "
+                        + "another node. In an idle cluster, run 'thalweg cluster transfer-leader'. Then try again"
                 )
             }
         }
@@ -81,7 +80,7 @@ struct StateFetch {
     private func fetch(_ offer: SnapshotOffer, from peer: NodeID, for wish: StateRequest) async throws -> Result {
         guard offer.manifest.group == group, offer.manifest.position.appliedIndex >= wish.atLeast else {
             throw NodeFailure(
-                "Expected the state of group \(group) from \(wish.atLeast) on, but node \(peer) sent another"
+                "Node \(peer) did not send a state of group \(group) from \(wish.atLeast) on"
             )
         }
         let reminder = Task { try await remind(peer, of: offer) }

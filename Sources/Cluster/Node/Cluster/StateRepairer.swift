@@ -95,7 +95,7 @@ final class StateRepairer: Sendable {
     ) async throws -> StateFetch.Result {
         guard let transport = link.files else { throw NodeFailure("the node is starting") }
         guard let path = snapshots.repairFolder(of: runner.group) else {
-            throw NodeFailure("Expected a group of this node, but got group \(runner.group)")
+            throw NodeFailure("This node has no group \(runner.group)")
         }
         let fetch = StateFetch(
             transport: transport,

@@ -61,8 +61,8 @@ package struct StateReset {
     ) async throws -> [Result] {
         guard DataFolder.isFormatted(dataFolder), let settings = try ClusterSettings.load(folder: dataFolder) else {
             throw NodeFailure(
-                "Expected the data folder of a cluster's node, but '\(dataFolder)' is none: only there have others a "
-                    + "copy of the state. Restore a backup"
+                "'\(dataFolder)' is not the data folder of a cluster's node, so no other node has a copy of its state. "
+                    + "Restore a backup"
             )
         }
         _ = try FolderLevel(of: dataFolder, supported: installation.catalogue.featureLevel)
@@ -140,8 +140,8 @@ package struct StateReset {
 
     private static func unsound(_ error: any Error, _ settings: ClusterSettings) -> NodeFailure {
         NodeFailure(
-            "Expected a sound log, but got: \(error). What this node has promised is lost, so remove it from the "
-                + "cluster ('thalweg cluster remove \(settings.nodeID)'), and let it join as a new node"
+            "The log is damaged: \(error). This node has lost what it acknowledged. Remove it from the cluster "
+                + "('thalweg cluster remove \(settings.nodeID)'), and let it join as a new node"
         )
     }
 

@@ -115,8 +115,8 @@ struct PlacedQueries: Sendable {
             if full.bytes.count <= Self.byteLimit { return full.bytes }
             throw QueryError(
                 .invalid,
-                "Expected a page of at most \(Self.byteLimit >> 20) MiB from group \(runner.group), which is on "
-                    + "another node, but it has \(full.bytes.count) bytes; ask for fewer rows"
+                "The page from group \(runner.group), which is on another node, has \(full.bytes.count) bytes, and the "
+                    + "limit is \(Self.byteLimit >> 20) MiB. Ask for fewer rows"
             )
         } catch {
             let failure = error as? QueryError ?? QueryError(.failed, "\(error)")

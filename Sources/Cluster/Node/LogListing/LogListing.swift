@@ -46,14 +46,14 @@ package struct LogListing {
         line: @escaping (String) throws -> Void
     ) throws {
         guard DataFolder.isFormatted(dataFolder) else {
-            throw NodeFailure("Expected the data folder of a node, but '\(dataFolder)' is none")
+            throw NodeFailure("'\(dataFolder)' is not the data folder of a node")
         }
         try DataFolder.check(dataFolder)
         let lock = try DataFolder.lockFolder(dataFolder)
         defer { close(lock) }
         let path = "\(dataFolder)/log"
         guard let identity = try DataFolder.readIdentity(dataFolder)?.identity, SegmentRaftLog.isThere(in: path) else {
-            throw NodeFailure("Expected a log in '\(path)', but the node has never run")
+            throw NodeFailure("There is no log in '\(path)', because the node has never run")
         }
         let owner = LogIdentity(node: NodeID(identity.nodeID), directory: identity.directoryID)
         let log = try StoppedLog(path: path, identity: owner)
@@ -64,7 +64,7 @@ package struct LogListing {
         let groups = log.groups.filter { selection.group == nil || selection.group == $0.group.rawValue }
         guard !groups.isEmpty || selection.group == nil else {
             let found = log.groups.map { "\($0.group)" }.joined(separator: ", ")
-            throw NodeFailure("Expected a group of this log (\(found)), but got \(selection.group ?? 0)")
+            throw NodeFailure("This log has no group \(selection.group ?? 0). Use one of \(found)")
         }
         for status in groups { try show(status) }
     }

@@ -111,8 +111,8 @@ final class ReplicaLifecycle: Sendable {
         let position = manifest.position
         guard position.appliedIndex >= status.lastIndex || position.appliedTerm > status.lastTerm else {
             throw NodeFailure(
-                "Expected a state with all that this node has acknowledged, up to entry \(status.lastIndex), but it "
-                    + "ends at \(position.appliedIndex)"
+                "The state ends at \(position.appliedIndex), but this node has acknowledged entries up to "
+                    + "\(status.lastIndex)"
             )
         }
         let isChecked = incoming.areRowsChecked(of: manifest)

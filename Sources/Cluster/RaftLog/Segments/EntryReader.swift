@@ -60,7 +60,7 @@ struct EntryReader {
             .corrupted,
             group: self.group,
             index: index,
-            "Expected a sound record of the entry before byte \(byte) of '\(name)', but got a damaged one"
+            "The record of the entry before byte \(byte) of '\(name)' is damaged"
         )
     }
 }

@@ -59,7 +59,7 @@ struct SegmentContents {
         guard let newest = try folder.numbers().max() else { return nil }
         let (head, bytes, batches) = try Self.scan(newest, folder)
         guard !batches.isEmpty else {
-            throw RaftLogError(.corrupted, "Expected a sound beginning of '\(head.name)', but got a damaged one")
+            throw RaftLogError(.corrupted, "The beginning of '\(head.name)' is damaged")
         }
         let needed = Self.oldestSegment(batches, bytes) ?? UInt64(newest)
         guard needed > 0, needed <= UInt64(newest) else {
@@ -74,12 +74,12 @@ struct SegmentContents {
         guard !self.replay.isSealed else {
             throw RaftLogError(
                 .corrupted,
-                "Expected segment \(newest + 1) of the log behind '\(head.name)', which says there is one, but got none"
+                "Segment \(newest + 1) of the log is missing, although '\(head.name)' says that it follows"
             )
         }
         guard UInt64(bytes.count) >= head.place.segment.size else {
-            let expected = "Expected \(head.place.segment.size) bytes of '\(head.name)'"
-            throw RaftLogError(.corrupted, "\(expected), but got \(bytes.count): the end of the file is missing")
+            let sizes = "it has \(bytes.count) of \(head.place.segment.size) bytes"
+            throw RaftLogError(.corrupted, "The end of '\(head.name)' is missing: \(sizes)")
         }
         if !lastOnly { try self.replay.check() }
     }
@@ -95,7 +95,7 @@ struct SegmentContents {
         let name = folder.path(of: number)
         let size = try file.byteCount()
         guard size <= Self.sizeLimit else {
-            throw RaftLogError(.corrupted, "Expected at most \(Self.sizeLimit) bytes in '\(name)', but got \(size)")
+            throw RaftLogError(.corrupted, "'\(name)' has \(size) bytes, and the limit is \(Self.sizeLimit)")
         }
         let bytes = try file.read(size, at: 0)
         return try bytes.withUnsafeBytes { buffer in
@@ -128,12 +128,12 @@ struct SegmentContents {
         guard found == identity else {
             throw RaftLogError(
                 .foreignIdentity,
-                "Expected the log of node \(identity.node) and directory \(identity.directory), "
-                    + "but got that of node \(found.node) and directory \(found.directory) in '\(name)'"
+                "'\(name)' is the log of node \(found.node) and directory \(found.directory), but this is node "
+                    + "\(identity.node) and directory \(identity.directory)"
             )
         }
         guard header.number == UInt64(number) else {
-            throw RaftLogError(.corrupted, "Expected segment \(number) in '\(name)', but got segment \(header.number)")
+            throw RaftLogError(.corrupted, "'\(name)' holds segment \(header.number) instead of segment \(number)")
         }
     }
 

@@ -29,14 +29,14 @@ struct SegmentFolder {
 
     /// The error for a log that must exist but has no segment.
     var emptyError: RaftLogError {
-        RaftLogError(.corrupted, "Expected a log in '\(self.folder.path)', but got no segment")
+        RaftLogError(.corrupted, "The log in '\(self.folder.path)' has no segment")
     }
 
     /// The error for a needed segment that is missing.
     func missingError(_ segment: UInt32) -> RaftLogError {
         RaftLogError(
             .corrupted,
-            "Expected segment \(segment) of the log, but there is no file '\(self.path(of: segment))'"
+            "Segment \(segment) of the log is missing: there is no file '\(self.path(of: segment))'"
         )
     }
 

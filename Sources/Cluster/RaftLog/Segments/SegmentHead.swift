@@ -23,8 +23,8 @@ struct SegmentHead {
         guard self.file.isInPlace() else {
             throw RaftLogError(
                 .failed,
-                "Expected the log's file '\(self.name)' where it was, but it is gone or another one: the data folder "
-                    + "was removed, moved or unmounted while the server ran. Put it back before the next start"
+                "The log's file '\(self.name)' is gone or was replaced: the data folder was removed, moved or "
+                    + "unmounted while the server ran. Put it back before the next start"
             )
         }
         self.place.offset += batch.bytes.count

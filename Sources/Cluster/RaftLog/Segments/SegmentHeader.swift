@@ -35,18 +35,18 @@ struct SegmentHeader: Equatable {
     /// - Throws: `.corrupted` for an invalid header, `.newerVersion` for a valid one of a newer release.
     static func decode(_ bytes: UnsafeRawBufferPointer, of name: String) throws(RaftLogError) -> SegmentHeader {
         guard bytes.count >= Self.byteCount, bytes.number(at: 0, UInt64.self) == Self.mark else {
-            throw RaftLogError(.corrupted, "Expected a segment of a log in '\(name)', but got other bytes")
+            throw RaftLogError(.corrupted, "'\(name)' is not a segment of a log")
         }
         var checksum = CRC32C()
         checksum.add(UnsafeRawBufferPointer(rebasing: bytes[..<(Self.byteCount - 4)]))
         guard checksum.value == bytes.number(at: Self.byteCount - 4, UInt32.self) else {
-            throw RaftLogError(.corrupted, "Expected a sound header of '\(name)', but got a damaged one")
+            throw RaftLogError(.corrupted, "The header of '\(name)' is damaged")
         }
         let version = bytes.number(at: 8, UInt32.self)
         guard version <= Self.version else {
             throw RaftLogError(
                 .newerVersion,
-                "Expected a log of at most version \(Self.version), but got version \(version) in '\(name)'"
+                "'\(name)' is a log of version \(version), and this program reads at most version \(Self.version)"
             )
         }
         return SegmentHeader(

@@ -29,7 +29,7 @@ struct SegmentInspection {
                 let isWhole = scan.place.offset == bytes.count
                 let mayEndEarly = self.end == nil && last.last?.kind != SegmentRecord.Kind.seal.rawValue
                 guard !isWhole, !mayEndEarly else { return nil }
-                return "Expected a sound record at byte \(scan.place.offset) of '\(self.name)', but got a damaged one"
+                return "The record at byte \(scan.place.offset) of '\(self.name)' is damaged"
             } catch {
                 return error.description
             }

@@ -85,8 +85,7 @@ struct SegmentScan {
             .corrupted,
             group: entry == nil ? nil : record?.group,
             index: entry?.index,
-            "Expected a sound record at byte \(offset) of '\(self.name)', but got a damaged one, with sound ones "
-                + "behind it at byte \(later)"
+            "The record at byte \(offset) of '\(self.name)' is damaged, and intact ones follow at byte \(later)"
         )
     }
 

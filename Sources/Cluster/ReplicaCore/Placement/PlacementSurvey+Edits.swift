@@ -14,14 +14,14 @@ extension PlacementSurvey {
     package mutating func addGroup(upTo total: Int) throws(PlacementRefusal) {
         guard (table.counts.total...GroupCounts.limit).contains(total) else {
             throw PlacementRefusal(
-                "Expected \(table.counts.total) to \(GroupCounts.limit) groups in all, but got \(total); groups cannot "
-                    + "be taken away"
+                "The total must be \(table.counts.total) to \(GroupCounts.limit) groups, not \(total). Groups cannot "
+                    + "be removed"
             )
         }
         guard table.counts.total < total else { return }
         if let absent = members.first(where: { !directory.isPresent($0) }) {
             throw PlacementRefusal(
-                "Expected all nodes to run while groups are added, but node \(absent) is absent; start it or remove it"
+                "Node \(absent) is absent, and all nodes must run while groups are added. Start it or remove it"
             )
         }
         let loads = members.filter(takesReplicas).map { node in (table.rows.count { $0.voters.contains(node) }, node) }
@@ -29,8 +29,8 @@ extension PlacementSurvey {
         let needed = min(table.replicationFactor, mainNodes.count)
         guard voters.count >= max(1, needed) else {
             throw PlacementRefusal(
-                "Expected \(needed) nodes that can take a new group, but found \(voters.count); the others are "
-                    + "drained or their disks are nearly full"
+                "A new group needs \(needed) nodes, but only \(voters.count) can take one. The others are drained, or "
+                    + "their disks are nearly full"
             )
         }
         var row = PlacementTable.Row(voters: voters, founders: voters)
@@ -44,14 +44,14 @@ extension PlacementSurvey {
     /// Moves one replica, and pins the group there.
     package mutating func move(_ group: GroupID, from old: NodeID, to new: NodeID) throws(PlacementRefusal) {
         guard var row = table[group] else {
-            throw PlacementRefusal("Expected a group from 1 to \(table.counts.total), but got \(group)")
+            throw PlacementRefusal("The group must be from 1 to \(table.counts.total), not \(group)")
         }
         try checkMember(old)
         try checkMember(new)
         if row.voters.contains(old) || !row.voters.contains(new) {
             guard row.voters.contains(old), !row.voters.contains(new) else {
                 throw PlacementRefusal(
-                    "Expected group \(group) on node \(old) and not on node \(new), but it is on nodes \(row.voters)"
+                    "Group \(group) is on nodes \(row.voters), so it cannot move from node \(old) to node \(new)"
                 )
             }
             guard takesReplicas(new) else {
@@ -77,8 +77,8 @@ extension PlacementSurvey {
         let others = members.count { $0 != node && isStaying($0) }
         guard others >= table.replicationFactor else {
             throw PlacementRefusal(
-                "Expected \(table.replicationFactor) other nodes for the replicas of node \(node), but found "
-                    + "\(others); add one with 'thalweg cluster join' first"
+                "The replicas of node \(node) need \(table.replicationFactor) other nodes, but there are \(others). "
+                    + "Add one with 'thalweg cluster join' first"
             )
         }
         table.draining.insert(node)
@@ -108,13 +108,13 @@ extension PlacementSurvey {
     package mutating func balance(replicationFactor: Int?, replaceAfter: Int64?) throws(PlacementRefusal) {
         let (factor, delay) = (replicationFactor ?? table.replicationFactor, replaceAfter ?? table.replaceAfter)
         guard PlacementTable.replicationFactors.contains(factor) else {
-            throw PlacementRefusal("Expected 3 or 5 replicas of each group, but got \(factor)")
+            throw PlacementRefusal("A group must have 3 or 5 replicas, not \(factor)")
         }
         guard factor <= max(table.replicationFactor, mainNodes.count) else {
-            throw PlacementRefusal("Expected \(factor) nodes for as many replicas, but found \(mainNodes.count)")
+            throw PlacementRefusal("\(factor) replicas need as many nodes, but there are \(mainNodes.count)")
         }
         guard PlacementTable.replacementDelays.contains(delay) else {
-            throw PlacementRefusal("Expected 1 s to 30 days until a node counts as lost, but got \(delay) ms")
+            throw PlacementRefusal("The time until a node counts as lost must be 1 s to 30 days, not \(delay) ms")
         }
         table.replicationFactor = factor
         table.replaceAfter = delay

@@ -52,13 +52,12 @@ extension PlacementSurvey {
     package mutating func drain(group: GroupID) throws(PlacementRefusal) {
         guard group.rawValue != 1 else {
             throw PlacementRefusal(
-                "Expected a group from 2 on, but got group 1, which keeps schedules, objects and batch operations and "
-                    + "cannot be drained"
+                "Group 1 keeps schedules, objects and batch operations, and cannot be drained"
             )
         }
         guard table[group] != nil, Int(group.rawValue) <= table.counts.serving else {
             throw PlacementRefusal(
-                "Expected a group that serves, but got \(group); 'thalweg cluster groups list' shows them"
+                "Group \(group) does not serve. 'thalweg cluster groups list' shows those that do"
             )
         }
         table.drainedGroups.insert(group)

@@ -81,7 +81,7 @@ extension CommandKind {
     package func isFilled(by answer: Answer) -> Bool { false }
 
     package func authorize(_ access: Access, in state: any GroupState) throws {
-        throw Rejection(.forbidden, "Expected a command that clients may send, but '\(Self.name)' is for nodes only")
+        throw Rejection(.forbidden, "The command '\(Self.name)' is for nodes only")
     }
 
     package var quarantineSubject: String? {

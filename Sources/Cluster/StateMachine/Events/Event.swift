@@ -44,7 +44,7 @@ package struct UnknownEventKind: Error, Hashable, Sendable, CustomStringConverti
     package let kind: UInt64
 
     package var description: String {
-        "Expected an event kind of this version, but got \(kind): a newer version wrote this log. "
-            + "Start this node with that version or a newer one."
+        "A newer version wrote this log: event kind \(kind) is unknown. Start this node with that version or a newer "
+            + "one."
     }
 }

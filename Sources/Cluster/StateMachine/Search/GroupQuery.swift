@@ -236,7 +236,7 @@ extension ByteReader {
     fileprivate mutating func view(_ catalogue: Catalogue) throws -> View {
         let name = try string()
         guard let view = catalogue.views.first(where: { $0.name == name }) else {
-            throw DecodingFailure("Expected a search that this version has, but got '\(name.prefix(64))'")
+            throw DecodingFailure("This version has no search '\(name.prefix(64))'")
         }
         return view
     }

@@ -75,8 +75,7 @@ enum HistorySchema {
         guard application == self.applicationID else {
             throw StateStoreError(
                 .foreignDatabase,
-                "Expected a partition of the history at '\(database.path)', but got a database of another program "
-                    + "(\(application))"
+                "'\(database.path)' is a database of another program (\(application)), not a partition of the history"
             )
         }
         try schema.check(level: max(try database.userVersion(), Schema.firstLevel), of: "'\(database.path)'")
@@ -86,7 +85,7 @@ enum HistorySchema {
         guard let value = try database.int64("SELECT value FROM meta WHERE name = '\(property.rawValue)'") else {
             throw StateStoreError(
                 .invalidRow,
-                "Expected the property \(property.rawValue) in '\(database.path)', but got none"
+                "'\(database.path)' lacks the property \(property.rawValue)"
             )
         }
         return value

@@ -80,7 +80,7 @@ struct HistorySurvey {
         guard group == Int64(self.group.rawValue) else {
             throw StateStoreError(
                 .foreignDatabase,
-                "Expected the history of group \(self.group) at '\(database.path)', but got group \(group)"
+                "'\(database.path)' holds the history of group \(group) instead of group \(self.group)"
             )
         }
         let end = try HistorySchema.value(.end, in: database)

@@ -27,7 +27,7 @@ package struct JobFailure: Error, Equatable, Sendable, CustomStringConvertible {
     package static func tooLarge(_ text: String) -> JobFailure { JobFailure("TOO_LARGE", text, isFinal: true) }
     package static func badContent(_ text: String) -> JobFailure { JobFailure("BAD_CONTENT", text, isFinal: true) }
 
-    package static let resultTooLarge = tooLarge("Expected a result of at most 2 MiB, but got more; put it into a file")
+    package static let resultTooLarge = tooLarge("The result is larger than 2 MiB. Put it into a file")
     /// The attempt was asked to stop. The caller that asked knows why.
     package static let stopped = JobFailure("STOPPED", "the attempt was stopped")
 

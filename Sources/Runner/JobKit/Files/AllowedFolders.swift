@@ -46,12 +46,12 @@ package struct AllowedFolders: Sendable {
         }
         let given = Self.names(in: path)
         guard !path.isEmpty, !path.utf8.contains(0), !given.contains(".."), path.utf8.count < 4_096 else {
-            throw JobFailure.notAllowed("Expected a path without '..', but got \(quoted(path))")
+            throw JobFailure.notAllowed("The path \(quoted(path)) must not contain '..'")
         }
         let names = path.utf8.first == UInt8(ascii: "/") ? given : (roots.first ?? []) + given
         guard let root = roots.filter({ names.starts(with: $0) }).max(by: { $0.count < $1.count }) else {
             throw JobFailure.notAllowed(
-                "Expected a path in a folder that this runner allows, but got \(quoted(path)); see --allow-folder"
+                "The path \(quoted(path)) is not in a folder that this runner allows. Start it with --allow-folder"
             )
         }
         let rootPath = "/" + root.joined(separator: "/")
@@ -114,7 +114,7 @@ package struct FilePlace: Sendable {
             guard name != ".", name != "..", isWanted(name) else { continue }
             guard isText else {
                 throw JobFailure.badContent(
-                    "Expected names in UTF-8 in \(quoted(path)), but got \(quoted(name)); rename it"
+                    "The name \(quoted(name)) in \(quoted(path)) is not UTF-8. Rename it"
                 )
             }
             guard names.count < limit else {

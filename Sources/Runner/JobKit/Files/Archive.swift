@@ -30,7 +30,7 @@ package final class Archive {
         isZip = pread(source.file.number, &magic, 2, 0) == 2 && magic == Array("PK".utf8)
         guard lseek(source.file.number, 0, SEEK_SET) == 0, let handle = cjobs_archive_open(source.file.number, password)
         else {
-            throw JobFailure.badContent("Expected a zip or tar archive at \(quoted(source.path))")
+            throw JobFailure.badContent("\(quoted(source.path)) is not a zip or tar archive")
         }
         (self.handle, file) = (handle, source.file)
     }

@@ -26,7 +26,7 @@ package struct FileSource: Sendable {
     init(_ file: Descriptor, path: String, object: ObjectPath?) throws {
         var facts = stat()
         guard fstat(file.number, &facts) == 0, facts.kind == S_IFREG else {
-            throw JobFailure.invalid("Expected a regular file at \(quoted(path)), but got something else")
+            throw JobFailure.invalid("\(quoted(path)) is not a regular file")
         }
         (self.file, self.path, self.facts, self.object) = (file, path, facts, object)
     }

@@ -42,8 +42,8 @@ package final class TextConverter {
         guard error == 0 || error == EINVAL && !isLast else {
             throw JobFailure.badContent(
                 isReading
-                    ? "Expected text in \(encoding), but byte \(position + 1) is none; name the right 'encoding'"
-                    : "Expected only characters that \(encoding) has, but got another"
+                    ? "Byte \(position + 1) is not valid in \(encoding). Set the right 'encoding'"
+                    : "The text has a character that \(encoding) cannot hold. Use another 'encoding'"
             )
         }
         held = Array(input[(input.count - inputLeft)...])

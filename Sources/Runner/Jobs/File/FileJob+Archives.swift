@@ -71,7 +71,9 @@ extension FileJob {
             let name = entry.name
             let names = AllowedFolders.names(in: name)
             guard entry.kind != .other, !names.contains("..") else {
-                throw JobFailure.badContent("Expected only files and folders below the target, but got \(quoted(name))")
+                throw JobFailure.badContent(
+                    "The archive's entry \(quoted(name)) is not a file or folder below the target"
+                )
             }
             guard entry.kind == .file, !names.isEmpty else { continue }
             guard names.count - 1 <= Self.depthLimit else { throw Self.tooManyEntries }
@@ -151,6 +153,6 @@ extension FileJob {
     private static var tooManyBytes: JobFailure { .tooLarge("the archive holds more than 'maxMegabytes'") }
 
     private static var tooManyEntries: JobFailure {
-        .tooLarge("Expected at most \(entryLimit) files in \(depthLimit) levels of folders, but got more")
+        .tooLarge("There are more than \(entryLimit) files, or more than \(depthLimit) levels of folders")
     }
 }

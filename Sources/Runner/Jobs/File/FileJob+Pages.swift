@@ -66,7 +66,7 @@ extension FileJob {
             guard count > 0 else { return JSONValue(members: ["count": .count(before), "pages": .array(pages)]) }
             guard pages.count < Self.pageLimit else {
                 throw JobFailure.tooLarge(
-                    "Expected at most \(Self.pageLimit) pages of rows, but got more; split the file"
+                    "The file has more than \(Self.pageLimit) pages of rows. Split it"
                 )
             }
             pages.append(

@@ -92,7 +92,7 @@ struct FileJob {
         } else if let data = Data(base64Encoded: Data(bytes)) {
             bytes = Array(data)
         } else {
-            throw JobFailure.badContent("Expected base 64 for 'with.content', but got something else")
+            throw JobFailure.badContent("'with.content' is not valid Base64")
         }
         let draft = try files.target(with.required("path"))
         try isText ? ContentWriter(draft).write(bytes, isLast: true) : draft.write(bytes)

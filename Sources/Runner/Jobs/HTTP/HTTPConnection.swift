@@ -22,25 +22,25 @@ enum HTTPConnection: ConnectionType {
     static func problem(settings: JSONObject, secrets: JSONObject) -> String? {
         let way = settings["auth"]?.stringValue ?? "none"
         guard let login = logins.first(where: { $0.key == way })?.value else {
-            return "Expected one of \(logins.map(\.key).joined(separator: ", ")) for the setting 'auth'"
+            return "The setting 'auth' must be one of \(logins.map(\.key).joined(separator: ", "))"
         }
         let needed = ["url"] + login.settings
         if let missing = needed.first(where: { settings[$0] == nil }) {
-            return "Expected the setting '\(missing)', but got none"
+            return "The setting '\(missing)' is required"
         }
         let known = needed + login.optional + ["auth", "testPath", "ca", "clientCertificate"]
         if let other = settings.keys.first(where: { !known.contains($0) }) {
-            return "Expected only the settings \(known.joined(separator: ", ")), but got '\(other)'"
+            return "The setting '\(other)' is unknown. Use only \(known.joined(separator: ", "))"
         }
         guard secrets.keys.filter({ $0 != "clientKey" }) == login.secrets else {
             let expected = login.secrets.first.map { "the secret '\($0)' and no other" } ?? "no secret"
-            return "Expected \(expected) where the setting 'auth' is '\(way)'"
+            return "With the setting 'auth' at '\(way)', the connection needs \(expected)"
         }
         for name in ["url", "tokenUrl"] {
             guard let url = settings[name]?.stringValue else { continue }
             let authority = url.split(separator: "/").dropFirst().first
             guard url.hasPrefix("https://") || url.hasPrefix("http://"), authority?.contains("@") == false else {
-                return "Expected an address like https://api.example.com/v1, without a login, for '\(name)'"
+                return "'\(name)' must be an address like https://api.example.com/v1, without a login"
             }
         }
         do {

@@ -39,7 +39,7 @@ struct HTTPJob {
         }
         method = try with.text("method")?.uppercased() ?? (bodies.isEmpty ? "GET" : "POST")
         guard ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"].contains(method) else {
-            throw JobFailure.invalid("Expected a method like GET or POST, but got \(quoted(method))")
+            throw JobFailure.invalid("\(quoted(method)) is not an HTTP method. Use one like GET or POST")
         }
         accepted = try with.texts("accept") ?? []
         headers = HTTPHeaders(try with.pairs("headers"))
@@ -47,7 +47,9 @@ struct HTTPJob {
             let isToken =
                 !name.isEmpty && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
             guard isToken, !Self.ownHeaders.contains(name.lowercased()), value.utf8.allSatisfy({ $0 >= 32 }) else {
-                throw JobFailure.invalid("Expected a header that a job may set, on one line, but got \(quoted(name))")
+                throw JobFailure.invalid(
+                    "The header \(quoted(name)) may not be set by a job, or its value is not on one line"
+                )
             }
         }
         let make: @Sendable () throws -> RequestBody? = { try RequestBody.make(with, context.files, context.attempt) }
@@ -66,12 +68,12 @@ struct HTTPJob {
         var text = try connection == nil ? with.required("url") : with.text("url") ?? ""
         if let connection {
             guard connection.type == HTTPConnection.name, let base = connection.settings["url"] else {
-                throw JobFailure("CONNECTION", "Expected a connection of the type 'http'", isFinal: true)
+                throw JobFailure("CONNECTION", "The connection must have the type 'http'", isFinal: true)
             }
             let path = text.prefix { $0 != "?" }
             let segments = (path.removingPercentEncoding ?? String(path)).utf8.split { "/\\;".utf8.contains($0) }
             guard !path.contains("://"), !segments.contains(where: { $0.elementsEqual("..".utf8) }) else {
-                throw JobFailure.invalid("Expected a path below the connection's address for 'with.url'")
+                throw JobFailure.invalid("'with.url' must be a path below the connection's address")
             }
             text =
                 path.isEmpty ? base + text : "\(base.dropLast(base.hasSuffix("/") ? 1 : 0))/\(text.drop { $0 == "/" })"

@@ -28,7 +28,7 @@ struct Paging {
         guard let body = try? JSONParser.parse(bytes), let list = Self.value(at: items, in: body)?.arrayValue else {
             throw JobFailure(
                 "BAD_ANSWER",
-                "Expected JSON with a list at \(quoted(items)) on page \(page)",
+                "Page \(page) is not JSON with a list at \(quoted(items))",
                 isFinal: true
             )
         }
@@ -53,7 +53,7 @@ struct Paging {
         guard let pointer, !pointer.isEmpty else { return (list, nil) }
         if let parameter { return (list, url.setting([(parameter, pointer)])) }
         guard let address = URL(typed: pointer, relativeTo: url) else {
-            throw JobFailure("BAD_ANSWER", "Expected the address of the page after page \(page)", isFinal: true)
+            throw JobFailure("BAD_ANSWER", "Page \(page) has no valid address of the next page", isFinal: true)
         }
         return (list, address.absoluteURL)
     }

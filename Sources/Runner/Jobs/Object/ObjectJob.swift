@@ -21,7 +21,7 @@ struct ObjectJob {
         if let document = try self.with.object("document") {
             let store = try document.required("storeId").split(separator: "@", omittingEmptySubsequences: false)
             guard store.dropFirst().allSatisfy({ $0 == cluster.job.tenantID }) else {
-                throw JobFailure.invalid("Expected a document of the job's tenant, but got one of another")
+                throw JobFailure.invalid("The document belongs to another tenant than the job")
             }
             (self.address.collection, self.address.name) = (String(store[0]), try document.required("documentId"))
             self.contentHash = try document.text("contentHash")
@@ -51,7 +51,7 @@ struct ObjectJob {
 
     private static let tooLarge = JobFailure(
         "TOO_LARGE",
-        "Expected a result of at most 2 MiB, but got more; use 'saveTo', or a lower 'limit'",
+        "The result is larger than 2 MiB. Use 'saveTo', or a lower 'limit'",
         isFinal: true
     )
 
@@ -62,7 +62,7 @@ struct ObjectJob {
     private func put() async throws -> JSONValue {
         let (job, path, text) = (self.cluster.job, try self.with.text("path"), try self.with.text("text"))
         guard ["value", "text", "path"].count(where: { self.with[$0] != nil }) == 1 else {
-            throw JobFailure.invalid("Expected exactly one of value, text and path in 'with'")
+            throw JobFailure.invalid("Give exactly one of value, text and path in 'with'")
         }
         let plainPath = try path.map { try ObjectPath($0)?.plain ?? $0 }
         let usual =
@@ -138,7 +138,7 @@ struct ObjectJob {
         let (bytes, type) = (content.withLock { $0 }, object.text("contentType").prefix { $0 != ";" })
         let parsed = type.lowercased().hasSuffix("json") ? try? JSONParser.parse(bytes) : nil
         guard let value = parsed ?? String(validating: bytes, as: UTF8.self).map({ .string($0) }) else {
-            throw JobFailure("BAD_CONTENT", "Expected JSON or text, but got other bytes; use 'saveTo'", isFinal: true)
+            throw JobFailure("BAD_CONTENT", "The object is neither JSON nor text. Use 'saveTo'", isFinal: true)
         }
         result.set("value", value)
         return .object(result)

@@ -27,7 +27,7 @@ struct AllowedCommands: Sendable {
         let missing = candidates.first { allowsAll || $0 == program || entries.contains($0) }
         guard let path = candidates.first(where: { access($0, X_OK) == 0 }) ?? missing else {
             throw JobFailure.notAllowed(
-                "Expected a program that this runner allows, but got \(quoted(program)); see --allow-command"
+                "This runner does not allow the program \(quoted(program)). Start it with --allow-command"
             )
         }
         return path

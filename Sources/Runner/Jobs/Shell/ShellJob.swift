@@ -21,12 +21,12 @@ struct ShellJob {
         let script = try with.text("script").map { [AllowedCommands.shell, "-c", $0, "sh"] }
         let command = try with.texts("command")
         guard let words = script ?? command, script == nil || command == nil, words.first?.isEmpty == false else {
-            throw JobFailure.invalid("Expected either a list for 'with.command' or a text for 'with.script'")
+            throw JobFailure.invalid("Give either a list for 'with.command' or a text for 'with.script'")
         }
         let arguments = words + (try with.texts("arguments") ?? [])
         variables = try with.pairs("env")
         guard !(arguments + variables.map(\.value)).contains(where: { $0.utf8.contains(0) }) else {
-            throw JobFailure.invalid("Expected no NUL character in the command and its environment")
+            throw JobFailure.invalid("The command and its environment must not contain a NUL character")
         }
         let path = try commands.path(of: words[0])
         for variable in variables { try Self.check(variable.name, commands) }
@@ -53,11 +53,11 @@ struct ShellJob {
     private static func check(_ name: String, _ commands: AllowedCommands) throws {
         guard !name.isEmpty, name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }) else {
             throw JobFailure.invalid(
-                "Expected letters, digits and '_' for names in 'with.env', but got \(quoted(name))"
+                "The name \(quoted(name)) in 'with.env' may have only letters, digits and '_'"
             )
         }
         guard commands.allowsAll || name.hasPrefix("JOB_") else {
-            throw JobFailure.notAllowed("Expected names that begin with JOB_ in 'with.env', but got \(quoted(name))")
+            throw JobFailure.notAllowed("The name \(quoted(name)) in 'with.env' must begin with JOB_")
         }
     }
 
@@ -81,7 +81,7 @@ struct ShellJob {
         for member in codes.members {
             guard let code = UInt8(member.key) else {
                 throw JobFailure.invalid(
-                    "Expected codes from 0 to 255 in 'with.exitCodes', but got \(quoted(member.key))"
+                    "The codes in 'with.exitCodes' must be from 0 to 255, not \(quoted(member.key))"
                 )
             }
             meanings[String(code)] = try codes.word(member.key)
@@ -144,7 +144,7 @@ struct ShellJob {
         do {
             return try JSONParser.parse(bytes)
         } catch {
-            throw JobFailure("BAD_OUTPUT", "Expected JSON on standard output: \(error)")
+            throw JobFailure("BAD_OUTPUT", "Standard output is not JSON: \(error)")
         }
     }
 

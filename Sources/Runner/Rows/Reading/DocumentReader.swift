@@ -125,5 +125,5 @@ struct JSONListParser: DocumentParser {
         }
     }
 
-    private static let noList = JobFailure.badContent("Expected one whole JSON list of rows, but got something else")
+    private static let noList = JobFailure.badContent("The file is not one complete JSON list of rows")
 }

@@ -156,7 +156,7 @@ package enum JobContent {
         do {
             return try JSONParser.parse(bytes)
         } catch {
-            throw JobFailure.badContent("Expected JSON: \(error)")
+            throw JobFailure.badContent("The row is not JSON: \(error)")
         }
     }
 }

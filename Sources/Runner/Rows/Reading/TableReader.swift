@@ -118,7 +118,7 @@ final class TableReader: RowReader {
         }
         let reasons = isRejects ? 1 : 0
         if row.count != width, !isRagged {
-            row.damage = row.damage ?? "Expected \(width - reasons) fields, but got \(row.count - reasons)"
+            row.damage = row.damage ?? "The row has \(row.count - reasons) fields instead of \(width - reasons)"
         } else if let column = row.count > width ? row.count - 1 : unused.first(where: { !row.isBlank($0) }) {
             row.damage = row.damage ?? "Column \(column + 1) has a value, but no name. Name it in the header"
         }

@@ -77,7 +77,7 @@ final class XMLRowParser: DocumentParser, XMLEventHandler {
             return try read(text[..<end.offset].filter { $0 == .lineFeed } + text[end.offset...], isLast: isLast)
         } catch let error as XMLEventParser.SyntaxError {
             let entity = "An entity is undefined. Those of a DOCTYPE are not resolved; write the text itself"
-            let reason = error.isUndefinedEntity ? entity : "Expected XML, but got: \(error.reason)"
+            let reason = error.isUndefinedEntity ? entity : "The XML is not well-formed: \(error.reason)"
             throw JobFailure.badContent("line \(parser.line): \(reason)")
         }
         fed += piece.count
@@ -112,7 +112,7 @@ final class XMLRowParser: DocumentParser, XMLEventHandler {
         moveMark()
         (depth, prolog) = (depth + 1, nil)
         guard depth <= Self.depthLimit else {
-            throw JobFailure.badContent("Expected at most \(Self.depthLimit) levels")
+            throw JobFailure.badContent("The XML is nested more than \(Self.depthLimit) levels deep")
         }
         var open = Open(name: Self.local(String(cString: name)))
         let attributes = attributes(list)

@@ -63,7 +63,7 @@ final class Field {
             }
         } catch {
             let found = kind != .json ? quoted(cell.text) : cell.first == UInt8(ascii: "[") ? "an array" : "an object"
-            let mismatch = "Expected a value of type \(type.rawValue) in \(quoted(name)), but got \(found)"
+            let mismatch = "\(quoted(name)) must be of type \(type.rawValue), not \(found)"
             switch error {
             case .malformed: throw RowFault(mismatch)
             case .advice(let advice): throw RowFault("\(mismatch). \(advice)")

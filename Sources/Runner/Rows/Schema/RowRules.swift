@@ -156,7 +156,7 @@ package final class RowRules {
     }
 
     private func convert(_ input: Row) throws(RowFault) -> Row {
-        guard input.layout.isObject else { throw RowFault("Expected an object, but got \(input.json.kindName)") }
+        guard input.layout.isObject else { throw RowFault("A row must be an object, not \(input.json.kindName)") }
         let binding = try bind(input.layout)
         typed.reset()
         typed.layout = binding.output

@@ -77,7 +77,7 @@ final class RowWriter {
         case .xml: break
         case .csv, .xlsx, .fixed:
             guard row.layout.isObject, let names else {
-                throw failure("Expected an object, but got \(row.json.kindName)")
+                throw failure("A row must be an object, not \(row.json.kindName)")
             }
             // Only who names the columns has chosen to leave fields out.
             if format.columns == nil, own != names, let other = own.first(where: { !names.contains($0) }) {

@@ -81,7 +81,9 @@ struct DrillRunCommand: AsyncParsableCommand {
                 reportFolder: self.report ?? "drill-report/\(scenario.name)"
             )
             if self.upgradeFrom != nil, !scenario.faults.contains(where: { $0.kind == .upgrade }) {
-                throw DrillFailure("Expected a scenario with an upgrade for --upgrade-from: chaos/rolling-upgrade.yaml")
+                throw DrillFailure(
+                    "--upgrade-from needs a scenario with an upgrade, such as chaos/rolling-upgrade.yaml"
+                )
             }
             options.olderExecutable = try self.upgradeFrom.map { try Files.absolute($0) }
             options.isShort = self.short
@@ -144,14 +146,14 @@ struct DrillRunCommand: AsyncParsableCommand {
         guard let text = self.cluster else { return }
         for url in text.split(separator: ",") {
             guard let address = HTTPAddress(url: String(url)) else {
-                throw DrillFailure("Expected an address like http://10.0.0.1:8080, but got '\(url)'")
+                throw DrillFailure("'\(url)' is not an address like http://10.0.0.1:8080")
             }
             options.cluster.append(address)
         }
         if let fault = scenario.faults.first(where: { !$0.kind.isHarmless }) {
             throw DrillFailure(
-                "Expected only leadership transfers and pauses for a running cluster, but the scenario has "
-                    + "'\(fault.kind.rawValue)'; try chaos/transfer.yaml or chaos/pause-leader.yaml"
+                "A running cluster allows only leadership transfers and pauses, but the scenario has "
+                    + "'\(fault.kind.rawValue)'. Try chaos/transfer.yaml or chaos/pause-leader.yaml"
             )
         }
         scenario.nodes = options.cluster.count

@@ -15,7 +15,7 @@ extension FaultInjector {
         let file = self.flips.next()
         var round = FlipTally.Round(file: file, isLeader: plan.target == .leader)
         guard let before = waitFor(seconds: 15, { self.flipMetrics(of: node) }) else {
-            throw DrillFailure("Expected metrics of node \(node + 1), but it does not answer")
+            throw DrillFailure("Node \(node + 1) does not respond to a request for its metrics")
         }
         self.begin(&record)
         // A node that cannot read what it has promised ends, and that is right.

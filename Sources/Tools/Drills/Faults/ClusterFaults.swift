@@ -6,7 +6,7 @@ extension FaultInjector {
     /// Transfers leadership to another node.
     func transfer(_ record: inout FaultRecord) throws {
         guard let before = ClusterObserver.leader(self.cluster.addresses) else {
-            throw DrillFailure("Expected a leader to take the leadership from")
+            throw DrillFailure("There is no leader to transfer leadership from")
         }
         record.nodes = [before]
         self.begin(&record)
@@ -87,7 +87,7 @@ extension FaultInjector {
 
     private func helper(without node: Int) throws -> Int {
         let helper = (0..<self.nodes).first { $0 != node && self.answers($0, seconds: 2) }
-        guard let helper else { throw DrillFailure("Expected another node that answers") }
+        guard let helper else { throw DrillFailure("No other node responds") }
         return helper
     }
 
@@ -152,7 +152,7 @@ extension FaultInjector {
             idempotencyKey: "drill-trap-\(Int(record.began * 1_000))"
         )
         guard case .answered(let reply, _) = client.settle(creation, isOver: { self.isAborted.value }), reply.isSuccess
-        else { throw DrillFailure("Expected the poisoned instance to begin") }
+        else { throw DrillFailure("The poisoned instance did not start") }
         let key = reply.json.text("processInstanceKey")
         let didCrash = waitFor(seconds: 20, every: 0.02) { self.crashes().count > crashesBefore.count ? true : nil }
         self.last(plan.lasting)

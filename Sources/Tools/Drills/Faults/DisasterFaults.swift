@@ -12,7 +12,7 @@ extension FaultInjector {
     /// A minority is lost, and the others keep serving while it is replaced.
     func replace(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         guard let helper = self.cluster.present.first(where: { !targets.contains($0) }) else {
-            throw DrillFailure("Expected a node that survives")
+            throw DrillFailure("No node survives")
         }
         let lost = targets.map { String(self.cluster.member($0).id) }
         try self.destroy(targets, &record)
@@ -30,7 +30,7 @@ extension FaultInjector {
     /// A majority is lost, and a new cluster is made from the survivors.
     func recover(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         let survivors = self.cluster.present.filter { !targets.contains($0) }
-        guard let founder = survivors.first else { throw DrillFailure("Expected a node that survives") }
+        guard let founder = survivors.first else { throw DrillFailure("No node survives") }
         let cluster = self.cluster.ask("/thalweg/v1/cluster/status", of: founder).text("clusterId")
         try self.destroy(targets, &record)
         self.awaitAlarm(about: targets, &record)
@@ -146,7 +146,7 @@ extension FaultInjector {
     /// A time that a command has printed, in seconds since the drill began.
     private func moment(_ text: String) throws -> Double {
         guard let date = try? Self.timeFormat.parse(text) else {
-            throw DrillFailure("Expected a time in the report, but got '\(text)'")
+            throw DrillFailure("The report has '\(text)' instead of a time")
         }
         return self.stopwatch.seconds + date.timeIntervalSinceNow
     }
@@ -176,7 +176,7 @@ extension FaultInjector {
         self.awaitFromNow(&record)
         try self.cluster.start(founder)
         if let reason = self.cluster.notReady([founder], seconds: Self.returnLimit) {
-            throw DrillFailure("Expected the new cluster to serve, but \(reason)")
+            throw DrillFailure("The new cluster does not serve: \(reason)")
         }
         let others = self.cluster.present.filter { $0 != founder }
         for node in self.cluster.present { self.cluster.change(node) { ($0.id, $0.isStandby) = (1, false) } }

@@ -57,7 +57,7 @@ extension FaultInjector {
 
     func shim(_ node: Int) throws -> ShimControl {
         guard self.shims.indices.contains(node) else {
-            throw DrillFailure("Expected node \(node + 1) to run with the drill's library")
+            throw DrillFailure("Node \(node + 1) does not run with the drill's library")
         }
         return self.shims[node]
     }

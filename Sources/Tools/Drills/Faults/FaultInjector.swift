@@ -156,7 +156,7 @@ struct FaultInjector: Sendable {
 
     func leader() throws -> Int {
         let leader: Int? = waitFor(seconds: 30, every: 0.01) { ClusterObserver.leader(self.cluster.addresses) }
-        guard let leader else { throw DrillFailure("Expected a leader within 30 s, but no node says that it leads") }
+        guard let leader else { throw DrillFailure("No node became leader within 30 s") }
         return leader
     }
 
@@ -178,7 +178,7 @@ struct FaultInjector: Sendable {
         let reason = self.cluster.notReady(nodes, seconds: Self.returnLimit)
         record.ended = self.stopwatch.seconds
         self.narrator.report(.returned(nodes, processes: nodes.map { self.cluster.process($0)?.identifier }))
-        if let reason { throw DrillFailure("Expected everything to be back, but \(reason)") }
+        if let reason { throw DrillFailure("The cluster has not recovered: \(reason)") }
     }
 
     /// Whether a node responds to a liveness check within this time.

@@ -10,7 +10,7 @@ extension FaultInjector {
         for node in targets {
             let parts = self.cluster.network.peerAddress(node).split(separator: ":").map { String($0) }
             guard parts.count == 2, let port = UInt16(parts[1]) else {
-                throw DrillFailure("Expected the peer address of node \(node + 1) as HOST:PORT")
+                throw DrillFailure("The peer address of node \(node + 1) is not HOST:PORT")
             }
             let address = HTTPAddress(host: parts[0], port: port)
             var random = SplitMix64(seed: 4_711)
@@ -47,7 +47,7 @@ private final class Stranger {
 
     init(_ address: HTTPAddress) throws {
         guard let host = SocketAddress.number(address.host) else {
-            throw DrillFailure("Expected an IPv4 address, but got '\(address.host)'")
+            throw DrillFailure("'\(address.host)' is not an IPv4 address")
         }
         self.descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         var limit = timeval(tv_sec: 2, tv_usec: 0)

@@ -53,7 +53,7 @@ extension FaultInjector {
             if isNoticed == true { return changed }
             if self.isAborted.value { break }
         }
-        throw DrillFailure("Expected node \(node + 1) to notice that its history was changed, but it did not")
+        throw DrillFailure("Node \(node + 1) did not notice that its history was changed")
     }
 
     /// Changes one byte of a value in the newest partition: either among the oldest rows of its database file, which

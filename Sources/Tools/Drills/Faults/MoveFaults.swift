@@ -105,7 +105,7 @@ extension FaultInjector {
             else { return nil }
             return (leader: leader, old: old, new: Int64(spare.id))
         }
-        guard let parties else { throw DrillFailure("Expected a leader of group \(group), and a node without it") }
+        guard let parties else { throw DrillFailure("Group \(group) has no leader, or every node has a replica of it") }
         return parties
     }
 
@@ -172,7 +172,7 @@ extension FaultInjector {
             last = reply.text
             return reply.isSuccess ? true : nil
         }
-        guard isTaken == true else { throw DrillFailure("Expected the change \(action) \(body), but got \(last)") }
+        guard isTaken == true else { throw DrillFailure("The change \(action) \(body) failed: \(last)") }
     }
 
     private func setAllLinks(_ condition: LinkCondition) throws {

@@ -119,7 +119,7 @@ extension FaultInjector {
 
     private func operate(_ arguments: [String], without node: Int?) throws {
         guard let server = self.cluster.present.first(where: { $0 != node }) else {
-            throw DrillFailure("Expected another node in the cluster")
+            throw DrillFailure("The cluster has no other node")
         }
         try self.cluster.operate(arguments, at: server)
     }

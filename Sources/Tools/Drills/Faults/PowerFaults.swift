@@ -10,7 +10,7 @@ extension FaultInjector {
         let victim = targets[0]
         let control = try self.shim(victim)
         guard let leader = ClusterObserver.leader(self.cluster.addresses), leader != victim else {
-            throw DrillFailure("Expected another leader than node \(victim + 1)")
+            throw DrillFailure("No node has taken over as leader from node \(victim + 1)")
         }
         let others = (0..<self.nodes).filter { $0 != victim && $0 != leader }
         let process = try self.running(victim)
@@ -86,7 +86,7 @@ extension FaultInjector {
         record.prove("nodes \(names) go on without the old leader", leader != nil)
         // They must commit entries of their own before it returns.
         if let reason = self.cluster.notReady(nodes, seconds: 30) {
-            throw DrillFailure("Expected nodes \(names) to take commands, but \(reason)")
+            throw DrillFailure("Nodes \(names) do not accept commands: \(reason)")
         }
         self.last(1)
     }
@@ -110,7 +110,7 @@ extension FaultInjector {
         } catch {
             record.prove(
                 "node \(node + 1) refuses to start without its log: \("\(error)".suffix(300))",
-                "\(error)".contains("Expected the log of this server")
+                "\(error)".contains("The log of this server is missing")
             )
         }
         self.cluster.markUnwanted(node)

@@ -78,7 +78,7 @@ extension FaultInjector {
         let address = self.cluster.addresses[node]
         guard ["127.0.0.1", "localhost"].contains(address.host),
             let process = ConnectionOwner.listener(port: address.port)
-        else { throw DrillFailure("Expected node \(node + 1) at \(address) to be a process of this machine") }
+        else { throw DrillFailure("Node \(node + 1) at \(address) is not a process of this machine") }
         return process
     }
 
@@ -123,7 +123,7 @@ extension FaultInjector {
         let process: ChildProcess? = waitFor(seconds: 15) {
             self.cluster.process(node).flatMap { $0.isRunning ? $0 : nil }
         }
-        guard let process else { throw DrillFailure("Expected a running process of node \(node + 1)") }
+        guard let process else { throw DrillFailure("Node \(node + 1) is not running") }
         return process
     }
 }

@@ -14,7 +14,7 @@ struct ProcessShim: Sendable {
         if !Files.exists(library) {
             guard let compiler = ["cc", "gcc", "clang"].lazy.compactMap({ SystemText.tool($0) }).first else {
                 throw DrillFailure(
-                    "Expected a C compiler for slow disks and clock jumps; install one, like Debian's gcc"
+                    "Slow disks and clock jumps need a C compiler. Install one, such as Debian's gcc"
                 )
             }
             try Files.write(Array(ShimSource.text.utf8), to: "\(folder)/shim.c")

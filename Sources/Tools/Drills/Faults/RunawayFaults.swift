@@ -18,7 +18,7 @@ extension FaultInjector {
     /// Two instances that never wait and never end: one loops, the other doubles each time. Other work must be
     /// unaffected. They must be stopped by an incident or end when cancelled, and must not delay the next server start.
     func runAway(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
-        guard let node = targets.first else { throw DrillFailure("Expected a node for the run-away") }
+        guard let node = targets.first else { throw DrillFailure("No node is available for the runaway instance") }
         var client = self.patientClient()
         for (name, xml) in LoadModels.runaways {
             _ = client.settle(.deployment("\(name).bpmn", xml)) { self.isAborted.value }
@@ -70,7 +70,7 @@ extension FaultInjector {
             idempotencyKey: "drill-\(name)-\(Int(time * 1_000))"
         )
         guard case .answered(let reply, _) = client.settle(creation, isOver: { self.isAborted.value }), reply.isSuccess
-        else { throw DrillFailure("Expected the run-away '\(name)' to begin") }
+        else { throw DrillFailure("The runaway instance '\(name)' did not start") }
         return reply.json.text("processInstanceKey")
     }
 

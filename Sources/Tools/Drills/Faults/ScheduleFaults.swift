@@ -110,7 +110,7 @@ extension FaultInjector {
         }
         threads.join(seconds: 300)
         if hasFailed.value {
-            throw DrillFailure("Expected every schedule to be saved and deleted, but one was refused")
+            throw DrillFailure("A schedule could not be saved or deleted")
         }
     }
 }

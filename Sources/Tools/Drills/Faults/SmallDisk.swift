@@ -12,7 +12,7 @@ enum SmallDisk {
     static func mount(_ folder: String, mebibytes: Int) throws {
         try Files.makeFolder(folder)
         guard let tool = SystemText.tool("mount") else {
-            throw DrillFailure("Expected the command mount for a small disk")
+            throw DrillFailure("A small disk needs the command 'mount'. Install it")
         }
         do {
             try CommandResult.require([tool, "-t", "tmpfs", "-o", "size=\(mebibytes)m", "thalweg-drill", folder])

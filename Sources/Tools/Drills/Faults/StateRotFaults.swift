@@ -23,7 +23,7 @@ extension FaultInjector {
     func rotState(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         let node = targets[0]
         guard let python = SystemText.tool("python3") else {
-            throw DrillFailure("Expected python3, which changes the value, but it is not installed")
+            throw DrillFailure("This fault needs python3. Install it")
         }
         let database = try self.stateDatabase(of: node)
         let damages = self.metricSum("thalweg_state_damages_total", of: node)
@@ -51,7 +51,7 @@ extension FaultInjector {
         let folder = "\(self.cluster.member(node).data)/state/1"
         let generations = Files.names(in: folder).compactMap { UInt64($0) }
         guard let newest = generations.max() else {
-            throw DrillFailure("Expected a state in '\(folder)', but got none")
+            throw DrillFailure("There is no state in '\(folder)'")
         }
         return "\(folder)/\(newest)/state.db"
     }

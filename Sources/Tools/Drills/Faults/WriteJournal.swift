@@ -32,7 +32,7 @@ enum WriteJournal {
             let (kind, pathLength, length) = (words[0], Int(words[1]), Int(words[4]))
             guard kind == written || kind == synced, (0...4_096).contains(pathLength), (0...1 << 40).contains(length)
             else {
-                throw DrillFailure("Expected a journal of writes, but got other bytes at \(position)")
+                throw DrillFailure("The journal of writes is damaged at byte \(position)")
             }
             let bytesStart = position + headerBytes + pathLength
             let end = kind == written ? bytesStart + length : bytesStart

@@ -58,7 +58,7 @@ package struct RegisterOperation: Hashable, Sendable {
         do {
             value = try JSONParser.parse(Array(line))
         } catch {
-            throw DrillFailure("line \(number): Expected a JSON object, but got: \(error)")
+            throw DrillFailure("line \(number): This is not a JSON object: \(error)")
         }
         guard let register = value.integer("register"), (0..<1_000).contains(register),
             let client = value.integer("client"), (0..<10_000).contains(client),
@@ -112,10 +112,10 @@ package struct RegisterHistory: Hashable, Sendable {
     /// Reads a history file: one operation a line, in JSON.
     package static func read(path: String) throws -> RegisterHistory {
         guard let bytes = Files.contents(path, limit: Self.bytesLimit + 1) else {
-            throw DrillFailure("Expected a history at '\(path)'; a drill leaves it as history.jsonl in its report")
+            throw DrillFailure("There is no history at '\(path)'. A drill leaves one as history.jsonl in its report")
         }
         guard bytes.count <= Self.bytesLimit else {
-            throw DrillFailure("Expected a history of at most \(Self.bytesLimit) bytes")
+            throw DrillFailure("The history is larger than \(Self.bytesLimit) bytes")
         }
         let lines = bytes.split(separator: 10, omittingEmptySubsequences: false)
         var operations: [RegisterOperation] = []

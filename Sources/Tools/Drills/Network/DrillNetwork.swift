@@ -75,10 +75,10 @@ final class PlainNetwork: DrillNetwork {
     func close() {}
 
     func set(_ condition: LinkCondition, from: Int, to: Int) throws {
-        throw DrillFailure("Expected a network whose links can be disturbed; set network: links in the scenario")
+        throw DrillFailure("This network's links cannot be disturbed. Set network: links in the scenario")
     }
 
     func measure(from: Int, to: Int) throws -> LinkMeasurement {
-        throw DrillFailure("Expected a network whose links can be measured; set network: links in the scenario")
+        throw DrillFailure("This network's links cannot be measured. Set network: links in the scenario")
     }
 }

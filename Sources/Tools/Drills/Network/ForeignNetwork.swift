@@ -16,10 +16,10 @@ final class ForeignNetwork: DrillNetwork {
     func close() {}
 
     func set(_ condition: LinkCondition, from: Int, to: Int) throws {
-        throw DrillFailure("Expected a cluster of the drill's own for disturbed links")
+        throw DrillFailure("Links can be disturbed only in a cluster that the drill starts")
     }
 
     func measure(from: Int, to: Int) throws -> LinkMeasurement {
-        throw DrillFailure("Expected a cluster of the drill's own for measured links")
+        throw DrillFailure("Links can be measured only in a cluster that the drill starts")
     }
 }

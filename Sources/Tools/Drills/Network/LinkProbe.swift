@@ -21,7 +21,7 @@ package enum LinkProbe {
     package static func receive(host: String, port: UInt16) throws {
         let descriptor = socket(AF_INET, Int32(SOCK_DGRAM.rawValue), 0)
         defer { close(descriptor) }
-        guard let number = SocketAddress.number(host) else { throw DrillFailure("Expected an IPv4 address") }
+        guard let number = SocketAddress.number(host) else { throw DrillFailure("The probe needs an IPv4 address") }
         var address = SocketAddress.make(host: number, port: port)
         let size = socklen_t(MemoryLayout<sockaddr_in>.size)
         guard SocketAddress.with(&address, { bind(descriptor, $0, size) }) == 0 else {
@@ -53,7 +53,7 @@ package enum LinkProbe {
     package static func send(host: String, port: UInt16) throws {
         let descriptor = socket(AF_INET, Int32(SOCK_DGRAM.rawValue), 0)
         defer { close(descriptor) }
-        guard let number = SocketAddress.number(host) else { throw DrillFailure("Expected an IPv4 address") }
+        guard let number = SocketAddress.number(host) else { throw DrillFailure("The probe needs an IPv4 address") }
         var address = SocketAddress.make(host: number, port: port)
         let size = socklen_t(MemoryLayout<sockaddr_in>.size)
         for _ in 0..<Self.count {

@@ -21,7 +21,7 @@ final class NamespaceNetwork: DrillNetwork {
     /// - Throws: `DrillFailure` where the machine does not allow it; nothing is left behind then.
     init(nodes: Int, probe: String) throws {
         guard let tool = SystemText.tool("ip") else {
-            throw DrillFailure("Expected the command ip; install iproute2")
+            throw DrillFailure("The command 'ip' is missing. Install iproute2")
         }
         self.nodes = nodes
         self.tool = tool
@@ -129,7 +129,7 @@ final class NamespaceNetwork: DrillNetwork {
         )
         let isReady: Bool? = waitFor(seconds: 10) { (Files.text(output) ?? "").contains("ready") ? true : nil }
         guard isReady == true else {
-            throw DrillFailure("Expected a probe to receive: \(Files.text("\(folder)/errors") ?? "")")
+            throw DrillFailure("The probe does not receive: \(Files.text("\(folder)/errors") ?? "")")
         }
         try CommandResult.require(
             self.commandPrefix(from) + [self.probe, "drill-probe", "send", "--host", host, "--port", port]
@@ -139,7 +139,7 @@ final class NamespaceNetwork: DrillNetwork {
         receiver.closeInput()
         guard receiver.waitForEnd(seconds: 10) != nil,
             let measurement = LinkProbe.measurement(Files.text(output) ?? "")
-        else { throw DrillFailure("Expected the probe to count what it received") }
+        else { throw DrillFailure("The probe did not report what it received") }
         return measurement
     }
 

@@ -166,7 +166,7 @@ final class RelayNetwork: DrillNetwork {
     func measure(from: Int, to: Int) throws -> LinkMeasurement {
         self.state.withLock { $0.probes[from * 100 + to] = ProbeCount(began: MonotonicClock.nanoseconds()) }
         guard let descriptor = Self.connect(self.relayPorts[to]) else {
-            throw DrillFailure("Expected a relay to listen on port \(self.relayPorts[to])")
+            throw DrillFailure("The relay cannot listen on port \(self.relayPorts[to])")
         }
         let greeting = Self.probePrefix + "000\(from)".suffix(3) + "\n"
         _ = Array(greeting.utf8).withUnsafeBytes { send(descriptor, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }

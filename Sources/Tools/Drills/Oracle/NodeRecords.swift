@@ -91,7 +91,7 @@ struct SearchReader {
             return nil
         }
         guard let answer else {
-            throw DrillFailure("Expected an answer of \(self.address) to \(request.path), but got: \(last)")
+            throw DrillFailure("\(self.address) does not respond to \(request.path): \(last)")
         }
         return answer
     }

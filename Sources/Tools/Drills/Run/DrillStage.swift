@@ -129,7 +129,7 @@ final class DrillStage: Sendable {
             try self.cluster.startStandbys()
         }
         if let reason = self.cluster.notReady(seconds: 60) {
-            throw DrillFailure("Expected a cluster that takes commands, but \(reason)")
+            throw DrillFailure("The cluster does not accept commands: \(reason)")
         }
     }
 
@@ -207,8 +207,8 @@ final class DrillStage: Sendable {
         let isOver = { MonotonicClock.nanoseconds() > deadline || Interruption.signal.value }
         switch client.settle(request, isOver: isOver) {
         case .answered(let reply, _) where reply.isSuccess: return reply.json
-        case .answered(let reply, _): throw DrillFailure("Expected \(what), but got \(reply.status): \(reply.text)")
-        case .notExecuted, .unknown: throw DrillFailure("Expected \(what), but nobody answered")
+        case .answered(let reply, _): throw DrillFailure("Failed to get \(what): \(reply)")
+        case .notExecuted, .unknown: throw DrillFailure("Failed to get \(what): no node responded")
         }
     }
 

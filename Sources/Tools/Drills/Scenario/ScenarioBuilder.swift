@@ -8,7 +8,7 @@ enum ScenarioBuilder {
         let members = try root.members(keys)
         for key in ["name", "hypothesis", "stop", "duration", "load", "faults", "expectations"]
         where members[key] == nil {
-            throw root.error("Expected the key '\(key)'")
+            throw root.error("The key '\(key)' is required")
         }
         var faults: [FaultPlan] = []
         for item in try members["faults"]?.items(limit: 16) ?? [] { faults.append(try Self.fault(item)) }
@@ -42,14 +42,14 @@ enum ScenarioBuilder {
     private static func name(_ node: DocumentNode) throws(ScenarioError) -> String {
         let name = try node.text(limit: 64)
         guard name.utf8.allSatisfy({ (97...122).contains($0) || (48...57).contains($0) || $0 == 45 }) else {
-            throw node.error("Expected a name of lower-case letters, digits and hyphens, but got '\(name)'")
+            throw node.error("The name '\(name)' may have only lower-case letters, digits and hyphens")
         }
         return name
     }
 
     private static func site(_ node: DocumentNode) throws(ScenarioError) -> SitePlan {
         let members = try node.members(["name", "nodes", "electionPriority", "standby"])
-        guard let name = members["name"] else { throw node.error("Expected the key 'name'") }
+        guard let name = members["name"] else { throw node.error("The key 'name' is required") }
         return SitePlan(
             name: try Self.name(name),
             nodes: try members["nodes"]?.integer(1...7) ?? 1,
@@ -61,10 +61,10 @@ enum ScenarioBuilder {
     private static func checkSites(_ scenario: Scenario, _ node: DocumentNode) throws(ScenarioError) {
         let count = scenario.sitesOfNodes.count
         guard count == scenario.nodes, count > 1 else {
-            throw node.error("Expected sites for the \(scenario.nodes) nodes of a cluster, but they have \(count)")
+            throw node.error("The sites have \(count) nodes, but the cluster has \(scenario.nodes)")
         }
         if scenario.sites.contains(where: \.isStandby), scenario.groups > 1 || scenario.sites[0].isStandby {
-            throw node.error("Expected one group and a first site of voters beside a standby site")
+            throw node.error("A standby site needs one group, and a first site of voters")
         }
     }
 
@@ -92,18 +92,18 @@ enum ScenarioBuilder {
     private static func fault(_ node: DocumentNode) throws(ScenarioError) -> FaultPlan {
         let common = ["fault", "target", "after", "afterAcknowledged", "lasting", "times", "every"]
         let members = try node.members(common + ["delay", "loss", "shift", "limit", "bits", "total"])
-        guard let kindNode = members["fault"] else { throw node.error("Expected the key 'fault'") }
+        guard let kindNode = members["fault"] else { throw node.error("The key 'fault' is required") }
         let kind = try kindNode.choice(FaultKind.self)
         for (key, value) in members where !common.contains(key) && !kind.ownKeys.contains(key) {
-            throw value.error("Expected no '\(key)' for a fault of the kind \(kind.rawValue)")
+            throw value.error("The key '\(key)' does not apply to a fault of the kind \(kind.rawValue)")
         }
         let trigger: FaultTrigger
         switch (members["after"], members["afterAcknowledged"]) {
         case (let after?, nil): trigger = .after(try after.duration(0...86_400))
         case (nil, let count?): trigger = .afterAcknowledged(try count.integer(0...1_000_000_000))
-        default: throw node.error("Expected either 'after' or 'afterAcknowledged'")
+        default: throw node.error("Give either 'after' or 'afterAcknowledged'")
         }
-        for key in kind.ownKeys where members[key] == nil { throw node.error("Expected the key '\(key)'") }
+        for key in kind.ownKeys where members[key] == nil { throw node.error("The key '\(key)' is required") }
         return FaultPlan(
             kind: kind,
             target: try members["target"].map(Self.target) ?? .leader,
@@ -130,7 +130,8 @@ enum ScenarioBuilder {
         case let text:
             guard text.hasPrefix("node "), let number = Int(text.dropFirst(5)), (1...7).contains(number) else {
                 throw node.error(
-                    "Expected leader, follower, majority, all, 'node N' or 'site NAME', but got '\(text.prefix(60))'"
+                    "The target '\(text.prefix(60))' is unknown. Use leader, follower, majority, all, 'node N' or "
+                        + "'site NAME'"
                 )
             }
             return .node(number)
@@ -149,7 +150,7 @@ enum ScenarioBuilder {
             switch (sign["log"], sign["metric"]) {
             case (let text?, nil): alarms.append(.log(try text.text(limit: 200)))
             case (nil, let name?): alarms.append(.metric(try name.text(limit: 200)))
-            default: throw item.error("Expected either 'log' or 'metric'")
+            default: throw item.error("Give either 'log' or 'metric'")
             }
         }
         var noAlarms: [String] = []
@@ -185,36 +186,36 @@ enum ScenarioBuilder {
     private static func check(_ scenario: Scenario, faultNodes: DocumentNode) throws(ScenarioError) {
         for (fault, node) in zip(scenario.faults, try faultNodes.items(limit: 16)) {
             if fault.kind.needsLinks, scenario.network == .plain {
-                throw node.error("Expected network: links for the fault \(fault.kind.rawValue), but got plain")
+                throw node.error("The fault \(fault.kind.rawValue) needs network: links")
             }
             if fault.kind.needsCluster, scenario.nodes < 2 {
-                throw node.error("Expected more than one node for the fault \(fault.kind.rawValue)")
+                throw node.error("The fault \(fault.kind.rawValue) needs more than one node")
             }
             if fault.kind == .damageAtRest, scenario.nodes > 1 {
                 throw node.error("The fault \(fault.kind.rawValue) is for a single server. Set 'nodes: 1'")
             }
             if case .node(let number) = fault.target, number > scenario.nodes {
-                throw node.error("Expected a node of 1 to \(scenario.nodes), but got \(number)")
+                throw node.error("The node must be from 1 to \(scenario.nodes), not \(number)")
             }
             if [.join, .drain, .retire, .lose].contains(fault.kind) {
                 guard case .node = fault.target, scenario.groups > 1 else {
-                    throw node.error("Expected several groups and a target like 'node 4' for \(fault.kind.rawValue)")
+                    throw node.error("The fault \(fault.kind.rawValue) needs several groups and a target like 'node 4'")
                 }
             }
             if fault.kind == .killDuringMoves, scenario.groups < 2 || scenario.nodes < 4 {
-                throw node.error("Expected several groups and at least four nodes for \(fault.kind.rawValue)")
+                throw node.error("The fault \(fault.kind.rawValue) needs several groups and at least four nodes")
             }
             if [.grow, .upgrade, .killDuringMoves].contains(fault.kind), fault.times > 1 {
-                throw node.error("Expected the fault \(fault.kind.rawValue) only once")
+                throw node.error("The fault \(fault.kind.rawValue) may occur only once")
             }
             if case .site(let name) = fault.target, !scenario.sites.contains(where: { $0.name == name }) {
-                throw node.error("Expected a site that is listed under 'sites', but got '\(name.prefix(60))'")
+                throw node.error("The site '\(name.prefix(60))' is not listed under 'sites'")
             }
             if fault.kind.foundsCluster, scenario.load.registers > 0 {
-                throw node.error("Expected no registers with the fault \(fault.kind.rawValue), which loses writes")
+                throw node.error("The fault \(fault.kind.rawValue) loses writes, so the load must have no registers")
             }
             if fault.target == .follower, scenario.nodes < 2 {
-                throw node.error("Expected more than one node for the target follower")
+                throw node.error("The target follower needs more than one node")
             }
         }
     }

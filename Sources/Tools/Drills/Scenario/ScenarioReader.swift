@@ -12,7 +12,7 @@ package enum ScenarioReader {
     /// - Throws: `ScenarioError`; `DrillFailure` when there is no such file.
     package static func read(path: String) throws -> ScenarioFile {
         guard let bytes = Files.contents(path, limit: Self.bytesLimit + 1) else {
-            throw DrillFailure("Expected a scenario file at '\(path)'; those of the project are in chaos/")
+            throw DrillFailure("There is no scenario file at '\(path)'. The project's scenarios are in chaos/")
         }
         return try Self.read(bytes, file: path)
     }
@@ -24,22 +24,24 @@ package enum ScenarioReader {
             ScenarioError(file: file, line: line, reason: reason)
         }
         guard bytes.count <= Self.bytesLimit else {
-            throw refusal(1, "Expected at most \(Self.bytesLimit) bytes, but got \(bytes.count)")
+            throw refusal(1, "The file has \(bytes.count) bytes, and the limit is \(Self.bytesLimit)")
         }
-        guard let text = String(validating: bytes, as: UTF8.self) else { throw refusal(1, "Expected UTF-8 text") }
+        guard let text = String(validating: bytes, as: UTF8.self) else {
+            throw refusal(1, "The file is not UTF-8 text")
+        }
         if let (line, reason) = Self.excess(in: text) { throw refusal(line, reason) }
         let root: Node?
         do {
             root = try Parser(yaml: text).singleRoot()
         } catch YamlError.duplicatedKeysInMapping(let duplicates, let context) {
             let names = duplicates.map { "'\($0)'" }.joined(separator: ", ")
-            throw refusal(context.mark.line, "Expected each key once, but got \(names) again")
+            throw refusal(context.mark.line, "A key is given twice: \(names)")
         } catch let error as YamlError {
             throw refusal(Self.line(of: error), "\(error)".split(separator: "\n").joined(separator: " "))
         } catch {
-            throw refusal(1, "Expected YAML, but got: \(error)")
+            throw refusal(1, "The file is not valid YAML: \(error)")
         }
-        guard let root else { throw refusal(1, "Expected a scenario, but the file is empty") }
+        guard let root else { throw refusal(1, "The file is empty") }
         return try ScenarioBuilder.file(DocumentNode(node: root, file: file))
     }
 
@@ -50,13 +52,17 @@ package enum ScenarioReader {
             let content = line.drop { $0 == " " }
             if content.hasPrefix("#") { continue }
             if line.utf8.count - content.utf8.count > Self.indentationLimit {
-                return (index + 1, "Expected at most \(Self.indentationLimit) columns of indentation")
+                return (index + 1, "A line is indented by more than \(Self.indentationLimit) columns")
             }
-            if content.hasPrefix("- - ") { return (index + 1, "Expected no list directly within a list") }
-            if content.hasPrefix("? ") { return (index + 1, "Expected plain keys") }
-            if Self.hasReference(content) { return (index + 1, "Expected no anchors and aliases ('&name', '*name')") }
+            if content.hasPrefix("- - ") { return (index + 1, "A list directly within a list is not supported") }
+            if content.hasPrefix("? ") { return (index + 1, "Only plain keys are supported") }
+            if Self.hasReference(content) {
+                return (index + 1, "Anchors and aliases ('&name', '*name') are not supported")
+            }
             brackets += content.utf8.count { "[{".utf8.contains($0) }
-            if brackets > Self.bracketLimit { return (index + 1, "Expected at most \(Self.bracketLimit) brackets") }
+            if brackets > Self.bracketLimit {
+                return (index + 1, "The file has more than \(Self.bracketLimit) brackets")
+            }
         }
         return nil
     }

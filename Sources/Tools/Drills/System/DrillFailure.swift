@@ -8,6 +8,6 @@ package struct DrillFailure: Error, Hashable, Sendable, CustomStringConvertible 
 
     /// The failure of a system call.
     static func system(_ what: String, _ number: Int32) -> DrillFailure {
-        DrillFailure("Expected to \(what), but got: \(SystemText.message(number))")
+        DrillFailure("Cannot \(what): \(SystemText.message(number))")
     }
 }

@@ -69,12 +69,14 @@ package final class PartReader: ByteSource {
     package func next() async throws -> Head? {
         var preamble: [UInt8] = []
         try await self.fill(&preamble, to: Self.headBytes)
-        guard self.isAtDelimiter else { throw Problem.invalid("Expected a multipart boundary, but got other bytes") }
+        guard self.isAtDelimiter else {
+            throw Problem.invalid("The multipart body has other bytes where its boundary belongs")
+        }
         try await self.load(Self.headBytes)
         self.position += self.delimiter.count
         if self.window[self.position...].starts(with: "--".utf8) { return nil }
         guard let end = self.find(Self.lineEnd + Self.lineEnd), end - self.position <= Self.headBytes else {
-            throw Problem.invalid("Expected an empty line behind at most \(Self.headBytes) bytes of a part's header")
+            throw Problem.invalid("A part's header must end with an empty line within \(Self.headBytes) bytes")
         }
         var head = Head()
         for line in self.window[self.position..<end].split(whereSeparator: Self.lineEnd.contains) {
@@ -98,7 +100,7 @@ package final class PartReader: ByteSource {
             // The end of the window may be the beginning of a delimiter.
             let end = found ?? self.window.count - self.delimiter.count + 1
             guard found != nil || end > self.position else {
-                throw Problem.invalid("Expected the multipart boundary behind a part, but got the end of the body")
+                throw Problem.invalid("The multipart body ends without its closing boundary")
             }
             let taken = min(end - self.position, wanted)
             self.window[self.position..<self.position + taken].withUnsafeBytes(take)

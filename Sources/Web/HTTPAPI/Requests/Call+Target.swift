@@ -12,7 +12,7 @@ extension Call {
         case "false": return false
         case .some(let other):
             let found = Problem.quoted(other)
-            throw .invalid("Expected 'true' or 'false' for the query parameter '\(name)', but got \(found)")
+            throw .invalid("The query parameter '\(name)' must be 'true' or 'false', not \(found)")
         }
     }
 
@@ -24,7 +24,7 @@ extension Call {
         case .some(let other):
             let found = Problem.quoted(other)
             throw .invalid(
-                "Expected 'linearizable' or 'stale' for the query parameter 'consistency', but got \(found)"
+                "The query parameter 'consistency' must be 'linearizable' or 'stale', not \(found)"
             )
         }
     }
@@ -66,8 +66,8 @@ extension Call {
         guard let text = self.queryText(name) else { return nil }
         guard let number = Int64(text), bounds.contains(number) else {
             throw .invalid(
-                "Expected a number from \(bounds.lowerBound) to \(bounds.upperBound) for the query parameter "
-                    + "'\(name)', but got \(Problem.quoted(text))"
+                "The query parameter '\(name)' must be a number from \(bounds.lowerBound) to \(bounds.upperBound), not "
+                    + "\(Problem.quoted(text))"
             )
         }
         return number

@@ -37,8 +37,8 @@ package struct MultipartBody {
         let isPlain = boundary.utf8.allSatisfy { $0 >= 0x20 && $0 < 0x7F }
         guard isPlain, (1...Self.boundaryLengthLimit).contains(boundary.utf8.count) else {
             throw .invalid(
-                "Expected a 'boundary' of 1 to \(Self.boundaryLengthLimit) ASCII characters in the header "
-                    + "'Content-Type', but got \(Problem.quoted(boundary))"
+                "The header 'Content-Type' needs a 'boundary' of 1 to \(Self.boundaryLengthLimit) ASCII characters, "
+                    + "not \(Problem.quoted(boundary))"
             )
         }
         return boundary
@@ -47,20 +47,20 @@ package struct MultipartBody {
     private static func parts(of bytes: [UInt8], delimiter: [UInt8]) throws(Problem) -> [Part] {
         // Ignores the preamble before the first delimiter.
         guard var position = Self.endOfDelimiter(delimiter, in: bytes, from: 0)?.end else {
-            throw .invalid("Expected a multipart body with its boundary at the begin of a line, but got none")
+            throw .invalid("No line of the multipart body begins with its boundary")
         }
         var parts: [Part] = []
         while !Self.hasBytes([0x2D, 0x2D], in: bytes, at: position) {
             position = Self.skipPadding(in: bytes, from: position)
             guard Self.hasBytes([0x0D, 0x0A], in: bytes, at: position) else {
-                throw .invalid("Expected the end of the line behind a multipart boundary, but got other bytes")
+                throw .invalid("A multipart boundary must be followed by the end of the line")
             }
             guard parts.count < Self.partLimit else {
-                throw .invalid("Expected at most \(Self.partLimit) parts, but got more")
+                throw .invalid("The body has more than \(Self.partLimit) parts")
             }
             let content = try Self.endOfHeaders(in: bytes, from: position + 2)
             guard let next = Self.endOfDelimiter(delimiter, in: bytes, from: content - 2) else {
-                throw .invalid("Expected the multipart boundary behind part \(parts.count + 1), but got the end")
+                throw .invalid("The multipart body ends without a boundary after part \(parts.count + 1)")
             }
             let end = max(content, next.start)
             parts.append(try Self.part(headers: bytes[(position + 2)..<content], content: content..<end))
@@ -107,7 +107,7 @@ package struct MultipartBody {
             position = lineBreak + 1
         }
         throw .invalid(
-            "Expected an empty line behind at most \(Self.headerBytesLimit) bytes of a part's header, but got none"
+            "A part's header must end with an empty line within \(Self.headerBytesLimit) bytes"
         )
     }
 
@@ -124,7 +124,7 @@ package struct MultipartBody {
             let filename = disposition.parameters.first { $0.name == "filename" }?.value
             return Part(name: name, filename: filename, content: content)
         }
-        throw .invalid("Expected a 'Content-Disposition: form-data' with a 'name' in every part, but got one without")
+        throw .invalid("Every part needs a 'Content-Disposition: form-data' with a 'name'")
     }
 }
 

@@ -17,8 +17,8 @@ extension RequestObject {
         let isValid = text.utf8.allSatisfy { Self.isWord($0) || $0 == UInt8(ascii: ".") || $0 == UInt8(ascii: "-") }
         guard isValid, (1...Self.tenantIDLengthLimit).contains(text.utf8.count) else {
             throw .invalid(
-                "Expected a tenant id ('\(defaultTenantID)', or 1 to \(Self.tenantIDLengthLimit) letters, digits, "
-                    + "'_', '.' or '-'), but got \(Problem.quoted(text))"
+                "\(Problem.quoted(text)) is not a tenant id. Use '\(defaultTenantID)', or 1 to "
+                    + "\(Self.tenantIDLengthLimit) letters, digits, '_', '.' or '-'"
             )
         }
         return text
@@ -28,7 +28,7 @@ extension RequestObject {
     package func tags(_ name: String = "tags") throws(Problem) -> [String] {
         guard let tags = try self.strings(name) else { return [] }
         guard tags.count <= Self.tagCountLimit else {
-            throw .invalid("Expected at most \(Self.tagCountLimit) elements for '\(name)', but got \(tags.count)")
+            throw .invalid("'\(name)' must have at most \(Self.tagCountLimit) elements, not \(tags.count)")
         }
         for tag in tags { try Self.checkTag(tag) }
         return tags
@@ -41,8 +41,8 @@ extension RequestObject {
             && tag.utf8.allSatisfy { Self.isWord($0) || "-:.".utf8.contains($0) }
         guard isValid else {
             throw .invalid(
-                "Expected a tag (a letter, then up to \(Self.tagLengthLimit - 1) letters, digits, '_', '-', ':' or "
-                    + "'.'), but got \(Problem.quoted(tag))"
+                "\(Problem.quoted(tag)) is not a tag. Use a letter, then up to \(Self.tagLengthLimit - 1) letters, "
+                    + "digits, '_', '-', ':' or '.'"
             )
         }
     }
@@ -58,7 +58,7 @@ extension RequestObject {
         guard let text = try self.string(name) else { return nil }
         guard words.contains(text) else {
             let list = words.map { "'\($0)'" }.joined(separator: ", ")
-            throw .invalid("Expected one of \(list) for '\(name)', but got \(Problem.quoted(text))")
+            throw .invalid("'\(name)' must be one of \(list), not \(Problem.quoted(text))")
         }
         return text
     }

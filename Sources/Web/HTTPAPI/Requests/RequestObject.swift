@@ -60,7 +60,7 @@ package struct RequestObject {
     private func mismatch(_ expected: String, _ name: String, _ range: Range<Int>?) -> Problem {
         guard let range else { return .invalid("The field '\(self.path)\(name)' is required, and must be \(expected)") }
         let found = Self.kind(of: self.bytes[range.lowerBound])
-        return .invalid("Expected \(expected) for '\(self.path)\(name)', but got \(found)")
+        return .invalid("'\(self.path)\(name)' must be \(expected), not \(found)")
     }
 
     private static func kind(of first: UInt8) -> String {
@@ -123,7 +123,7 @@ package struct RequestObject {
             let number = Number(exactly: value), bounds.contains(number)
         else {
             let found = Problem.quoted(String(decoding: self.bytes[range].prefix(64), as: UTF8.self))
-            throw .invalid("Expected \(expected) for '\(self.path)\(name)', but got \(found)")
+            throw .invalid("'\(self.path)\(name)' must be \(expected), not \(found)")
         }
         return number
     }
@@ -157,7 +157,7 @@ package struct RequestObject {
         }
         guard elements.count <= limit else {
             throw .invalid(
-                "Expected at most \(limit) elements for '\(self.path)\(name)', but got \(elements.count)"
+                "'\(self.path)\(name)' must have at most \(limit) elements, not \(elements.count)"
             )
         }
         var strings: [String] = []
@@ -165,7 +165,7 @@ package struct RequestObject {
         for element in elements {
             guard let text = element.stringValue else {
                 throw .invalid(
-                    "Expected an array of strings for '\(self.path)\(name)', but got \(element.kindName) in it"
+                    "'\(self.path)\(name)' must be an array of strings, but it contains \(element.kindName)"
                 )
             }
             strings.append(text)
@@ -181,7 +181,7 @@ package struct RequestObject {
         }
         guard elements.count <= limit else {
             throw .invalid(
-                "Expected at most \(limit) elements for '\(self.path)\(name)', but got \(elements.count)"
+                "'\(self.path)\(name)' must have at most \(limit) elements, not \(elements.count)"
             )
         }
         let shape = self.shape.element(name)
@@ -189,7 +189,7 @@ package struct RequestObject {
         for (position, element) in elements.enumerated() {
             guard case .object = element else {
                 throw .invalid(
-                    "Expected an array of objects for '\(self.path)\(name)', but got \(element.kindName) in it"
+                    "'\(self.path)\(name)' must be an array of objects, but it contains \(element.kindName)"
                 )
             }
             let path = "\(self.path)\(name)[\(position)]."
@@ -245,8 +245,8 @@ package struct RequestObject {
         for member in members {
             guard !member.key.isEmpty, member.key.utf8.count <= Self.variableNameLimit else {
                 throw .invalid(
-                    "Expected names of 1 to \(Self.variableNameLimit) bytes in '\(self.path)\(name)', "
-                        + "but got one of \(member.key.utf8.count)"
+                    "The names in '\(self.path)\(name)' must have 1 to \(Self.variableNameLimit) bytes, not "
+                        + "\(member.key.utf8.count)"
                 )
             }
             let value = CanonicalJSON.text(document[member.value])

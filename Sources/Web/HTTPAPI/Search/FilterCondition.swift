@@ -26,8 +26,8 @@ struct FilterCondition {
             guard let known = Self.operatorNames.first(where: { $0.name == member.key }), allowed.contains(known.name)
             else {
                 throw .invalid(
-                    "Expected one of the operators \(Self.list(allowed)) for '\(self.name)', "
-                        + "but got \(Problem.quoted(member.key))"
+                    "'\(self.name)' does not take the operator \(Problem.quoted(member.key)). Use one of "
+                        + "\(Self.list(allowed))"
                 )
             }
             comparisons.append((known.operator, try self.values(member.value, of: known.operator, member.key)))
@@ -62,8 +62,7 @@ struct FilterCondition {
             guard let elements = value.arrayValue else { throw self.mismatch("an array", value, operatorName) }
             guard elements.count <= Self.listLimit else {
                 throw .invalid(
-                    "Expected at most \(Self.listLimit) elements for '\(self.name).\(operatorName)', "
-                        + "but got \(elements.count)"
+                    "'\(self.name).\(operatorName)' must have at most \(Self.listLimit) elements, not \(elements.count)"
                 )
             }
             var values: [ViewValue] = []
@@ -78,7 +77,7 @@ struct FilterCondition {
     }
 
     private func mismatch(_ expected: String, _ value: JSONValue, _ operatorName: String) -> Problem {
-        .invalid("Expected \(expected) for '\(self.name).\(operatorName)', but got \(value.kindName)")
+        .invalid("'\(self.name).\(operatorName)' must be \(expected), not \(value.kindName)")
     }
 
     /// One value in the form of the property's type.
@@ -91,8 +90,8 @@ struct FilterCondition {
             guard let given = value.numberValue else { throw self.mismatch("an integer", value) }
             guard let number = given.int64.flatMap({ Int32(exactly: $0) }) else {
                 throw .invalid(
-                    "Expected an integer from \(Int32.min) to \(Int32.max) for '\(self.name)', "
-                        + "but got \(Problem.quoted(given.text))"
+                    "'\(self.name)' must be an integer from \(Int32.min) to \(Int32.max), not "
+                        + "\(Problem.quoted(given.text))"
                 )
             }
             return .integer(Int64(number))
@@ -102,14 +101,14 @@ struct FilterCondition {
         case .date:
             guard let text = value.stringValue else { throw self.mismatch("an ISO-8601 date-time", value) }
             guard let milliseconds = DateTime.milliseconds(text) else {
-                throw .invalid("Expected an ISO-8601 date-time for '\(self.name)', but got \(Problem.quoted(text))")
+                throw .invalid("'\(self.name)' must be an ISO-8601 date-time, not \(Problem.quoted(text))")
             }
             return .integer(milliseconds)
         case .enumeration(let words):
             guard let text = value.stringValue else { throw self.mismatch("a string", value) }
             guard words.contains(text) else {
                 throw .invalid(
-                    "Expected one of \(Self.list(words)) for '\(self.name)', but got \(Problem.quoted(text))"
+                    "'\(self.name)' must be one of \(Self.list(words)), not \(Problem.quoted(text))"
                 )
             }
             return .text(text)
@@ -125,7 +124,7 @@ struct FilterCondition {
     }
 
     private func mismatch(_ expected: String, _ value: JSONValue) -> Problem {
-        .invalid("Expected \(expected) for '\(self.name)', but got \(value.kindName)")
+        .invalid("'\(self.name)' must be \(expected), not \(value.kindName)")
     }
 }
 

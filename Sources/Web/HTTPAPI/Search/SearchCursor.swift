@@ -24,8 +24,7 @@ enum SearchCursor {
     /// The values of a cursor, if it was made for a search like `request`.
     static func values(_ text: String, for request: SearchRequest, name: String) throws(Problem) -> [ViewValue] {
         let invalid = Problem.invalid(
-            "Expected a cursor of a page of this search with the same sort for '\(name)', "
-                + "but got \(Problem.quoted(text))"
+            "'\(name)' must be a cursor from a page of this search with the same sort, not \(Problem.quoted(text))"
         )
         guard text.utf8.count <= Self.lengthLimit, let bytes = Base64.decode(text) else { throw invalid }
         var expected: [UInt8] = [Self.version]

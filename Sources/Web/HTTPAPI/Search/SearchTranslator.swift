@@ -72,7 +72,7 @@ package struct SearchTranslator {
 
     private static func object(_ value: JSONValue, _ what: String) throws(Problem) -> JSONObject {
         guard case .object(let object) = value else {
-            throw .invalid("Expected an object for \(what), but got \(value.kindName)")
+            throw .invalid("An object is required for \(what), not \(value.kindName)")
         }
         return object
     }
@@ -114,7 +114,7 @@ extension SearchTranslator {
                 if !view.hasInstances, !found.allSatisfy(\.findsRows) {
                     // An instance may belong to several.
                     throw .invalid(
-                        "Expected '$eq', '$in' or '$exists': true for '\(path + member.key)', but got another condition"
+                        "'\(path + member.key)' takes only '$eq', '$in' or '$exists': true"
                     )
                 }
                 // An empty condition does not even require that a related row exists.
@@ -133,7 +133,7 @@ extension SearchTranslator {
 
     private mutating func alternatives(_ value: JSONValue, _ name: String) throws(Problem) -> SearchFilter {
         guard let elements = value.arrayValue else {
-            throw .invalid("Expected an array of filters for '\(name)', but got \(value.kindName)")
+            throw .invalid("'\(name)' must be an array of filters, not \(value.kindName)")
         }
         var alternatives: [SearchFilter] = []
         for (position, element) in elements.enumerated() {
@@ -152,7 +152,7 @@ extension SearchTranslator {
     private mutating func count() throws(Problem) {
         self.conditionCount += 1
         guard self.conditionCount <= Self.conditionLimit else {
-            throw .invalid("Expected at most \(Self.conditionLimit) conditions in 'filter', but got more")
+            throw .invalid("'filter' must have at most \(Self.conditionLimit) conditions")
         }
     }
 
@@ -230,7 +230,7 @@ extension SearchTranslator {
             case .exists: holds = comparison.values == [.integer(1)]
             case .like, .less, .lessOrEqual, .greater, .greaterOrEqual:
                 throw .invalid(
-                    "Expected '$eq', '$neq', '$in', '$notIn' or '$exists' for '\(name)', but got another one"
+                    "'\(name)' takes only '$eq', '$neq', '$in', '$notIn' or '$exists'"
                 )
             }
             guard holds else { return [Self.nothing] }
@@ -242,7 +242,7 @@ extension SearchTranslator {
     private mutating func variables(_ value: JSONValue, in view: View, _ name: String) throws(Problem) -> [SearchFilter]
     {
         guard let elements = value.arrayValue else {
-            throw .invalid("Expected an array of objects for '\(name)', but got \(value.kindName)")
+            throw .invalid("'\(name)' must be an array of objects, not \(value.kindName)")
         }
         let nameField = view.position("name")
         let valueField = view.position("value")
@@ -252,11 +252,11 @@ extension SearchTranslator {
             let object = try Self.object(element, "'\(path)'")
             try Self.checkProperties(object, ["name", "value"], path + ".")
             guard let variable = object["name"]?.stringValue else {
-                let found = object["name"]?.kindName ?? "none"
-                throw .invalid("Expected a string for '\(path).name', but got \(found)")
+                let found = object["name"]?.kindName ?? "nothing"
+                throw .invalid("'\(path).name' must be a string, not \(found)")
             }
             guard let expected = object["value"], !expected.isNull else {
-                throw .invalid("Expected a string or operators for '\(path).value', but got none")
+                throw .invalid("'\(path).value' is required, and must be a string or operators")
             }
             let isNamed = SearchFilter.compare(field: nameField, .equal, values: [.text(variable)])
             let description = view.fields[valueField]
@@ -268,12 +268,12 @@ extension SearchTranslator {
 
     private mutating func tags(_ value: JSONValue, _ name: String) throws(Problem) -> [SearchFilter] {
         guard let elements = value.arrayValue else {
-            throw .invalid("Expected an array of strings for '\(name)', but got \(value.kindName)")
+            throw .invalid("'\(name)' must be an array of strings, not \(value.kindName)")
         }
         var filters: [SearchFilter] = []
         for element in elements {
             guard let tag = element.stringValue else {
-                throw .invalid("Expected an array of strings for '\(name)', but got \(element.kindName) in it")
+                throw .invalid("'\(name)' must be an array of strings, but it contains \(element.kindName)")
             }
             try self.count()
             try RequestObject.checkTag(tag)
@@ -299,7 +299,7 @@ extension SearchTranslator {
                 let isEmpty = comparison.values == [.integer(0)]
                 filters.append(.compare(field: field, isEmpty ? .equal : .notEqual, values: [.text("[]")]))
             case .notEqual, .notIn, .like, .less, .lessOrEqual, .greater, .greaterOrEqual:
-                throw .invalid("Expected a string, '$eq', '$in' or '$exists' for '\(name)', but got another operator")
+                throw .invalid("'\(name)' takes only a string, '$eq', '$in' or '$exists'")
             }
         }
         return filters
@@ -311,7 +311,7 @@ extension SearchTranslator {
 extension SearchTranslator {
     private func sort(_ value: JSONValue) throws(Problem) -> [SearchSort] {
         guard let elements = value.arrayValue else {
-            throw .invalid("Expected an array of objects for 'sort', but got \(value.kindName)")
+            throw .invalid("'sort' must be an array of objects, not \(value.kindName)")
         }
         var sorts: [SearchSort] = []
         for (position, element) in elements.enumerated() {
@@ -322,8 +322,9 @@ extension SearchTranslator {
             guard let name = object["field"]?.stringValue,
                 let sort = self.schema.sorts.first(where: { $0.name == name })
             else {
-                let found = object["field"].map { $0.stringValue.map { Problem.quoted($0) } ?? $0.kindName } ?? "none"
-                throw .invalid("Expected one of \(names) for '\(path).field', but got \(found)")
+                let found =
+                    object["field"].map { $0.stringValue.map { Problem.quoted($0) } ?? $0.kindName } ?? "nothing"
+                throw .invalid("'\(path).field' must be one of \(names), not \(found)")
             }
             let isDescending: Bool
             switch object["order"] {
@@ -331,7 +332,7 @@ extension SearchTranslator {
             case .string("DESC"): isDescending = true
             case .some(let other):
                 let found = other.stringValue.map { Problem.quoted($0) } ?? other.kindName
-                throw .invalid("Expected 'ASC' or 'DESC' for '\(path).order', but got \(found)")
+                throw .invalid("'\(path).order' must be 'ASC' or 'DESC', not \(found)")
             }
             guard let field = sort.field, !sorts.contains(where: { $0.field == field }) else { continue }
             sorts.append(SearchSort(field: field, isDescending: isDescending))
@@ -349,7 +350,7 @@ extension SearchTranslator {
         let places = ["from", "after", "before"].filter { page[$0].map { !$0.isNull } ?? false }
         guard places.count <= 1 else {
             let names = places.map { "'\($0)'" }.joined(separator: " and ")
-            throw .invalid("Expected at most one of 'from', 'after' and 'before' in 'page', but got \(names)")
+            throw .invalid("'page' takes at most one of 'from', 'after' and 'before', but has \(names)")
         }
         guard let place = places.first, let value = page[place] else { return }
         if place == "from" {
@@ -357,7 +358,7 @@ extension SearchTranslator {
             return
         }
         guard let text = value.stringValue else {
-            throw .invalid("Expected a string for 'page.\(place)', but got \(value.kindName)")
+            throw .invalid("'page.\(place)' must be a string, not \(value.kindName)")
         }
         // Clients request the first page with an empty cursor.
         if text.isEmpty { return }
@@ -373,7 +374,7 @@ extension SearchTranslator {
         guard let number = value.int64Value, bounds.contains(number) else {
             let found = value.numberValue.map { Problem.quoted($0.text) } ?? value.kindName
             let expected = "an integer from \(bounds.lowerBound) to \(bounds.upperBound)"
-            throw .invalid("Expected \(expected) for '\(name)', but got \(found)")
+            throw .invalid("'\(name)' must be \(expected), not \(found)")
         }
         return number
     }

@@ -42,7 +42,7 @@ package struct Call: Sendable {
         let digits = text.utf8.first == UInt8(ascii: "-") ? text.utf8.dropFirst() : text.utf8[...]
         let isNumber = !digits.isEmpty && digits.allSatisfy { $0 >= UInt8(ascii: "0") && $0 <= UInt8(ascii: "9") }
         guard isNumber, text.utf8.count <= Self.keyLengthLimit, let number = Int64(text) else {
-            throw .invalid("Expected a key (a string of digits) for '\(name)', but got \(Problem.quoted(text))")
+            throw .invalid("'\(name)' must be a key (a string of digits), not \(Problem.quoted(text))")
         }
         return Key(rawValue: number)
     }
@@ -221,10 +221,9 @@ extension Call {
     /// The command may have been executed. If `instance` is set it was, and only the instance's result is unknown.
     package static func deadlineExceeded(_ reason: String, _ instance: Key?) -> Problem {
         guard let instance else { return Problem(status: 504, title: "DEADLINE_EXCEEDED", detail: reason) }
-        let detail = """
-            Expected the result of process instance \(instance), which was created, but \(reason); \
-            look for it with GET /v2/process-instances/\(instance)
-            """
+        let detail =
+            "Process instance \(instance) was created, but its result is unknown: \(reason). Check it with GET "
+            + "/v2/process-instances/\(instance)"
         return Problem(status: 504, title: "DEADLINE_EXCEEDED", detail: detail, processInstanceKey: instance)
     }
 

@@ -51,7 +51,7 @@ extension ConnectionHandler {
         let limit = self.limits.bodyTimeout
         self.patience = context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(limit)) {
             guard self.pipe?.isStarved() == true else { return self.watchPace() }
-            let detail = "Expected at least \(BodyPipe.collectedBytes) bytes of the body within \(limit), but got fewer"
+            let detail = "The body arrives too slowly: fewer than \(BodyPipe.collectedBytes) bytes within \(limit)"
             self.closePipe(Problem(status: 408, title: "REQUEST_TIMEOUT", detail: detail))
         }
     }

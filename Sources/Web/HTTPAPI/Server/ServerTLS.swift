@@ -44,7 +44,7 @@ package final class ServerTLS: Sendable {
     private static func load(_ files: Files) throws(Failure) -> NIOSSLContext {
         let chain = try Self.certificates(in: files.certificate)
         guard let key = try? NIOSSLPrivateKey(file: files.key, format: .pem) else {
-            throw Failure(description: "Expected a readable PEM key without a password in '\(files.key)'")
+            throw Failure(description: "Cannot read a PEM key without a password from '\(files.key)'")
         }
         var configuration = TLSConfiguration.makeServerConfiguration(
             certificateChain: chain.map { .certificate($0) },
@@ -63,14 +63,14 @@ package final class ServerTLS: Sendable {
         do {
             return try NIOSSLContext(configuration: configuration)
         } catch {
-            let expected = "Expected '\(files.key)' to be the key of '\(files.certificate)'"
-            throw Failure(description: "\(expected), but got: \(error)")
+            let reason = "'\(files.key)' is not the key of '\(files.certificate)'"
+            throw Failure(description: "\(reason): \(error)")
         }
     }
 
     private static func certificates(in path: String) throws(Failure) -> [NIOSSLCertificate] {
         guard let found = try? NIOSSLCertificate.fromPEMFile(path), !found.isEmpty else {
-            throw Failure(description: "Expected readable PEM certificates in '\(path)'")
+            throw Failure(description: "Cannot read PEM certificates from '\(path)'")
         }
         return found
     }
