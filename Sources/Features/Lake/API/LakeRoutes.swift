@@ -20,6 +20,7 @@ enum LakeRoutes {
             gives: [
                 "location": .text, "writer lagMilliseconds": .integer, "failure": .text.orNull,
                 "committedAt": .date.orNull, "tables": [["name": .text, "version files rows bytes": .integer]],
+                "gaps": [.variables], "verifying": .text.orNull,
             ],
             note: note
         ) { call in .json(try await call.order(LakeOrder(.status))) },
@@ -37,6 +38,22 @@ enum LakeRoutes {
         ) { call in
             let vacuums = try call.object(isRequired: false).bool("vacuum") ?? false
             return .json(try await call.order(LakeOrder(vacuums ? .compactAndVacuum : .compact)))
+        },
+        Route(
+            .POST,
+            path + "/verification",
+            "Compare the lake with the history, or repair it",
+            needs: .cluster(.updateSystem),
+            audit: .cluster.action("VERIFY"),
+            takes: ["repair?": .boolean],
+            gives: [
+                "isSound isRepaired": .boolean, "comparedFrom": .date.orNull, "problems": [.text], "gaps": [.variables],
+                "tables": [["name": .text, "rows missingRows extraRows damagedFiles": .integer]],
+            ],
+            note: note
+        ) { call in
+            let repairs = try call.object(isRequired: false).bool("repair") ?? false
+            return .json(try await call.order(LakeOrder(repairs ? .repair : .verify)))
         },
         Route(
             .POST,

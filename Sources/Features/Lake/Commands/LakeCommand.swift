@@ -16,11 +16,13 @@ struct LakeCommand: AsyncParsableCommand {
               thalweg lake flush
               thalweg lake status
             """,
-        subcommands: [Status.self, Flush.self, LakeExportCommand.self, Compact.self, Erase.self, Resume.self],
+        subcommands: [
+            Status.self, Flush.self, Verify.self, LakeExportCommand.self, Compact.self, Erase.self, Resume.self,
+        ],
         defaultSubcommand: Status.self
     )
 
-    private static func request(_ action: String, _ body: JSONValue = JSONValue(members: [:])) -> APIRequest {
+    static func request(_ action: String, _ body: JSONValue = JSONValue(members: [:])) -> APIRequest {
         APIRequest(
             method: .post,
             root: APIRequest.ownRoot,
@@ -31,6 +33,17 @@ struct LakeCommand: AsyncParsableCommand {
             isForAllTenants: true,
             subject: "the lake"
         )
+    }
+
+    static func gapLines(_ report: JSONValue) -> [String] {
+        (report.member("gaps")?.arrayValue ?? []).map { gap in
+            let rows = gap.member("rows")?.int64Value.map { "\($0)" } ?? "an unknown number of"
+            let what =
+                gap.member("table")?.stringValue.map { "\(rows) rows of \($0)" }
+                ?? "events of group \(gap.digits("group"))"
+            let limits = ["from", "until"].compactMap { name in gap.member(name)?.stringValue.map { " \(name) \($0)" } }
+            return "lost: \(what)\(limits.joined())"
+        }
     }
 
     struct Status: AsyncParsableCommand {
@@ -59,7 +72,8 @@ struct LakeCommand: AsyncParsableCommand {
                         "lag: \(lag / 10).\(lag % 10) s",
                     ]
                     let failure = status.member("failure")?.stringValue.map { ["failure: \($0)"] } ?? []
-                    return (lines + failure).map(TerminalText.sanitized) + table.lines(fitting: session.terminal.width)
+                    return (lines + failure + gapLines(status)).map(TerminalText.sanitized)
+                        + table.lines(fitting: session.terminal.width)
                 }
             }
         }
@@ -128,7 +142,8 @@ struct LakeCommand: AsyncParsableCommand {
             abstract: "Go on after a loss that 'lake status' reports.",
             discussion: """
                 Skips events that have expired, begins a new lake if the old one is gone, or takes over the lake of \
-                the cluster that this one was restored from. Other failures need no command.
+                the cluster that this one was restored from. The rows of the period that the restore has lost \
+                move to the tables in lost/. Tables with a damaged log are repaired.
 
                 Example:
                   thalweg lake resume

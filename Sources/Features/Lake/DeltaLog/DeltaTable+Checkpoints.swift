@@ -66,6 +66,36 @@ extension DeltaTable {
         try remove(before: oldest ?? 0, of: names, in: logFolder)
     }
 
+    /// Checks that the log still has the entries which other programs need to open this version.
+    ///
+    /// - Parameter paths: all files of the table, relative to it.
+    /// - Throws: `LogDamage`.
+    package func checkLog(in paths: Set<String>) throws {
+        var needed = stride(from: checkpointVersion > 0 ? checkpointVersion + 1 : 0, through: version, by: 1).map {
+            NumberedName.name($0)
+        }
+        if checkpointVersion > 0 {
+            needed += [".json", Self.checkpointSuffix].map { NumberedName.name(checkpointVersion, $0) }
+        }
+        if let name = needed.first(where: { !paths.contains("_delta_log/\($0)") }) {
+            throw LogDamage("'\(logFolder)/\(name)' is missing")
+        }
+    }
+
+    /// Checks that the checkpoint at which other programs begin is whole.
+    ///
+    /// - Throws: `LogDamage`.
+    package func checkCheckpoint() throws {
+        let pointer = try store.read("\(logFolder)/_last_checkpoint")
+        guard pointer != nil || checkpointVersion > 0 else { return }
+        let number = pointer.map { (try? JSONParser.parse($0))?.integer("version") ?? -1 } ?? checkpointVersion
+        guard number >= 0 else { throw LogDamage("'\(logFolder)/_last_checkpoint' is damaged") }
+        let path = "\(logFolder)/\(NumberedName.name(number, Self.checkpointSuffix))"
+        guard let bytes = try store.read(path), bytes.count > 12, bytes.suffix(4).elementsEqual("PAR1".utf8) else {
+            throw LogDamage("'\(path)' is missing or damaged")
+        }
+    }
+
     private func remove(before oldest: Int64, of names: [String], in folder: String) throws {
         for name in names where NumberedName.number(name) ?? oldest < oldest { try store.remove("\(folder)/\(name)") }
     }

@@ -2,6 +2,13 @@ package import FileStores
 package import JSON
 import ProcessKit
 
+/// A table's log is incomplete or damaged, as opposed to a store that cannot be reached.
+package struct LogDamage: Error, CustomStringConvertible {
+    package let description: String
+
+    package init(_ description: String) { self.description = description }
+}
+
 /// The transaction log of a Delta Lake table, for readers of version 1 and writers of version 2. Every call blocks.
 package final class DeltaTable {
     package let store: any FileStore
@@ -34,12 +41,27 @@ package final class DeltaTable {
         let hasLostEnd = latest < version
         try catchUp()
         guard version >= latest, !hasLostEnd else {
-            throw StoreFailure("Entries of '\(logFolder)' are missing. Restore them from a copy")
+            throw LogDamage("Entries of '\(logFolder)' are missing")
         }
     }
 
     /// The version of an application's latest commit; -1 if it has made none.
     package func transaction(of application: String) -> Int64 { transactions[application]?.integer("version") ?? -1 }
+
+    /// The number of rows once some actions are committed.
+    package func rowCount(after actions: [JSONValue] = []) -> Int64 {
+        actions.reduce(files.values.reduce(0) { $0 &+ $1.rowCount }) { count, action in
+            let added = action["add"].isNull ? 0 : DataFile(action["add"]).rowCount
+            return count &+ added &- (files[action["remove"].text("path")]?.rowCount ?? 0)
+        }
+    }
+
+    /// Deletes the log of a table, and leaves its data files.
+    package static func removeLog(of folder: String, in store: any FileStore) throws {
+        for part in ["\(folder)/_snapshots", "\(folder)/_delta_log"] {
+            for name in try store.list(part) { try store.remove("\(part)/\(name)") }
+        }
+    }
 
     /// When a file was replaced; nil if that is not known.
     package func removalTime(of path: String) -> Int64? { tombstones[path]?.integer("deletionTimestamp") }
@@ -91,7 +113,7 @@ package final class DeltaTable {
         let lines = bytes.split(separator: 0x0A)
         let actions = lines.compactMap { try? JSONParser.parse($0) }
         guard !lines.isEmpty, actions.count == lines.count else {
-            throw StoreFailure("'\(path)' is damaged. Restore it from a copy")
+            throw LogDamage("'\(path)' is damaged")
         }
         for action in actions { apply(action) }
         return true

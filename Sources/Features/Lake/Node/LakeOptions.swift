@@ -28,6 +28,14 @@ package struct LakeOptions: ParsableArguments, Sendable {
 
     @Option(
         help: ArgumentHelp(
+            "How long rows are kept, in whole days: 1d or more. Default: for ever.",
+            valueName: "duration"
+        )
+    )
+    var lakeRetention: String?
+
+    @Option(
+        help: ArgumentHelp(
             "Leave variables of this name out of the lake. May have '*', and be repeated.",
             valueName: "name"
         )
@@ -44,7 +52,8 @@ package struct LakeOptions: ParsableArguments, Sendable {
     /// Nil without `--lake`.
     func settings(clock: @escaping @Sendable () -> Int64) throws -> LakeSettings? {
         guard let lake else {
-            guard lakeEvery == nil, lakeKeepReplaced == nil, lakeExcludeVariable.isEmpty, lakeMaskVariable.isEmpty
+            guard lakeEvery == nil, lakeKeepReplaced == nil, lakeRetention == nil, lakeExcludeVariable.isEmpty,
+                lakeMaskVariable.isEmpty
             else {
                 throw ValidationError("The options that begin with --lake- need --lake.")
             }
@@ -56,6 +65,10 @@ package struct LakeOptions: ParsableArguments, Sendable {
         guard let keep = Duration(option: lakeKeepReplaced ?? "1h"), keep <= .seconds(30 * 86_400) else {
             throw ValidationError("--lake-keep-replaced must be between 1s and 30d, not '\(lakeKeepReplaced ?? "")'.")
         }
+        let retention = lakeRetention.flatMap { Duration(option: $0) }
+        guard lakeRetention == nil || retention ?? .zero >= .seconds(86_400) else {
+            throw ValidationError("--lake-retention must be 1d or more, like 400d, not '\(lakeRetention ?? "")'.")
+        }
         // A list would otherwise match nothing, and let its variables through.
         func names(_ values: [String]) -> [String] {
             values + values.flatMap { $0.split { $0 == "," || $0 == " " }.map(String.init) }
@@ -63,7 +76,15 @@ package struct LakeOptions: ParsableArguments, Sendable {
         let rules = VariableRules(excluded: names(lakeExcludeVariable), masked: names(lakeMaskVariable))
         do {
             let store = try fileStore(at: lake)
-            return LakeSettings(location: lake, store: store, every: every, keep: keep, rules: rules, clock: clock)
+            return LakeSettings(
+                location: lake,
+                store: store,
+                every: every,
+                keep: keep,
+                retention: retention,
+                rules: rules,
+                clock: clock
+            )
         } catch {
             throw ValidationError("--lake: \(error).")
         }
@@ -76,12 +97,16 @@ struct LakeSettings: Sendable {
     let every: Duration
     /// How long replaced files stay.
     let keep: Duration
+    /// How long rows stay; nil for ever.
+    let retention: Duration?
     let rules: VariableRules
     let clock: @Sendable () -> Int64
 
     var now: Int64 { clock() }
     /// Files that were replaced before this time may be deleted.
     var horizon: Int64 { now - keep.components.seconds * 1_000 }
+    /// The oldest day that has rows within the retention.
+    var firstDay: String? { retention.map { LakeDay.text(max(0, now - $0.components.seconds * 1_000)) } }
     /// About as many versions of a table as have all their files.
     var keptVersions: Int64 { max(100, Int64(2 * (keep / every))) }
 }

@@ -16,6 +16,8 @@ struct LakeOrder: PeerRequest {
         case resume = 5
         /// A flush that may have to wait for its turn.
         case pacedFlush = 6
+        case verify = 7
+        case repair = 8
     }
 
     static let kind: UInt8 = 227
@@ -31,8 +33,8 @@ struct LakeOrder: PeerRequest {
     var patience: Duration {
         switch action {
         case .status: .seconds(10)
-        case .flush, .pacedFlush, .resume: .seconds(120)
-        case .compact, .compactAndVacuum, .erase: .seconds(1_800)
+        case .flush, .pacedFlush: .seconds(120)
+        case .compact, .compactAndVacuum, .erase, .resume, .verify, .repair: .seconds(1_800)
         }
     }
 

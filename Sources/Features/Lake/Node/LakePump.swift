@@ -6,6 +6,7 @@ import JSON
 import LakeTables
 import Logging
 import Node
+import ProcessKit
 import ReplicaCore
 import StateMachine
 import Synchronization
@@ -15,6 +16,7 @@ import Synchronization
 /// It only reads the history, so nothing in the engine ever waits for it.
 struct LakePump {
     private static let longestBackOff = Duration.seconds(10)
+    private static let inspectionPause = Duration.seconds(10)
 
     private let service: LakeService
     private let reader: EventReader
@@ -24,6 +26,7 @@ struct LakePump {
     private var writer: LakeWriter?
     private var commitDue = ContinuousClock.now
     private var vacuumedAt = ContinuousClock.now
+    private var inspectionDue = ContinuousClock.now
 
     init(_ service: LakeService, _ reader: EventReader) {
         (self.service, self.reader, settings) = (service, reader, service.settings)
@@ -42,7 +45,12 @@ struct LakePump {
                 let reason = Self.explain(error)
                 (writer, rest, backOff) = (nil, backOff, min(backOff * 2, Self.longestBackOff))
                 note(failure: reason)
-                for pending in orders { pending.finish(.failed(reason)) }
+                let report = (error as? DamagedTables).map { LakeComparison.report(isSound: false, $0.reasons) }
+                for pending in orders {
+                    pending.finish(
+                        pending.order.action == .verify ? report.map { .done($0) } ?? .failed(reason) : .failed(reason)
+                    )
+                }
             }
             let deadline = ContinuousClock.now + rest
             while rest > .zero, !service.orders.withLock({ $0.isDue }),
@@ -53,28 +61,57 @@ struct LakePump {
 
     /// - Returns: whether more events wait.
     private mutating func step(_ orders: [PendingOrder]) async throws -> Bool {
-        if orders.contains(where: { $0.order.action == .resume }) { writer = nil }
+        let actions = Set(orders.map(\.order.action))
+        if !actions.isDisjoint(with: [.resume, .verify, .repair]) {
+            // The logs are read afresh. Rows that were not committed come from the history again.
+            writer = nil
+        }
         if writer == nil {
-            writer = try await open(acceptsLoss: orders.contains { $0.order.action == .resume })
-            (commitDue, vacuumedAt) = (.now, .now)
+            writer = try await open(acceptsLoss: actions.contains(.resume), rebuilds: !actions.isDisjoint(with: [.resume, .repair]))
+            (commitDue, vacuumedAt, inspectionDue) = (.now, .now, .now)
         }
         guard let writer else { return false }
         // Orders apply to all that was acknowledged before them.
         var batch = try await read(into: writer, isLinearizable: !orders.isEmpty)
         while !orders.isEmpty, batch.hasMore { batch = try await read(into: writer, isLinearizable: true) }
-        guard !orders.isEmpty || .now >= commitDue else { return batch.hasMore }
-        try await commit(writer)
+        let isDue = !orders.isEmpty || .now >= commitDue
+        if isDue { try await commit(writer) }
+        let repair = writer.needsRepair ? try await compare(writer, repairs: true) : nil
+        if !orders.isEmpty || .now >= inspectionDue { try await inspect(writer) }
         for pending in orders {
+            let order = pending.order
             if let group = batch.unavailable {
                 pending.finish(.failed("The events of group \(group) cannot be read now. Try again"))
-            } else {
-                let result = try await queue.run { [order = pending.order] in try Self.carryOut(order, with: writer) }
-                report(writer)
-                pending.finish(.done(result))
+                continue
             }
+            let result =
+                if order.action == .repair, let repair {
+                    repair
+                } else if order.action == .verify || order.action == .repair {
+                    try await compare(writer, repairs: order.action == .repair)
+                } else {
+                    try await queue.run { try Self.carryOut(order, with: writer) }
+                }
+            report(writer)
+            pending.finish(.done(result))
         }
-        try await tidy(writer)
+        if isDue { try await tidy(writer) }
         return batch.hasMore
+    }
+
+    private func compare(_ writer: LakeWriter, repairs: Bool) async throws -> JSONValue {
+        defer { service.progress.withLock { $0?.verifying = nil } }
+        return try await LakeComparison.run(writer, reader, on: queue, repairs: repairs) { day in
+            service.progress.withLock { $0?.verifying = day }
+        }
+    }
+
+    private mutating func inspect(_ writer: LakeWriter) async throws {
+        let (start, isThorough) = (ContinuousClock.now, ContinuousClock.now >= inspectionDue)
+        try await queue.run { try writer.inspect(isThorough: isThorough) }
+        // It takes about a hundredth of the time, however large the lake is.
+        if isThorough { inspectionDue = .now + max(Self.inspectionPause, (.now - start) * 100) }
+        note(failure: Self.trouble(of: writer))
     }
 
     private mutating func read(into writer: LakeWriter, isLinearizable: Bool) async throws
@@ -95,11 +132,16 @@ struct LakePump {
     private mutating func commit(_ writer: LakeWriter) async throws {
         // The rest of the interval is for reading and writing.
         commitDue = .now + settings.every * 0.8
-        try await queue.run { try writer.commitRows() }
+        try await queue.run {
+            try writer.commitRows()
+            try writer.expire()
+        }
         report(writer)
     }
 
     private mutating func tidy(_ writer: LakeWriter) async throws {
+        // A rebuilt table has rows twice, which a repair tells apart by their files.
+        guard !writer.needsRepair else { return }
         let isVacuumDue = .now - vacuumedAt >= min(settings.keep, .seconds(3_600)) / 2
         if isVacuumDue { vacuumedAt = .now }
         try await queue.run {
@@ -111,7 +153,7 @@ struct LakePump {
 
     private static func carryOut(_ order: LakeOrder, with writer: LakeWriter) throws -> JSONValue {
         switch order.action {
-        case .status, .flush, .pacedFlush, .resume: return JSONValue(members: [:])
+        case .status, .flush, .pacedFlush, .resume, .verify, .repair: return JSONValue(members: [:])
         case .erase: return JSONValue(members: ["erasedRows": .int(Int64(try writer.erase(Set(order.keys))))])
         case .compact, .compactAndVacuum:
             var total = 0
@@ -128,24 +170,20 @@ struct LakePump {
     }
 
     /// - Parameter acceptsLoss: continues although the lake is missing or another cluster's, or events have expired.
-    private func open(acceptsLoss: Bool) async throws -> LakeWriter {
+    /// - Parameter rebuilds: see `LakeWriter.init`.
+    private func open(acceptsLoss: Bool, rebuilds: Bool) async throws -> LakeWriter {
         // A leader that was deposed learns of it here, and so does not fence its successor.
         guard await service.node.groups.cluster.requests.passReadBarrier(.current, timeout: .seconds(5)),
             service.isLeading
         else { throw StoreFailure("This node cannot confirm that it leads. Try again") }
-        let (settings, marker, clusterID) = (settings, service.marker, service.node.folder.identity.clusterID)
+        let (settings, marker) = (settings, service.marker)
         let found = try await queue.run { try Journal(store: settings.store).latest() }
-        var last = found ?? JournalEntry(number: -1, clusterID: clusterID, cursor: EventCursor())
-        guard acceptsLoss || last.clusterID == clusterID else {
-            throw StoreFailure(
-                "'\(settings.location)' is the lake of another cluster (\(last.clusterID)). If this one was restored "
-                    + "from it and replaces it, run 'thalweg lake resume'; else give --lake another folder"
-            )
-        }
-        last.clusterID = clusterID
-        if found == nil { last.cursor = try await reader.earliest() }
-        last.cursor = try await check(last.cursor, skipsExpired: acceptsLoss)
-        return try await queue.run { [last] in
+        let last = try await adopt(found, acceptsLoss: acceptsLoss)
+        // Before anything is written, since opening repeats until somebody acts.
+        let kept = try await reader.current(last.cursor)
+        let (next, gaps) = try await reader.skippingExpired(kept)
+        guard gaps.isEmpty || acceptsLoss || found == nil else { throw LakeGap(gaps: gaps) }
+        return try await queue.run {
             if found == nil {
                 guard acceptsLoss || !marker.isSet else {
                     throw StoreFailure(
@@ -155,24 +193,43 @@ struct LakePump {
                 }
                 try settings.store.prepare()
             }
-            let writer = try LakeWriter(settings, after: last)
+            let writer = try LakeWriter(settings, after: last, rebuilds: rebuilds)
+            if next != writer.cursor { try writer.jump(to: next, keeping: kept, gaps: gaps) }
             try marker.set()
             return writer
         }
     }
 
-    /// Finds expired events before anything is written, since opening repeats until somebody acts.
-    private func check(_ cursor: EventCursor, skipsExpired: Bool) async throws -> EventCursor {
-        var (cursor, skipped) = (cursor, Set<GroupID>())
-        while true {
-            do {
-                _ = try await reader.read(after: cursor, limit: 1, wait: .milliseconds(1))
-                return cursor
-            } catch EventStreamError.expired(let group) where skipsExpired && !skipped.contains(group) {
-                cursor[group] = try await reader.earliest()[group]
-                skipped.insert(group)
-            }
+    /// The journal's latest entry, as this cluster continues it.
+    private func adopt(_ found: JournalEntry?, acceptsLoss: Bool) async throws -> JournalEntry {
+        let (clusterID, ancestry) = (service.node.folder.identity.clusterID, try await reader.ancestry())
+        let origin = ancestry.firstClusterID ?? clusterID
+        guard var last = found else {
+            var first = JournalEntry(
+                number: -1,
+                clusterID: clusterID,
+                cursor: try await reader.earliest(),
+                origin: origin
+            )
+            // The lake that was here may have had more.
+            if acceptsLoss { first.gaps = try await reader.skippingExpired(EventCursor()).gaps }
+            return first
         }
+        // A restore that is only being tried out must not take the lake from the cluster that still runs.
+        guard acceptsLoss || last.clusterID == clusterID else {
+            throw StoreFailure(
+                "'\(settings.location)' is the lake of another cluster (\(last.clusterID)). If this one was restored "
+                    + "from it and replaces it, run 'thalweg lake resume'; else give --lake another folder"
+            )
+        }
+        if last.origin != origin, last.clusterID != clusterID {
+            // No restore that this cluster knows of connects the two, so only the times of the positions count.
+            var cursor = EventCursor(lineage: ancestry.forks)
+            for group in last.cursor.groups { cursor[group] = last.cursor[group] }
+            last.cursor = cursor
+        }
+        (last.clusterID, last.origin) = (clusterID, origin)
+        return last
     }
 
     private func report(_ writer: LakeWriter) {
@@ -180,9 +237,15 @@ struct LakePump {
         service.progress.withLock { progress in
             progress?.cursor = cursor
             progress?.tables = tables
+            progress?.gaps = writer.entry.gaps
             progress?.committedAt = now
         }
-        note(failure: writer.damaged.values.min())
+        note(failure: Self.trouble(of: writer))
+    }
+
+    private static func trouble(of writer: LakeWriter) -> String? {
+        writer.damaged.values.min()
+            ?? (writer.differs ? "The tables differ from the history. Run 'thalweg lake verify --repair'" : nil)
     }
 
     private func note(failure: String?) {
@@ -197,7 +260,21 @@ struct LakePump {
 
     private static func explain(_ error: any Error) -> String {
         guard case EventStreamError.expired(let group) = error else { return "\(error)" }
-        return "Events of group \(group) have expired before they reached the lake. Accept the gap with "
-            + "'thalweg lake resume', and raise --history-retention or --history-megabytes"
+        return LakeGap(gaps: [JSONValue(members: ["group": .int(Int64(group.rawValue))])]).description
+    }
+}
+
+/// Events that expired before the lake had them.
+private struct LakeGap: Error, CustomStringConvertible {
+    /// As `EventReader.skippingExpired` gives them.
+    let gaps: [JSONValue]
+
+    var description: String {
+        let groups = gaps.map { gap in
+            "group \(gap.integer("group") ?? 0)" + (gap["from"].stringValue.map { " after \($0)" } ?? "")
+        }
+        return
+            "Events of \(groups.joined(separator: " and ")) have expired before they reached the lake. Accept the gap "
+            + "with 'thalweg lake resume', and raise --history-retention or --history-megabytes"
     }
 }

@@ -21,6 +21,9 @@ final class LakeService: NodeService {
         var cursor: EventCursor?
         var committedAt: Int64?
         var tables = JSONValue.array([])
+        var gaps: [JSONValue] = []
+        /// The day that is being compared with the history.
+        var verifying: String?
         var failure: String?
         /// When this node became the writer.
         var since: Int64
@@ -78,6 +81,17 @@ final class LakeService: NodeService {
             }
         } while (try? await Task.sleep(for: .milliseconds(100))) != nil
         await watching
+    }
+
+    /// Rows that wait for their commit would be lost with a restart once their events are gone.
+    func prepareForExpiry() async {
+        var failures = 0
+        repeat {
+            if case .done = await perform(LakeOrder(.flush)) { return }
+            // Without a writer it keeps waiting, since one may be elected any moment.
+            if case .done = await perform(LakeOrder(.status)) { failures += 1 }
+            if failures == 3 { return }
+        } while (try? await Task.sleep(for: .milliseconds(500))) != nil
     }
 
     // MARK: Orders
@@ -147,6 +161,7 @@ final class LakeService: NodeService {
             "location": .string(settings.location), "writer": .int(Int64(clamping: node.node.rawValue)),
             "lagMilliseconds": .int(await lag(known)), "failure": known.failure.map { .string($0) } ?? .null,
             "committedAt": known.committedAt.map { .string(DateTime.text($0)) } ?? .null, "tables": known.tables,
+            "gaps": .array(known.gaps), "verifying": known.verifying.map { .string($0) } ?? .null,
         ])
     }
 
@@ -167,7 +182,9 @@ final class LakeService: NodeService {
                     status["failure"].stringValue ?? (lag > limit ? "An event has waited for \(lag / 1_000) s" : nil)
             }
             lag.withLock { [ownLag] in $0 = ownLag }
-            let finding = trouble.map { AlarmKind.lakeStalled.finding(.warning, "lake", "The lake is stalled. \($0).") }
+            let finding = trouble.map {
+                AlarmKind.lakeStalled.finding(.warning, "lake", "The lake is stalled or damaged. \($0).")
+            }
             neighbours.withLock { $0.health }?.report(finding, by: "lake")
         }
     }

@@ -42,7 +42,11 @@ struct FolderStore: FileStore {
             if number == ENOENT { return }
             throw SystemFailure.system("delete '\(root)/\(path)'", number)
         }
-        try Self.synchronize(([root] + path.split(separator: "/").dropLast().map(String.init)).joined(separator: "/"))
+        let parts = path.split(separator: "/").dropLast().map(String.init)
+        let folder = ([root] + parts).joined(separator: "/")
+        try Self.synchronize(folder)
+        // As in a bucket, a table's inner folders exist only while they have files.
+        if parts.count > 1 { rmdir(folder) }
     }
 
     func list(_ folder: String) throws -> [String] {

@@ -57,15 +57,16 @@ struct DataMembers {
 
     func isTrue(_ name: StaticString, in data: Bytes) -> Bool { json(name, in: data)?.first == UInt8(ascii: "t") }
 
-    /// A number, or a key in quotes. Neither is negative.
+    /// A whole number, or a key in quotes. The private version of a changed instance is negative.
     func integer(_ name: StaticString, in data: Bytes) -> Int64? {
         guard let json = json(name, in: data) else { return nil }
+        let isNegative = json.first == UInt8(ascii: "-")
         var value: Int64 = 0
-        for byte in json where byte != UInt8(ascii: "\"") {
+        for byte in json.dropFirst(isNegative ? 1 : 0) where byte != UInt8(ascii: "\"") {
             guard byte &- 0x30 < 10 else { return nil }
             value = value &* 10 &+ Int64(byte - 0x30)
         }
-        return value
+        return isNegative ? 0 &- value : value
     }
 
     /// Gives `body` a text's bytes, or nil if the member is no text.

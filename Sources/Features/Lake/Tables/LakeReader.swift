@@ -59,10 +59,10 @@ package struct BlockingQueue: Sendable {
     }
 }
 
-enum LakeDay {
-    static let length: Int64 = 86_400_000
+package enum LakeDay {
+    package static let length: Int64 = 86_400_000
 
-    static func text(_ milliseconds: Int64) -> String { String(DateTime.text(milliseconds).prefix(10)) }
+    package static func text(_ milliseconds: Int64) -> String { String(DateTime.text(milliseconds).prefix(10)) }
 }
 
 extension DataFile {

@@ -9,7 +9,9 @@ package enum LakeTable: String, CaseIterable, Sendable {
 
     package var fields: [ParquetField] { columns.map { ParquetField($0.name, $0.kind) } }
 
-    var columns: [LakeColumn] { Self.common + own }
+    var columns: [LakeColumn] {
+        Self.common + own + [.init("group_id", .int32, .group), .init("sequence", .int64, .sequence)]
+    }
 
     private static let common: [LakeColumn] = [
         .init("process_instance_key", .int64, .instanceKey), .text("process_id", "processDefinitionId"),
@@ -73,7 +75,7 @@ package enum LakeTable: String, CaseIterable, Sendable {
             return [
                 .init("id", .text, .id), .init("type", .text, .type), .init("source", .text, .source),
                 .init("subject", .text, .subject), actor, .init("actor_type", .text, .actorType),
-                .init("data", .text, .data), time,
+                .init("data", .text, .data), time, .init("extensions", .text, .extensions),
             ]
         }
     }
@@ -97,6 +99,7 @@ package enum LakeTable: String, CaseIterable, Sendable {
 struct LakeColumn: Sendable {
     enum Source: Sendable {
         case id, type, source, subject, time, tenant, instanceKey, actor, actorType, data, state, isMasked, isTruncated
+        case group, sequence, extensions
         /// Members of the event's data.
         case text(StaticString), integer(StaticString), timestamp(StaticString), json(StaticString)
         /// The milliseconds from a member's time to the event's.

@@ -12,7 +12,7 @@ package final class RowBuilder {
 
     private typealias OpenFile = (writer: ParquetWriter, columns: [LakeColumn.Source])
 
-    /// Running instances that were erased. Their events are dropped, up to their end.
+    /// Instances that were erased. Their events are dropped.
     package var erased: Set<Int64> = []
 
     private let rules: VariableRules
@@ -30,18 +30,15 @@ package final class RowBuilder {
     }
 
     package func add(_ event: CloudEvent) {
-        // Clients cannot publish such types, and their data can be anything.
-        let isOwn = event.type.utf8.starts(with: "thalweg.".utf8)
+        // The data of a published event can be anything.
+        let isOwn = !event.isPublished
         var row = isOwn ? LakeTable.rows[event.type] : nil
-        if !erased.isEmpty, let key = event.instanceKey?.rawValue, erased.contains(key) {
-            if row?.table == .instances { erased.remove(key) }
-            return
-        }
+        if !erased.isEmpty, let key = event.instanceKey?.rawValue, erased.contains(key) { return }
         event.data.withUnsafeBufferPointer { data in
             if isOwn { members.scan(data) } else { members.clear() }
             // A job whose error nothing catches continues, with an incident.
             if row?.state == "ERROR_THROWN", !members.isTrue("isCaught", in: data) { row = nil }
-            let treatment = row?.table == .variables ? members.withText("name", in: data, rules.treatment) : .keep
+            let treatment = row?.table == .variables ? rules.treatment(ofVariable: members, in: data) : .keep
             guard treatment != .exclude else { return }
             let isMasked = treatment == .mask
             if let row { append(event, data, to: row.table, state: row.state, isMasked: isMasked) }
@@ -76,6 +73,10 @@ package final class RowBuilder {
             case .instanceKey: column.append(integer: event.instanceKey?.rawValue)
             case .actor: column.append(text: event.actor.name)
             case .actorType: column.append(text: event.actor.type)
+            case .group: column.append(integer: Int64(event.group.rawValue))
+            case .sequence: column.append(integer: event.position.sequence)
+            case .extensions:
+                event.extensions.withUnsafeBufferPointer { column.append(optional: $0.isEmpty ? nil : $0) }
             case .state: column.append(text: state)
             case .isMasked: column.append(integer: isMasked ? 1 : 0)
             case .isTruncated: column.append(integer: members.isTrue("isTruncated", in: data) ? 1 : 0)

@@ -5,7 +5,7 @@ import LakeTables
 import Parquet
 import ProcessKit
 
-// Compaction and erasure, which both replace files. Neither may run while rows wait for their commit.
+// Compaction, erasure and retention, which all replace files. None may run while rows wait for their commit.
 
 extension LakeWriter {
     private static let fileBytes: Int64 = 64 << 20
@@ -19,7 +19,7 @@ extension LakeWriter {
     /// - Parameter includesLatestDay: treats that day like those that are over.
     /// - Returns: how many files were replaced.
     func compact(includesLatestDay: Bool) throws -> Int {
-        let latestDay = includesLatestDay ? nil : tables[.events]?.files.values.lazy.map(\.day).max()
+        let latestDay = includesLatestDay ? nil : tables[LakeTable.events.rawValue]?.files.values.lazy.map(\.day).max()
         var (actions, count) = ([String: [JSONValue]](), 0)
         for log in tables.values {
             let small = log.files.values.filter {
@@ -71,14 +71,55 @@ extension LakeWriter {
                         guard let key = columns[0].integer(at: row), keys.contains(key) else { continue }
                         count += 1
                         found.insert(key)
-                        if table == .instances { ended.insert(key) }
+                        if table == LakeTable.instances.rawValue { ended.insert(key) }
                     }
                 }
                 if count > before { actions[log.folder, default: []] += try rewrite([file], of: log, dropping: keys) }
             }
         }
-        try commitErasure(actions, running: found.subtracting(ended))
+        try commitErasure(actions, of: found, running: found.subtracting(ended))
         return count
+    }
+
+    /// Removes the days that have left the retention. Their files go with a later vacuum.
+    func expire() throws {
+        guard let first = settings.firstDay else { return }
+        let actions = tables.mapValues { log in
+            log.files.values.filter { $0.day < first }.map { $0.removal(at: settings.now, changesData: true) }
+        }.filter { !$0.value.isEmpty }
+        if !actions.isEmpty { try commit("DELETE", actions) }
+    }
+
+    /// What becomes of a row.
+    enum Fate {
+        case kept, dropped
+        /// Moved to the table of lost periods.
+        case setApart
+    }
+
+    /// Replaces a file, unless all its rows are kept.
+    func sift(_ file: DataFile, of log: DeltaTable, by fates: [Fate], into actions: inout [String: [JSONValue]]) throws
+    {
+        guard fates.contains(where: { $0 != .kept }) else { return }
+        let fields = try log.columns()
+        let (kept, apart) = (ParquetWriter(fields), ParquetWriter(fields))
+        var rest = fates[...]
+        try read(file, of: log, fields) { columns in
+            for row in 0..<columns[0].count {
+                switch rest.popFirst() ?? .kept {
+                case .kept: kept.append(row: row, of: columns)
+                case .setApart: apart.append(row: row, of: columns)
+                case .dropped: break
+                }
+            }
+        }
+        actions[log.folder, default: []].append(file.removal(at: settings.now, changesData: true))
+        for (writer, folder) in [(kept, log.folder), (apart, Self.lostPrefix + log.folder)] where writer.rowCount > 0 {
+            try declare(folder)
+            actions[folder, default: []].append(
+                try write(writer, table: folder, day: file.day).addition(changesData: true)
+            )
+        }
     }
 
     /// Copies the rows of one day's files into a new one.
@@ -100,7 +141,8 @@ extension LakeWriter {
             + added.map { $0.addition(changesData: !keys.isEmpty) }
     }
 
-    private func read(_ file: DataFile, of log: DeltaTable, _ fields: [ParquetField], _ body: ([ColumnValues]) -> Void)
+    /// - Throws: `DamagedFile`.
+    func read(_ file: DataFile, of log: DeltaTable, _ fields: [ParquetField], _ body: ([ColumnValues]) -> Void)
         throws
     {
         do {
@@ -118,9 +160,9 @@ extension LakeWriter {
     }
 }
 
-private struct DamagedFile: Error, CustomStringConvertible {
+struct DamagedFile: Error, CustomStringConvertible {
     let path: String
     let reason: String
 
-    var description: String { "'\(path)' cannot be read: \(reason). Restore it from a copy" }
+    var description: String { "'\(path)' cannot be read: \(reason). \(DamagedTables.advice)" }
 }

@@ -14,21 +14,31 @@ import ProcessKit
 final class LakeWriter: @unchecked Sendable {
     /// Rows are committed early once they take this much memory.
     static let bufferBytes = 64 << 20
-    private static let application = "thalweg"
+    static let application = "thalweg"
+    /// Before the name of a table: the one for its rows of periods that restores have lost.
+    static let lostPrefix = "lost/"
+    private static let gapLimit = 1_000
     /// Texts whose exact bounds go into the log. Those of other columns could outlive an erasure there.
     private static let indexedTexts: Set = ["process_id", "tenant_id", "state", "type", "element_id"]
 
     let settings: LakeSettings
     let rows: RowBuilder
-    private(set) var tables: [LakeTable: DeltaTable] = [:]
+    /// By folder.
+    private(set) var tables: [String: DeltaTable] = [:]
     /// The latest commit.
     private(set) var entry: JournalEntry
     /// The position after the events that were added, whether committed or not.
     var cursor: EventCursor
     /// The number of this writer's first commit. It is in the name of each file that the writer makes.
     let epoch: Int64
-    /// Why files could not be compacted, by path. They are left alone.
+    /// Why data files cannot be read, by path. They are left alone until a repair.
     var damaged: [String: String] = [:]
+    /// Whether the tables must be compared with the history as soon as they have caught up.
+    var needsRepair = false
+    /// Whether the last comparison with the history has found a difference.
+    var differs = false
+    /// The last data file that `inspect` has read.
+    var inspectedPath = ""
 
     private let journal: Journal
     private var fileCount = 0
@@ -36,33 +46,65 @@ final class LakeWriter: @unchecked Sendable {
     /// Finishes the previous writer's last commit, and fences that writer.
     ///
     /// - Parameter last: the journal's latest entry, or number -1 for a new lake.
-    init(_ settings: LakeSettings, after last: JournalEntry) throws {
+    /// - Parameter rebuilds: gives damaged tables a new log with all their files, which a repair has to sort out.
+    /// - Throws: `DamagedTables` unless it does.
+    init(_ settings: LakeSettings, after last: JournalEntry, rebuilds: Bool) throws {
         (self.settings, journal, rows) = (settings, Journal(store: settings.store), RowBuilder(settings.rules))
-        (entry, cursor, epoch, rows.erased) = (last, last.cursor, last.number + 1, last.erased)
-        for table in LakeTable.allCases {
-            let log = try DeltaTable(table.rawValue, in: settings.store)
-            let isForeign =
-                log.version < 0 ? try !settings.store.list(log.folder).allSatisfy(Self.isTemporary) : epoch == 0
-            guard !isForeign, log.transaction(of: Self.application) <= last.number else {
-                throw StoreFailure(
-                    "'\(log.folder)' does not match the lake's journal. Restore both, or use a new folder"
-                )
-            }
-            tables[table] = log
-        }
-        guard last.actions.keys.allSatisfy({ LakeTable(rawValue: $0) != nil }) else {
+        (entry, cursor, epoch) = (last, last.cursor, last.number + 1)
+        rows.erased = try journal.erasedKeys().union(last.erased)
+        let folders = ["", Self.lostPrefix].flatMap { prefix in LakeTable.allCases.map { prefix + $0.rawValue } }
+        guard last.actions.keys.allSatisfy(folders.contains) else {
             throw StoreFailure("A later release has written the lake. Upgrade this node")
         }
+        var reasons: [String: String] = [:]
+        for folder in folders {
+            do {
+                let log = try Self.open(folder, after: last, in: settings.store)
+                if log.version >= 0 || !folder.hasPrefix(Self.lostPrefix) { tables[folder] = log }
+            } catch let damage as LogDamage {
+                reasons[folder] = damage.description
+            }
+        }
+        guard reasons.isEmpty || rebuilds else { throw DamagedTables(reasons: reasons.values.sorted()) }
         try publish()
+        (entry.rebuilding, entry.rules) = (Set(reasons.keys), last.rules.union(settings.rules))
+        for folder in reasons.keys { entry.marks[folder] = last.marks[folder] ?? JournalEntry.Mark(transaction: -1) }
+        needsRepair = !reasons.isEmpty
         try commit("OPEN", [:])
         try journal.checkFencing(with: entry)
-        for (table, log) in tables {
-            try log.declare(table.fields, partitionedBy: LakeTable.partition, now: settings.now)
-        }
+        for folder in reasons.keys { try DeltaTable.removeLog(of: folder, in: settings.store) }
+        for folder in Set(tables.keys).union(reasons.keys) { try declare(folder) }
+        for folder in reasons.keys.sorted() { try adoptFiles(of: folder) }
         if entry.isPurging { try purge() } else { try vacuum() }
     }
 
-    private static func isTemporary(_ path: String) -> Bool { path.hasSuffix(".tmp") }
+    /// - Throws: `LogDamage` if other programs cannot open the table, or it is not where the journal has left it.
+    private static func open(_ folder: String, after last: JournalEntry, in store: any FileStore) throws -> DeltaTable {
+        guard !last.rebuilding.contains(folder) else { throw LogDamage("The repair of '\(folder)' has not finished") }
+        let paths = try store.list(folder).filter { !$0.hasSuffix(".tmp") }
+        guard last.number >= 0 || paths.allSatisfy({ $0.hasPrefix("_") || epoch(of: $0) != nil }) else {
+            throw StoreFailure("'\(folder)' has files that are not the lake's. Give --lake a new folder")
+        }
+        guard last.number >= 0 || paths.isEmpty else { throw LogDamage("'\(folder)' has no journal") }
+        let log = try DeltaTable(folder, in: store)
+        let (own, mark) = (log.transaction(of: application), last.marks[folder])
+        guard own <= last.number else { throw LogDamage("'\(folder)' is ahead of the lake's journal") }
+        guard log.version >= 0 || mark == nil && paths.isEmpty else { throw LogDamage("'\(folder)' has lost its log") }
+        guard own >= mark?.transaction ?? -1 else { throw LogDamage("'\(folder)' lacks its latest commits") }
+        try log.checkLog(in: Set(paths))
+        try log.checkCheckpoint()
+        return log
+    }
+
+    /// Creates a table, or adds the columns that it lacks.
+    @discardableResult
+    func declare(_ folder: String) throws -> DeltaTable {
+        let log = try tables[folder] ?? DeltaTable(folder, in: settings.store)
+        let fields = LakeTable(rawValue: String(folder.trimmingPrefix(Self.lostPrefix)))?.fields ?? []
+        try log.declare(fields, partitionedBy: LakeTable.partition, now: settings.now)
+        tables[folder] = log
+        return log
+    }
 
     /// - Returns: whether the rows should be committed now.
     func add(_ events: [CloudEvent], upTo cursor: EventCursor) -> Bool {
@@ -78,25 +120,50 @@ final class LakeWriter: @unchecked Sendable {
         for (table, day, writer) in rows.takeFiles() {
             let file = try write(writer, table: table.rawValue, day: day)
             actions[table.rawValue, default: []].append(file.addition(changesData: true))
+            if entry.rebuilding.contains(table.rawValue) { entry.marks[table.rawValue]?.rows? += file.rowCount }
         }
         guard !actions.isEmpty || cursor != entry.cursor else { return }
-        (entry.cursor, entry.erased) = (cursor, rows.erased)
+        entry.cursor = cursor
         try commit("WRITE", actions)
     }
 
     func commit(_ operation: String, _ actions: [String: [JSONValue]]) throws {
         (entry.number, entry.operation, entry.actions) = (entry.number + 1, operation, actions)
+        for (folder, log) in tables where log.version >= 0 && !entry.rebuilding.contains(folder) {
+            let rows = log.rowCount(after: actions[folder] ?? [])
+            entry.marks[folder] = JournalEntry.Mark(transaction: log.transaction(of: Self.application), rows: rows)
+        }
         try journal.append(entry)
         try publish()
     }
 
     /// Commits an erasure together with the duty to delete the files that it replaces.
-    func commitErasure(_ actions: [String: [JSONValue]], running: Set<Int64>) throws {
-        rows.erased.formUnion(running)
-        (entry.erased, entry.isPurging) = (rows.erased, true)
+    func commitErasure(_ actions: [String: [JSONValue]], of keys: Set<Int64>, running: Set<Int64>) throws {
+        try journal.noteErased(keys, before: entry.number + 1)
+        rows.erased.formUnion(keys)
+        (entry.erased, entry.isPurging) = (entry.erased.union(running), true)
         try commit("DELETE", actions)
         try purge()
     }
+
+    /// Commits a cursor that does not follow from reading, together with the rows that it takes back and the gaps that
+    /// it leaves. Replaced files go at once, so that a rebuilt log cannot adopt rows of a lost period.
+    func commitJump(to next: EventCursor, _ actions: [String: [JSONValue]], gaps: [JSONValue]) throws {
+        (cursor, entry.cursor, entry.isPurging) = (next, next, !actions.isEmpty)
+        entry.unrecordedEnd = entry.unrecordedEnd.continued(in: next.lineage) ?? next
+        for folder in entry.rebuilding where actions[folder] != nil { entry.marks[folder]?.rows = nil }
+        note(gaps)
+        try commit(actions.isEmpty ? "WRITE" : "DELETE", actions)
+        if entry.isPurging { try purge() }
+    }
+
+    func commitRepair(gaps: [JSONValue]) throws {
+        (entry.rebuilding, damaged, needsRepair, differs) = ([], [:], false, false)
+        note(gaps)
+        try commit("REPAIR", [:])
+    }
+
+    private func note(_ gaps: [JSONValue]) { entry.gaps = Array((entry.gaps + gaps).suffix(Self.gapLimit)) }
 
     private func purge() throws {
         try vacuum(keepsRecent: false)
@@ -107,9 +174,8 @@ final class LakeWriter: @unchecked Sendable {
     /// Brings the latest entry into each table's log that lacks it.
     private func publish() throws {
         let info = JSONValue(members: ["operation": .string(entry.operation), "cursor": .string(entry.cursor.text)])
-        for table in LakeTable.allCases {
-            // A table that was deleted has lost the entry's files too.
-            guard let log = tables[table], log.version >= 0, let actions = entry.actions[log.folder] else { continue }
+        for log in sortedTables {
+            guard log.version >= 0, let actions = entry.actions[log.folder] else { continue }
             try log.commit(actions, application: Self.application, number: entry.number, info: info, now: settings.now)
             try log.checkpointIfDue(keptVersions: settings.keptVersions, horizon: settings.horizon)
         }
@@ -125,10 +191,15 @@ final class LakeWriter: @unchecked Sendable {
         let name = "part-\(epoch)-\(fileCount)-\(String(UInt32.random(in: 0 ... .max), radix: 16)).zstd.parquet"
         let path = "\(LakeTable.partition)=\(day)/\(name)"
         try settings.store.replace("\(table)/\(path)", bytes)
-        return DataFile(
+        return describe(writer, path: path, day: day, size: bytes.count)
+    }
+
+    /// - Parameter writer: a finished one with the file's rows.
+    func describe(_ writer: ParquetWriter, path: String, day: String, size: Int) -> DataFile {
+        DataFile(
             path: path,
             partitionValues: JSONValue(members: [LakeTable.partition: .string(day)]),
-            size: Int64(bytes.count),
+            size: Int64(size),
             modifiedAt: settings.now,
             statistics: Self.statistics(of: writer)
         )
@@ -184,13 +255,17 @@ final class LakeWriter: @unchecked Sendable {
         }
     }
 
+    var sortedTables: [DeltaTable] {
+        ["", Self.lostPrefix].flatMap { prefix in LakeTable.allCases.compactMap { tables[prefix + $0.rawValue] } }
+    }
+
     /// The size of each table, for `lake status`.
     var summary: JSONValue {
         .array(
-            LakeTable.allCases.compactMap { tables[$0] }.map { log in
+            sortedTables.map { log in
                 JSONValue(members: [
                     "name": .string(log.folder), "version": .int(log.version), "files": .int(Int64(log.files.count)),
-                    "rows": .int(log.files.values.reduce(0) { $0 &+ $1.rowCount }),
+                    "rows": .int(log.rowCount()),
                     "bytes": .int(log.files.values.reduce(0) { $0 &+ $1.size }),
                 ])
             }

@@ -1,0 +1,66 @@
+import ArgumentParser
+import CommandLineClient
+import JSON
+
+extension LakeCommand {
+    struct Verify: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Read all tables, and compare them with the history that is still kept.",
+            discussion: """
+                Exits with 1 if they differ and were not repaired. New rows wait meanwhile.
+
+                Example:
+                  thalweg lake verify
+                  thalweg lake verify --repair
+                """
+        )
+
+        @Flag(help: "Add missing rows, remove extra ones, and give up files that cannot be read.")
+        var repair = false
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await common.perform { session in
+                let progress = Task { if session.terminal.showsProgress { try await Self.showProgress(session) } }
+                defer { progress.cancel() }
+                let body = JSONValue(members: ["repair": .bool(repair)])
+                let report = try await session.connection.send(request("verification", body))
+                try session.show(report) { Self.lines(report, width: session.terminal.width) }
+                guard repair || report.member("isSound")?.boolValue == true else {
+                    throw ClientFailure.refused("the lake is not sound; run 'thalweg lake verify --repair'")
+                }
+            }
+        }
+
+        private static func showProgress(_ session: Session) async throws {
+            var shown: String?
+            while true {
+                try await Task.sleep(for: .seconds(2))
+                let request = APIRequest(.get, "lake", root: APIRequest.ownRoot, about: "the lake")
+                let day = try await session.connection.send(request).member("verifying")?.stringValue
+                if let day, day != shown { Console.note(TerminalText.sanitized("reading \(day)")) }
+                shown = day
+            }
+        }
+
+        private static func lines(_ report: JSONValue, width: Int?) -> [String] {
+            var table = Table([
+                .text("TABLE"), .number("ROWS"), .number("MISSING"), .number("EXTRA"), .number("DAMAGED FILES"),
+            ])
+            let items = report.member("tables")?.arrayValue ?? []
+            for item in items {
+                table.append(
+                    [item.text("name")] + ["rows", "missingRows", "extraRows", "damagedFiles"].map(item.digits)
+                )
+            }
+            var notes = (report.member("problems")?.arrayValue?.compactMap(\.stringValue) ?? []) + gapLines(report)
+            if let from = report.member("comparedFrom")?.stringValue {
+                notes.append("rows from before \(from) were only read, because their events have expired")
+            }
+            if report.member("isSound")?.boolValue == true { notes.append("the lake agrees with the history") }
+            if report.member("isRepaired")?.boolValue == true { notes.append("the lake is repaired") }
+            return (items.isEmpty ? [] : table.lines(fitting: width)) + notes.map(TerminalText.sanitized)
+        }
+    }
+}

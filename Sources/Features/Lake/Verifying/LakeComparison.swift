@@ -1,0 +1,157 @@
+import DeltaLog
+import EventReading
+import EventStream
+import HTTPAPI
+import Identifiers
+import JSON
+import LakeTables
+import Parquet
+
+/// Reads every row of the lake, compares those that the history still has events for, and can repair the difference.
+///
+/// Like the writer, it is used by one task at a time, and blocks on the writer's queue.
+final class LakeComparison: @unchecked Sendable {
+    private let writer: LakeWriter
+    private let scope: RetainedHistory.Scope
+    private let repairs: Bool
+    /// For the rows that the tables may have, and for those that they must have.
+    private let builders: (allowed: RowBuilder, required: RowBuilder)
+    private var findings: [String: TableFindings] = [:]
+    private var tables: [String: TableDay] = [:]
+    /// Whether a missing row was taken for erased.
+    private var hasDoubts = false
+
+    private init(_ writer: LakeWriter, _ scope: RetainedHistory.Scope, repairs: Bool) {
+        (self.writer, self.scope, self.repairs) = (writer, scope, repairs)
+        builders = (RowBuilder(VariableRules()), RowBuilder(writer.entry.rules))
+        builders.required.erased = writer.rows.erased
+    }
+
+    /// No rows may be waiting for their commit.
+    ///
+    /// - Parameter progress: gets each day as it is begun.
+    /// - Returns: the report of `lake verify`.
+    static func run(
+        _ writer: LakeWriter,
+        _ reader: EventReader,
+        on queue: BlockingQueue,
+        repairs: Bool,
+        progress: (String) -> Void
+    ) async throws -> JSONValue {
+        var history = try await RetainedHistory(upTo: writer.cursor, reader)
+        let comparison = LakeComparison(writer, history.scope, repairs: repairs)
+        var days = Set(writer.tables.values.flatMap { $0.files.values.map(\.day) }).sorted()[...]
+        while let day = [days.first, history.nextDay].compactMap({ $0 }).min() {
+            days = days.drop { $0 == day }
+            progress(day)
+            let isKept = day >= writer.settings.firstDay ?? day
+            if isKept { try await queue.run { try comparison.begin(day) } }
+            while case let events = try await history.take(of: day), !events.isEmpty {
+                if isKept { try await queue.run { try comparison.compare(events) } }
+            }
+            if isKept { try await queue.run { try comparison.finishDay() } }
+        }
+        return try await queue.run { try comparison.finish() }
+    }
+
+    private func begin(_ day: String) throws {
+        tables = try writer.tables.mapValues { try TableDay(day, of: $0, in: writer, scope, repairs: repairs) }
+    }
+
+    private func compare(_ events: [CloudEvent]) throws {
+        for event in events {
+            builders.allowed.add(event)
+            builders.required.add(event)
+        }
+        for (table, _, rows) in builders.allowed.takeFiles() {
+            try tables[table.rawValue]?.allow(ParquetFile(rows.finish()))
+        }
+        for (table, _, rows) in builders.required.takeFiles() {
+            try tables[table.rawValue]?.require(ParquetFile(rows.finish()), mayBeErased: mayBeErased)
+        }
+    }
+
+    /// Of what release 0.2.0 has written, an instance without any row counts as erased.
+    private func mayBeErased(_ row: RowIdentity.Row) -> Bool {
+        guard let instance = row.instance, row.sequence ?? 0 <= writer.entry.unrecordedEnd[row.group].sequence else {
+            return false
+        }
+        if tables.values.contains(where: { $0.instances.contains(instance) }) { return false }
+        hasDoubts = true
+        return true
+    }
+
+    private func finishDay() throws {
+        var actions: [String: [JSONValue]] = [:]
+        for (folder, table) in exchange(&tables, with: [:]) {
+            try table.finish(&findings[folder, default: TableFindings()], &actions)
+        }
+        if !actions.isEmpty { try writer.commit("REPAIR", actions) }
+    }
+
+    private func finish() throws -> JSONValue {
+        let rebuilt = writer.entry.rebuilding
+        let gaps = repairs ? writer.sortedTables.compactMap(gap) : []
+        if repairs { try writer.commitRepair(gaps: gaps) }
+        var problems = rebuilt.sorted().map { "The log of '\($0)' was rebuilt from its files" }
+        let items = writer.sortedTables.map { log in
+            let found = findings[log.folder] ?? TableFindings()
+            for file in found.damagedFiles {
+                let path = "\(log.folder)/\(file.path)"
+                problems.append("'\(path)' is missing or damaged")
+                if !repairs {
+                    writer.damaged[path] = DamagedFile(path: path, reason: "it is missing or damaged").description
+                }
+            }
+            return JSONValue(members: [
+                "name": .string(log.folder), "rows": .int(found.rows), "missingRows": .int(found.missing),
+                "extraRows": .int(found.extra), "damagedFiles": .int(Int64(found.damagedFiles.count)),
+            ])
+        }
+        let isSound = rebuilt.isEmpty && findings.values.allSatisfy(\.isSound)
+        if !repairs { writer.differs = !isSound }
+        return Self.report(
+            isSound: isSound,
+            isRepaired: repairs && !isSound,
+            problems,
+            tables: items,
+            gaps: gaps,
+            from: historyStart
+        )
+    }
+
+    /// Null if the history is complete.
+    private var historyStart: JSONValue {
+        scope.expiredUntil.map { .string(DateTime.text($0 == .max ? writer.settings.now : $0.rawValue)) } ?? .null
+    }
+
+    /// The rows that a table has had, and that neither its files nor the history have any more.
+    private func gap(in log: DeltaTable) -> JSONValue? {
+        let found = findings[log.folder] ?? TableFindings()
+        guard scope.expiredUntil != nil || hasDoubts || log.folder.hasPrefix(LakeWriter.lostPrefix) else { return nil }
+        var rows: Int64? = found.damagedFiles.reduce(0) { $0 + $1.rowCount } - found.missing
+        if writer.entry.rebuilding.contains(log.folder) {
+            rows = writer.entry.marks[log.folder]?.rows.map { $0 - log.rowCount() }
+        }
+        guard rows ?? 1 > 0 else { return nil }
+        let first = found.damagedFiles.map(\.day).min().flatMap { DateTime.milliseconds("\($0)T00:00:00Z") }
+        return JSONValue(members: [
+            "table": .string(log.folder), "rows": rows.map { .int($0) } ?? .null,
+            "from": first.map { .string(DateTime.text($0)) } ?? .null, "until": historyStart,
+        ])
+    }
+
+    static func report(
+        isSound: Bool,
+        isRepaired: Bool = false,
+        _ problems: [String],
+        tables: [JSONValue] = [],
+        gaps: [JSONValue] = [],
+        from: JSONValue = .null
+    ) -> JSONValue {
+        JSONValue(members: [
+            "isSound": .bool(isSound), "isRepaired": .bool(isRepaired), "comparedFrom": from, "tables": .array(tables),
+            "problems": .array(problems.map { .string($0) }), "gaps": .array(gaps),
+        ])
+    }
+}
