@@ -152,6 +152,8 @@ class Installation:
         self.nodes = range(1, nodes + 1)
         # HTTP ports by node. The others take any free port.
         self.http_ports: dict[int, int] = {}
+        # The longest there is, so that a fixture's history does not expire.
+        self.history_retention = "36500d"
         # The servers' standard input.
         self.standard_input: int | None = None
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
@@ -190,8 +192,7 @@ class Installation:
     def launch(self, node: int, options: Sequence[str] = (), prefix: Sequence[str] = ()) -> subprocess.Popen[bytes]:
         port = str(self.http_ports.get(node, 0))
         command = [*prefix, str(self.binary), "serve", "--data", f"node{node}", "--port", port, *options]
-        # The longest retention there is, so that a fixture's history does not expire.
-        command += ["--history-retention", "36500d"]
+        command += ["--history-retention", self.history_retention]
         with (self.root / f"log{node}").open("w") as log:
             self.processes[node] = subprocess.Popen(
                 command, cwd=self.root, env=self.environment, stdin=self.standard_input, stdout=log, stderr=log

@@ -11,27 +11,36 @@ extension EventsFeature {
     package func note(_ restore: RestorePoint, in clusterState: any GroupState) throws {
         // Without a stream, nobody has a cursor.
         guard try clusterState.featureLevel() ?? .first >= EventsNoted.since else { return }
-        let groups = restore.ends.filter { $0.key != .cluster }.sorted { $0.key < $1.key }.map { group, end in
-            JSONValue(members: [
-                "group": .int(Int64(group.rawValue)), "lastIndex": .int(Int64(end.appliedIndex.rawValue)),
-                "lastTime": end.time > 0 ? .string(DateTime.text(end.time.rawValue)) : .null,
-            ])
+        try RestoreRecord.add(
+            forkID: .random(in: 1..<1 << 46),
+            previousClusterID: restore.previousClusterID,
+            ends: restore.ends,
+            to: clusterState
+        ) { Self.event(of: restore, lineage: $0) }
+    }
+
+    private static func event(of restore: RestorePoint, lineage: [StreamFork]) -> CloudEvent {
+        func date(_ milliseconds: Int64) -> JSONValue {
+            milliseconds > 0 ? .string(DateTime.text(milliseconds)) : .null
+        }
+        // Each fork ends the branch that the one before it has begun.
+        let kept = zip([nil] + lineage.map { Optional($0.name) }, lineage).flatMap { branch, fork in
+            fork.end.groups.map { group in
+                JSONValue(members: [
+                    "branch": branch.map { .string($0) } ?? .null, "group": .int(Int64(group.rawValue)),
+                    "lastIndex": .int(Int64(fork.end[group].index.rawValue)),
+                    "lastTime": date(fork.end[group].time.rawValue),
+                ])
+            }
         }
         var event = CloudEvent()
         (event.type, event.source, event.subject) = (CloudEvent.restoredType, "/cluster", restore.previousClusterID)
         (event.time, event.dataSchema) = (GroupTime(by: restore.lostUntil), "urn:\(event.type):1")
         event.data = JSONValue(members: [
-            "previousClusterId": .string(restore.previousClusterID),
-            "lostFrom": .string(DateTime.text(restore.lostFrom.rawValue)),
-            "lostUntil": .string(DateTime.text(restore.lostUntil.rawValue)), "groups": .array(groups),
+            "previousClusterId": .string(restore.previousClusterID), "lostFrom": date(restore.lostFrom.rawValue),
+            "lostUntil": date(restore.lostUntil.rawValue), "kept": .array(kept),
         ]).serialized()
-        try RestoreRecord.add(
-            event,
-            forkID: .random(in: 1..<1 << 46),
-            previousClusterID: restore.previousClusterID,
-            ends: restore.ends,
-            to: clusterState
-        )
+        return event
     }
 
     package func outsideEffects(of events: [Event]) -> [String] {

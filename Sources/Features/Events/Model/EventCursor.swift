@@ -62,6 +62,9 @@ package struct StreamFork: Hashable, Sendable {
         (self.generation, self.id, self.end) = (generation, id, end)
     }
 
+    /// Of the branch that it begins. The ids of that branch's events end with it.
+    package var name: String { String(id, radix: 36) }
+
     /// Whether an event of the restored cluster happened after the restore.
     package func precedes(_ event: CloudEvent) -> Bool { event.position.sequence > end[event.group].sequence }
 }

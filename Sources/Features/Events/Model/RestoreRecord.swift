@@ -26,11 +26,11 @@ package struct RestoreRecord: Record {
 
     /// Adds a restore to the state of group 0, and makes `event` the first of that group's new events.
     package static func add(
-        _ event: CloudEvent,
         forkID: Int64,
         previousClusterID: String,
         ends: [GroupID: StatePosition],
-        to state: any GroupState
+        to state: any GroupState,
+        event: (_ lineage: [StreamFork]) -> CloudEvent
     ) throws {
         var end = EventCursor()
         for (group, last) in ends { end[group] = EventPosition(index: last.appliedIndex, time: last.time) }
@@ -38,13 +38,17 @@ package struct RestoreRecord: Record {
         // By the group's time, which no later row can precede. The clock of this machine may be wrong.
         let time = max(end[.cluster].time, 1)
         end[.cluster] = EventPosition(index: LogIndex(UInt64(clamping: last.id.rawValue)), time: last.time)
+        let earlier = try state.rows(Self.self).scan(limit: .max)
+        let row = Self(
+            id: Key(Int64(earlier.count + 1)),
+            forkID: forkID,
+            previousClusterID: previousClusterID,
+            end: end.text
+        )
+        try state.insert(row)
         var writer = ByteWriter()
-        event.write(to: &writer)
+        event((earlier + [row]).map(\.fork)).write(to: &writer)
         try ClusterEventKept(ClusterEventRecord(id: Key(last.id.rawValue + 1), time: time, content: writer.bytes))
             .apply(to: state)
-        let generation = try state.rows(Self.self).scan(isReversed: true, limit: 1).first?.id.rawValue ?? 0
-        try state.insert(
-            Self(id: Key(generation + 1), forkID: forkID, previousClusterID: previousClusterID, end: end.text)
-        )
     }
 }

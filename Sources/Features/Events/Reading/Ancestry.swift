@@ -17,7 +17,7 @@ package struct Ancestry: Sendable {
     func adopt(_ event: inout CloudEvent) {
         event.lineage = forks
         guard !event.isPublished, let fork = forks.last(where: { $0.precedes(event) }) else { return }
-        event.id += "-" + String(fork.id, radix: 36)
+        event.id += "-" + fork.name
     }
 
     /// The order in which groups are merged: by time, but a restore's event comes before all that happened after it.

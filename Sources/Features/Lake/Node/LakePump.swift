@@ -67,7 +67,10 @@ struct LakePump {
             writer = nil
         }
         if writer == nil {
-            writer = try await open(acceptsLoss: actions.contains(.resume), rebuilds: !actions.isDisjoint(with: [.resume, .repair]))
+            writer = try await open(
+                acceptsLoss: actions.contains(.resume),
+                rebuilds: !actions.isDisjoint(with: [.resume, .repair])
+            )
             (commitDue, vacuumedAt, inspectionDue) = (.now, .now, .now)
         }
         guard let writer else { return false }

@@ -94,8 +94,10 @@ struct Journal {
         let names = try store.list(Self.folder)
         guard let number = NumberedName.numbers(names).last else { return nil }
         guard var entry = try read(number) else {
-            throw StoreFailure("'\(path(number))' is damaged, or of a later release. Restore it from a copy, or delete it and run "
- + "'thalweg lake verify --repair'")
+            throw StoreFailure(
+                "'\(path(number))' is damaged, or of a later release. Restore it from a copy, or delete it and run "
+                    + "'thalweg lake verify --repair'"
+            )
         }
         for name in names where NumberedName.number(name) ?? number <= number - Self.keptEntries {
             try store.remove("\(Self.folder)/\(name)")

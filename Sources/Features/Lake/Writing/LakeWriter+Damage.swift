@@ -63,7 +63,9 @@ extension LakeWriter {
         var actions: [JSONValue] = []
         for path in try settings.store.list(folder) where Self.epoch(of: path) != nil && path.hasSuffix(".parquet") {
             let day = String(path.prefix { $0 != "/" }.dropFirst(LakeTable.partition.count + 1))
-            guard day >= settings.firstDay ?? day, let bytes = try settings.store.read("\(folder)/\(path)") else { continue }
+            guard day >= settings.firstDay ?? day, let bytes = try settings.store.read("\(folder)/\(path)") else {
+                continue
+            }
             // The log needs the statistics of its rows.
             let rows = ParquetWriter(fields)
             do {
