@@ -474,8 +474,8 @@ let targets: [Target] = [
         "Features/Changes",
         named: "ChangesFeature",
         uses: [
-            "Changes", "ChangesCommands", "CommandLineClient", "FeatureKit", "Gateway", "HTTPAPI", "JSON",
-            "ModelEditing", "ProcessEngine", "ProcessesFeature", nioHTTP1,
+            "BundlesFeature", "Changes", "ChangesCommands", "CommandLineClient", "FeatureKit", "Gateway", "HTTPAPI",
+            "JSON", "ModelEditing", "ProcessEngine", "ProcessesFeature", nioHTTP1,
         ]
     ),
     .library(
@@ -816,7 +816,10 @@ let targets: [Target] = [
         ]
     ),
     .clang("Features/Processes/Console", named: "CProcessesConsole", exclude: ["assets"]),
-    .library("Features/Processes/ServiceDescriptions", uses: ["JSON", "Suggestions", "XMLReading"]),
+    .library(
+        "Features/Processes/ServiceDescriptions",
+        uses: ["BPMNModel", "FEEL", "JSON", "Suggestions", "XMLReading"]
+    ),
     .library(
         "Features/Processes/Model",
         named: "ProcessEngine",
@@ -884,8 +887,9 @@ let targets: [Target] = [
         "Features/Services",
         named: "ServicesFeature",
         uses: [
-            "CommandLineClient", "Console", "CServicesConsole", "FeatureKit", "HTTPAPI", "JSON", "ProcessEngine",
-            "ProcessesFeature", "ServicesCommands", nioHTTP1,
+            "Bundles", "CommandLineClient", "Console", "CServicesConsole", "FeatureKit", "Gateway", "HTTPAPI",
+            "Identifiers", "JSON", "Node", "OutboundHTTP", "ProcessEngine", "ProcessesFeature", "ServiceDescriptions",
+            "ServicesCommands", "SubscriptionsFeature", nioHTTP1,
         ]
     ),
     .library(

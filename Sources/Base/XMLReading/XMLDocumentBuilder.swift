@@ -36,7 +36,13 @@ struct XMLDocumentBuilder {
         let namespace = parts.count == 2 ? parts[0] : ""
         let name = String(parts.last ?? "")
         let own = self.format.rootNamespaces.first { $0 == namespace }
-        if self.openNodes.isEmpty, own == nil || name != self.format.root {
+        if self.openNodes.isEmpty, own == nil, name == self.format.root {
+            let found = namespace.isEmpty ? "no namespace" : "the namespace \(quoted(String(namespace)))"
+            let wanted = self.format.rootNamespaces.last ?? ""
+            let message = "The root element '\(name)' has \(found), but needs '\(wanted)'."
+            return self.fail(.wrongRoot, at: position, message, advice: "Correct its 'xmlns'.")
+        }
+        if self.openNodes.isEmpty, name != self.format.root {
             self.fail(
                 .wrongRoot,
                 at: position,

@@ -37,6 +37,12 @@ package struct UserTaskRecord: Hashable, Sendable {
     package var tenantID: String
     /// The version of its form, chosen when the task was created.
     package var formKey: Key?
+    /// Members of these roles are candidates too.
+    package var candidateRoles: [String] {
+        get { roles?.names ?? [] }
+        set { roles = newValue.isEmpty ? nil : RoleList(names: newValue) }
+    }
+    private var roles: RoleList?
 
     package init(
         key: Key = Key(0),
@@ -114,7 +120,22 @@ extension UserTaskRecord: Record {
         try visitor.field("completionDate", &completedAt)
         try visitor.field("tenantId", &tenantID)
         try visitor.field("formKey", &formKey, since: 2)
+        try visitor.field("candidateRoles", &roles, since: 3)
     }
+}
+
+/// A list as one value, because a field that is added later must be optional.
+private struct RoleList: FieldValue {
+    static var columnType: ColumnType { .text }
+
+    var names: [String]
+    var heldBytes: Int { names.reduce(0) { $0 + $1.utf8.count } }
+
+    init(names: [String]) { self.names = names }
+    init(from reader: inout ByteReader) throws { names = try reader.strings() }
+    init(column: inout some ColumnReader) throws { names = try column.list() }
+    func write(to writer: inout ByteWriter) { writer.write(names) }
+    func write(column: inout some ColumnWriter) throws { try column.write(list: names) }
 }
 
 extension View {
@@ -160,9 +181,11 @@ extension View {
             ViewField("tags", .json, from: .instance(), in: .item),
             ViewField("businessId", .string, isNullable: true, from: .instance()),
             ViewField("tenantId", .string, in: [.filter, .item]),
+            ViewField("candidateRoles", .json, in: .itemIfSet, isAdded: true),
         ],
         filters: [
             ("candidateGroup", .listMember("candidateGroups")),
+            ("candidateRole", .listMember("candidateRoles")),
             ("candidateUser", .listMember("candidateUsers")),
             ("processInstanceVariables", .variables(.variable)),
             ("localVariables", .unsupported),

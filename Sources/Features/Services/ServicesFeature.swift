@@ -3,6 +3,7 @@ package import CommandLineClient
 package import Console
 import FeatureKit
 package import HTTPAPI
+package import Node
 package import ProcessEngine
 import ServicesCommands
 
@@ -15,4 +16,6 @@ package struct ServicesFeature: Feature {
     package var commands: Subcommands { [.processes: [ServicesCommand.self]] }
 
     package var console: ConsoleFiles? { ConsoleFiles(servicesConsoleFiles) }
+
+    package func nodeService(on node: NodeContext) -> (any NodeService)? { ProviderProber(node) }
 }

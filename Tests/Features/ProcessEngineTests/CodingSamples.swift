@@ -426,6 +426,23 @@ enum CodingSamples {
             "serviceBindingAdded",
             ServiceBindingAdded(.make { ($0.key, $0.provider, $0.variables, $0.tried) = (key, text, variables, ["a"]) })
         ),
+        (
+            "undoNoted",
+            UndoNoted(UndoRecord(key: key, rootInstanceKey: other, undoneInstanceKey: key, undoesBefore: other))
+        ),
+        ("undoEnded", UndoEnded(key)),
+        (
+            "undoValueNoted",
+            UndoValueNoted(UndoValueRecord(key: key, elementInstanceKey: other, name: text, value: [0x31]))
+        ),
+        ("undoValueDropped", UndoValueDropped(key)),
+        (
+            "nodeOverrideAdded",
+            NodeOverrideAdded(
+                NodeOverrideRecord(key: key, provider: text, formerNodes: [.init(definitionKey: other, elementID: "e")])
+            )
+        ),
+        ("nodeOverrideRemoved", NodeOverrideRemoved(key)),
         ("serviceBindingChanged", ServiceBindingChanged(key: key, state: .failed, time: 7, note: text)),
     ]
 

@@ -88,6 +88,8 @@ package struct ViewUses: OptionSet, Hashable, Sendable {
     package static let filter = ViewUses(rawValue: 1)
     package static let sort = ViewUses(rawValue: 2)
     package static let item = ViewUses(rawValue: 4)
+    /// An item has the property only if it is not null, so that items without it keep the form that clients know.
+    package static let itemIfSet = ViewUses(rawValue: 8)
     package static let all: ViewUses = [.filter, .sort, .item]
 }
 

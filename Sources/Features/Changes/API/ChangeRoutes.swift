@@ -1,3 +1,4 @@
+import BundlesFeature
 import Changes
 import HTTPAPI
 import JSON
@@ -14,7 +15,8 @@ enum ChangeRoutes {
     private static let findings: Shape = [["rule elementId message": .text]]
     private static let editShape: Shape = [
         "operation": .words(ModelEdit.Operation.allCases.map(\.rawValue)), "elementId": .name, "after?": .name,
-        "name?": .text, "jobType?": .name, "userTask?": .boolean, "calledProcess?": .name,
+        "name?": .text, "jobType?": .name, "userTask?": .boolean, "calledProcess?": .name, "service?": .name,
+        "rule?": .text,
     ]
 
     static let routes: [Route] = [
@@ -44,7 +46,8 @@ enum ChangeRoutes {
 
     @Sendable
     private static func change(_ call: Call) async throws -> Response {
-        let command = try Self.command(call)
+        var command = try Self.command(call)
+        command.model = try await Self.compiled(command.model, call)
         if call.access != nil, command.definitionKey == nil, !command.isDryRun {
             let instance = try await call.seeingAll.existingRow(.processInstance, command.key)
             try await call.checkQuota(of: instance.text("tenantId", of: .processInstance), startsInstance: false)
@@ -68,6 +71,14 @@ enum ChangeRoutes {
         var response = Response.bytes(writer.bytes, contentType: "application/problem+json")
         response.status = 409
         return response
+    }
+
+    /// The BPMN model of a bundle. XML stays as it is.
+    private static func compiled(_ model: [UInt8], _ call: Call) async throws -> [UInt8] {
+        let start = model.first { $0 > UInt8(ascii: " ") && $0 < 0x80 }
+        guard let start, start != UInt8(ascii: "<") else { return model }
+        let files = [DeploymentResource(name: "model.bundle.yaml", content: model)]
+        return try await BundleRoutes.prepare(files, call).0[0].content
     }
 
     /// Responds to a retried request from the record of the change.
@@ -128,17 +139,20 @@ enum ChangeRoutes {
         edit.elementID = try object.requiredString("elementId")
         (edit.after, edit.name) = (try object.string("after"), try object.string("name"))
         (edit.jobType, edit.calledProcess) = (try object.string("jobType"), try object.string("calledProcess"))
+        (edit.service, edit.rule) = (try object.string("service"), try object.string("rule"))
+        guard edit.rule == nil || edit.service != nil else { throw Problem.invalid("A 'rule' needs a 'service'") }
         edit.isUserTask = try object.bool("userTask") ?? false
         guard (edit.after != nil) == (operation == .insert) else {
             throw Problem.invalid("An INSERT needs 'after', and no other operation takes it")
         }
-        let kinds = [edit.jobType != nil, edit.isUserTask, edit.calledProcess != nil].count { $0 }
+        let kinds = [edit.jobType != nil, edit.isUserTask, edit.calledProcess != nil, edit.service != nil].count { $0 }
         guard operation != .remove || kinds == 0 && edit.name == nil else {
             throw Problem.invalid("A REMOVE takes nothing but 'elementId'")
         }
         guard kinds <= 1, operation != .replace || kinds == 1 else {
             throw Problem.invalid(
-                "Say what \(Problem.quoted(edit.elementID)) is with one of 'jobType', 'userTask' and 'calledProcess'"
+                "Say what \(Problem.quoted(edit.elementID)) is with one of 'jobType', 'userTask', 'calledProcess' and "
+                    + "'service'"
             )
         }
         return edit

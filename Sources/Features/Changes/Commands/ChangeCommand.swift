@@ -14,6 +14,7 @@ package struct ChangeCommand: AsyncParsableCommand {
 
             Examples:
               thalweg change 2251799813685252 --insert catering --after register --reason 'Customer wish'
+              thalweg change 2251799813685252 --insert music --after register --service band --reason 'Customer wish'
               thalweg change 2251799813685252 --replace bill --user-task --reason 'Billed by hand'
               thalweg change 2251799813685252 --remove advertise --drop advertise --reason 'Private event'
               thalweg change 2251799813685252 --model changed.bpmn --dry-run
@@ -26,7 +27,7 @@ package struct ChangeCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Why it is changed; required unless this is a dry run.", valueName: "text"))
     var reason: String?
 
-    @Option(help: ArgumentHelp("The new model, a BPMN file.", valueName: "file"), completion: .file())
+    @Option(help: ArgumentHelp("The new model, a BPMN file or a bundle.", valueName: "file"), completion: .file())
     var model: String?
 
     @Option(
@@ -174,17 +175,26 @@ struct EditOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The new task calls this process.", valueName: "id"))
     var call: String?
 
+    @Option(help: ArgumentHelp("The new task is a service node that needs this service.", valueName: "name"))
+    var service: String?
+
+    @Option(help: ArgumentHelp("With --service: the rule that picks from the list 'services'.", valueName: "feel"))
+    var rule: String?
+
     @Option(help: ArgumentHelp("The name of the new task.", valueName: "text"))
     var name: String?
 
     func validate() throws {
         guard insert.count == after.count else { throw ValidationError("Each --insert needs one --after") }
-        let kinds = [jobType != nil, userTask, call != nil].count { $0 }
+        guard rule == nil || service != nil else { throw ValidationError("--rule needs --service") }
+        let kinds = [jobType != nil, userTask, call != nil, service != nil].count { $0 }
         guard kinds <= 1, replace == nil || kinds == 1 else {
-            throw ValidationError("Say what the new task is with one of --job-type, --user-task and --call")
+            throw ValidationError("Say what the new task is with one of --job-type, --user-task, --call and --service")
         }
         guard kinds == 0 && name == nil || insert.count + (replace == nil ? 0 : 1) == 1 else {
-            throw ValidationError("--job-type, --user-task, --call and --name describe a single --insert or --replace")
+            throw ValidationError(
+                "--job-type, --user-task, --call, --service and --name describe a single --insert or --replace"
+            )
         }
     }
 
@@ -192,7 +202,7 @@ struct EditOptions: ParsableArguments {
         func task(_ operation: String, _ id: String, after: String? = nil) -> JSONValue {
             var edit = JSONFields(texts: [
                 "operation": operation, "elementId": id, "after": after, "name": name, "jobType": jobType,
-                "calledProcess": call,
+                "calledProcess": call, "service": service, "rule": rule,
             ])
             edit["userTask"] = .bool(userTask)
             return edit.value

@@ -11,10 +11,13 @@ package struct ModelEdit: Hashable, Sendable {
     /// For an insertion: an element with one outgoing flow, or a flow.
     package var after: String?
     package var name: String?
-    /// With none of these three, the new element is a service task whose job type is its id.
+    /// With none of these four, the new element is a service task whose job type is its id.
     package var jobType: String?
     package var isUserTask = false
     package var calledProcess: String?
+    package var service: String?
+    /// Selects among the providers of `service`.
+    package var rule: String?
 
     package init() {}
 }

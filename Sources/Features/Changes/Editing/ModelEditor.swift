@@ -1,6 +1,7 @@
 /// Edits one process of a BPMN file, with its diagram. All else in the file stays as it is.
 package struct ModelEditor {
-    private static let zeebe = "http://camunda.org/schema/zeebe/1.0"
+    private static let zeebe = (uri: "http://camunda.org/schema/zeebe/1.0", prefix: "zeebe")
+    private static let thalweg = (uri: "urn:thalweg:bpmn:1", prefix: "thalweg")
     private static let scopes: Set<Substring> = ["subProcess", "transaction", "adHocSubProcess"]
 
     private let file: Markup
@@ -107,7 +108,12 @@ package struct ModelEditor {
             throw EditError("Only a task or call activity can be replaced, not \(quoted(edit.elementID))")
         }
         let extensions = node.children("extensionElements").flatMap(\.children)
-        let kept: [Substring] = ["ioMapping", "executionListeners", "access", "result"]
+        let lists = accessLists(among: extensions)
+        let wasServiceNode =
+            extensions.contains { $0.localName == "serviceNode" || $0.localName == "genericNode" }
+            || node.localName == "serviceTask"
+                && (["service", "read", "write"].contains { property($0, among: extensions) != nil })
+        let kept: [Substring] = ["ioMapping", "executionListeners", "result"]
         discard(extensions.filter { !kept.contains($0.localName) } + node.children("script"))
         for attribute in [
             "implementation", "messageRef", "operationRef", "instantiate", "scriptFormat", "calledElement",
@@ -115,24 +121,64 @@ package struct ModelEditor {
             node[attribute] = nil
         }
         if let name = edit.name { node["name"] = name }
+        if let lists {
+            extend(node, with: setting("access", of: Self.thalweg, ["read": lists.read, "write": lists.write]))
+        }
+        // Only service nodes are held to access lists, their own or those of a scope around them.
+        if wasServiceNode, edit.jobType != nil { extend(node, with: setting("serviceNode", of: Self.thalweg)) }
         implement(node, as: edit)
     }
 
     // MARK: Parts
 
+    /// The attributes `read` and `write` of a task's access lists, in any of their spellings; nil if it has none.
+    private func accessLists(among extensions: [Markup]) -> (read: String?, write: String?)? {
+        let inner = extensions.filter { $0.localName == "serviceNode" }.flatMap(\.children)
+        if let access = (extensions + inner).first(where: { $0.localName == "access" }) {
+            return (access["read"], access["write"])
+        }
+        let (read, write) = (property("read", among: extensions), property("write", among: extensions))
+        return read == nil && write == nil ? nil : (read, write)
+    }
+
+    private func property(_ name: String, among extensions: [Markup]) -> String? {
+        extensions.filter { $0.localName == "properties" }.flatMap(\.children)
+            .first { $0["name"] == "thalweg:" + name && $0["value"]?.isEmpty == false }?["value"]
+    }
+
+    /// An element of an extension's namespace, which it declares itself unless the process has a prefix for it.
+    private func setting(
+        _ name: String,
+        of namespace: (uri: String, prefix: String),
+        _ attributes: KeyValuePairs<String, String?> = [:]
+    ) -> Markup {
+        let known = process.prefix(of: namespace.uri)
+        let element = Markup((known ?? namespace.prefix + ":") + name, attributes)
+        if known == nil { element["xmlns:" + namespace.prefix] = namespace.uri }
+        return element
+    }
+
     private func implement(_ task: Markup, as edit: ModelEdit) {
-        let known = process.prefix(of: Self.zeebe)
-        let prefix = known ?? "zeebe:"
-        let (kind, setting): (String, Markup) =
-            if edit.isUserTask {
-                ("userTask", Markup(prefix + "userTask"))
-            } else if let called = edit.calledProcess {
-                ("callActivity", Markup(prefix + "calledElement", ["processId": called]))
-            } else {
-                ("serviceTask", Markup(prefix + "taskDefinition", ["type": edit.jobType ?? edit.elementID]))
+        var kind = "serviceTask"
+        if edit.isUserTask {
+            kind = "userTask"
+            extend(task, with: setting("userTask", of: Self.zeebe))
+        } else if let called = edit.calledProcess {
+            kind = "callActivity"
+            extend(task, with: setting("calledElement", of: Self.zeebe, ["processId": called]))
+        } else if let service = edit.service {
+            let node = setting("serviceNode", of: Self.thalweg, ["description": service])
+            if let rule = edit.rule {
+                node.append(Markup(node.prefix + "selection", [:], [Markup(node.prefix + "rule", text: rule)]))
             }
-        if known == nil { setting["xmlns:zeebe"] = Self.zeebe }
+            extend(task, with: node)
+        } else {
+            extend(task, with: setting("taskDefinition", of: Self.zeebe, ["type": edit.jobType ?? edit.elementID]))
+        }
         task.name = task.prefix + kind
+    }
+
+    private func extend(_ task: Markup, with setting: Markup) {
         if let extensions = task.children("extensionElements").first { return extensions.insert(setting, at: 0) }
         let place = task.nodes.lastIndex { $0.localName == "documentation" }.map { $0 + 1 } ?? 0
         task.insert(Markup(task.prefix + "extensionElements", [:], [setting]), at: place)

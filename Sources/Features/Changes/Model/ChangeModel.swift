@@ -105,5 +105,7 @@ private struct CodedEdit: FieldCoded {
         try visitor.field("jobType", &edit.jobType)
         try visitor.field("userTask", &edit.isUserTask)
         try visitor.field("calledProcess", &edit.calledProcess)
+        try visitor.field("service", &edit.service, since: 3)
+        try visitor.field("rule", &edit.rule, since: 3)
     }
 }

@@ -72,6 +72,7 @@ final class TypeImpact {
         }
         try await self.findTypes()
         try await self.findProcesses()
+        try await self.findServices()
         try await self.findCollections()
         try await self.findSubscriptions()
         return JSONValue(members: [
@@ -148,6 +149,25 @@ final class TypeImpact {
             }
             try await self.checkVariables(of: model, key)
         }
+    }
+
+    private func findServices() async throws {
+        var command = ListServices(tenantID: self.tenantID)
+        repeat {
+            guard let answer = try await self.call.submitAsNode(command).as(Answer.Evaluation.self) else {
+                throw Call.unexpectedAnswer(ListServices.name)
+            }
+            let page = try JSONParser.parse(answer.value).objectValue
+            for item in page?["items"]?.arrayValue?.compactMap(\.objectValue) ?? [] {
+                let ports = ["inputs", "outputs"].flatMap { item[$0]?.arrayValue?.compactMap(\.objectValue) ?? [] }
+                for port in ports {
+                    guard let type = port["schema"]?.stringValue, self.isAffected(type) else { continue }
+                    let (id, version) = (item["description"]?.stringValue ?? "", item["version"]?.int64Value)
+                    self.note("service", id, version: version, type: type, at: nil, port["name"]?.stringValue)
+                }
+            }
+            command.after = page?["next"]?.stringValue
+        } while command.after != nil
     }
 
     private func findCollections() async throws {

@@ -164,6 +164,7 @@ extension EventSink {
             data.member("assignee", text: row.assignee)
             data.member("candidateUsers", texts: row.candidateUsers)
             data.member("candidateGroups", texts: row.candidateGroups)
+            if !row.candidateRoles.isEmpty { data.member("candidateRoles", texts: row.candidateRoles) }
             data.member("priority", row.priority)
             data.member("createdAt", time: row.createdAt)
         }

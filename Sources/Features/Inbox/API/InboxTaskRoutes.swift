@@ -152,11 +152,12 @@ private struct InboxTask {
     }
 
     func allows(_ action: String) -> Bool {
-        let people = UserTaskRecord(
+        var people = UserTaskRecord(
             assignee: self.text("assignee"),
             candidateUsers: self.names("candidateUsers"),
             candidateGroups: self.names("candidateGroups")
         )
+        people.candidateRoles = self.names("candidateRoles")
         return self.call.access?.allows(action, on: people, of: self.processID) ?? true
     }
 

@@ -91,7 +91,24 @@ struct DeploymentRoutes {
             resources.flatMap { SettingReview.warnings(in: $0.content, of: $0.name) }
         }.value
         let decisions = await DecisionReader.warnings(of: resources)
-        return Self.response(deployment, warnings: warnings + missing + decisions + unused)
+        let services = (try? await Self.serviceWarnings(of: deployment, resources, call)) ?? []
+        return Self.response(deployment, warnings: warnings + missing + decisions + unused + services)
+    }
+
+    /// The settings of service nodes and descriptions that have no effect.
+    private static func serviceWarnings(
+        of deployment: Answer.Deployment,
+        _ resources: [DeploymentResource],
+        _ call: Call
+    ) async throws -> [String] {
+        let descriptions = deployment.files.filter { $0.kind == .service }.map(\.resourceID)
+        let marks = ["serviceNode", "genericNode", "thalweg:service", "thalweg:pool"]
+        let hasNodes = resources.contains { file in marks.contains { file.content.firstRange(of: $0.utf8) != nil } }
+        guard hasNodes || !descriptions.isEmpty else { return [] }
+        let processIDs = deployment.processes.map(\.processID)
+        let check = CheckServices(tenantID: deployment.tenantID, processIDs: processIDs, descriptionIDs: descriptions)
+        guard let json = try await call.submitAsNode(check).as(Answer.Evaluation.self)?.value else { return [] }
+        return try JSONParser.parse(json).arrayValue?.compactMap(\.stringValue) ?? []
     }
 
     private static func resource(_ part: MultipartBody.Part, of body: MultipartBody) throws(Problem)

@@ -73,6 +73,9 @@ enum ProcessViewRules {
             let properties = access.resources(.userTask("READ"))
         else { return [] }
         var ways = byProcess == Viewer.nothing ? [] : [byProcess]
+        if properties.contains("candidateGroups"), !access.roles.isEmpty {
+            ways.append(.element(field: view.position("candidateRoles"), values: access.roles.map { .text($0) }))
+        }
         for property in properties {
             let names = property == "candidateGroups" ? access.groups : access.userName.map { [$0] } ?? []
             guard !names.isEmpty else { continue }

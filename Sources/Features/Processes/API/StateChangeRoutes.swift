@@ -33,7 +33,16 @@ enum StateChangeRoutes {
             $0.elementID = try $1.requiredString("elementId")
             $0.provider = try $1.has("provider") ? $1.requiredString("provider") : nil
         },
-        route("termination", .termination, "Terminate an instance", .cancelInstance, "CANCEL", [:]) { _, _ in },
+        route(
+            "termination",
+            .termination,
+            "Terminate an instance",
+            .cancelInstance,
+            "CANCEL",
+            ["compensate?": .boolean]
+        ) {
+            $0.compensates = try $1.bool("compensate") ?? false
+        },
         Route.search(
             "/thalweg/v1/authorization-decisions/search",
             .authorizationDecision,

@@ -35,6 +35,7 @@ struct ExtensionRule: Sendable {
         .access,
         .genericNode,
         .activation,
+        .assignment,
     ]
 }
 
@@ -47,8 +48,14 @@ extension ModelBuilder {
             .flatMap { tree[$0].children }
             .filter { node in tree[node].namespace == .thalweg && Self.rule(named: tree[node].name) != nil }
         guard !nodes.isEmpty else { return }
-        self.draft.featureLevel = 2
         context.element.extensionElements = self.read(nodes, by: ExtensionRule.all)
+        self.requireLevel(for: context.element)
+    }
+
+    /// Nodes of an earlier level could not read these settings.
+    mutating func requireLevel(for element: Element) {
+        let failover = element[extension: "serviceNode"]?.child("selection")?["failover"]
+        self.draft.featureLevel = failover != nil || element[extension: "assignment"] != nil ? 3 : 2
     }
 
     static func rule(named name: String) -> ExtensionRule? { ExtensionRule.all.first { $0.name == name } }

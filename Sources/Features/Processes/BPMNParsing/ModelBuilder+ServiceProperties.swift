@@ -12,6 +12,7 @@ extension ModelBuilder {
         "deadline": (["serviceNode", "deadline"], "due"), "onExpire": (["serviceNode", "deadline"], "onExpire"),
         "decision": (["serviceNode", "selection"], "decision"), "max": (["serviceNode", "selection"], "max"),
         "timeout": (["serviceNode", "selection"], "timeout"), "onEmpty": (["serviceNode", "selection"], "onEmpty"),
+        "failover": (["serviceNode", "selection"], "failover"),
         "activation": (["activation"], "mode"), "pool": (["genericNode"], "pool"),
         "selectionVar": (["genericNode"], "selectionVar"), "executionMode": (["genericNode"], "executionMode"),
     ]
@@ -32,8 +33,8 @@ extension ModelBuilder {
             let message = "Expected both 'thalweg:pool' and 'thalweg:selectionVar' on a generic node."
             self.report(.thalwegExtension, at: context.node, message, advice: "Fill in the missing property.")
         }
-        self.draft.featureLevel = 2
         context.element.extensionElements = root.children
+        self.requireLevel(for: context.element)
     }
 
     private mutating func add(_ name: String, _ value: String, to root: inout ExtensionElement, at node: Int) {

@@ -46,7 +46,7 @@ extension ExtensionRule {
         name: "selection",
         attributes: [
             "language": .text, "decision": .text, "max": .integer(1...100), "timeout": .duration,
-            "onEmpty": .word(["incident", "skip", "error:"]),
+            "onEmpty": .word(["incident", "skip", "error:"]), "failover": .words(["invalidAnswer", "incident"]),
         ],
         children: [ExtensionRule(name: "rule"), .parameter("in"), .parameter("out")]
     )
@@ -129,7 +129,7 @@ extension ModelBuilder {
         let isByProviders = context.element[extension: "activation"]?["mode"] == "by_providers"
         let selection = node.child("selection")
         let selects = hasBroker || selection?.child("rule") != nil || selection?["decision"] != nil
-        if isFixed && (selects || isByProviders) || isGeneric && isByProviders {
+        if isFixed && (selects || selection?["failover"] != nil || isByProviders) || isGeneric && isByProviders {
             self.reportService(
                 "Expected a service to discover for this selection or activation, but got none.",
                 "Name the service in 'description', in place of the job type or pool.",

@@ -1,8 +1,17 @@
 import BPMNModel
 
+extension ExtensionRule {
+    static let assignment = ExtensionRule(
+        name: "assignment",
+        attributes: ["candidateRoles": .expression],
+        required: ["candidateRoles"],
+        applies: { $0.kind == .userTask }
+    )
+}
+
 extension ModelBuilder {
-    /// With `zeebe:userTask`, or a form that the inbox can show, the engine keeps the task itself. Otherwise a worker
-    /// gets a job.
+    /// With `zeebe:userTask`, candidate roles, or a form that the inbox can show, the engine keeps the task itself.
+    /// Otherwise a worker gets a job.
     mutating func readUserTask(_ context: inout ElementContext) {
         var task = UserTaskDefinition()
         task.headers = self.readHeaders(context)
@@ -12,10 +21,10 @@ extension ModelBuilder {
         let formKey = form == nil ? self.readExternalForm(context, into: &task) : nil
         if form != nil {
             context.element.userTask = task
-        } else if let node = context.extensions[.userTask] {
+        } else if context.extensions[.userTask] != nil || context.element[extension: "assignment"] != nil {
             if formKey != nil {
                 self.reportSetting(
-                    at: context.extensions[.formDefinition] ?? node,
+                    at: context.extensions[.formDefinition] ?? context.node,
                     expected: "a form id or an external reference on a user task with 'zeebe:userTask'",
                     got: "a form key",
                     advice: "Refer to the form by 'formId' or 'externalReference'."

@@ -178,7 +178,8 @@ struct ProcessDraft {
     /// The XML nodes of the embedded forms that were checked already.
     var checkedForms: Set<Int> = []
     /// Raised wherever something is accepted that an earlier release refuses.
-    var featureLevel: UInt32 = 1
+    /// Only rises, whatever is assigned.
+    var featureLevel: UInt32 = 1 { didSet { featureLevel = max(featureLevel, oldValue) } }
     /// XML nodes of the sequence flows, to be linked when all elements are known.
     var unlinkedFlows: [Int] = []
     /// Ids of elements that were refused, so that references to them are not reported as well.

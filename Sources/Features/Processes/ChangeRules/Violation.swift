@@ -5,6 +5,8 @@ package enum ConsistencyRule: String, Hashable, Sendable, CaseIterable {
     case multiInstance = "MI_CARDINALITY"
     case scope = "SCOPE"
     case variableType = "VAR_TYPE"
+    case variableMissing = "VAR_MISSING"
+    case access = "ACCESS_LISTS"
     case joinToken = "JOIN_TOKEN"
     case joinStuck = "JOIN_STUCK"
     case stuck = "STUCK"

@@ -45,8 +45,10 @@ package struct LintCommand: ParsableCommand {
             let decisions = try files.filter(ResourceLint.hasDecisions).map {
                 DMNFile(name: $0, bytes: try FileContents.read($0, limit: FileContents.deploymentBytesLimit))
             }
+            var read: [(name: String, content: [UInt8])] = []
             for file in files {
                 let content = try FileContents.resource(at: file)
+                read.append((file, content))
                 let lines = Self.lines(for: content, of: file, beside: decisions, isJSON: isJSON)
                 Self.warn(of: content, in: file)
                 Self.warnOfPlugins(in: content, of: file)
@@ -55,6 +57,9 @@ package struct LintCommand: ParsableCommand {
                 }
                 count += lines.count
                 try Console.lines(lines)
+            }
+            for warning in ResourceLint.serviceWarnings(in: read, beside: decisions) {
+                Console.note(TerminalText.sanitized(warning))
             }
         }
         if count > 0 { throw ExitCode(ClientFailure.Code.refused.rawValue) }

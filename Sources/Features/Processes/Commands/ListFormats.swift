@@ -59,7 +59,7 @@ extension ListFormat {
             .text("PROCESS").dropped(2),
         ],
         cells: { item in
-            let candidates = ["candidateUsers", "candidateGroups"].flatMap { name in
+            let candidates = ["candidateUsers", "candidateGroups", "candidateRoles"].flatMap { name in
                 (item.member(name)?.arrayValue ?? []).compactMap { $0.stringValue }
             }
             let name = item.text("name")

@@ -11,8 +11,12 @@ struct CancelCommand: AsyncParsableCommand {
             Everything active in the instance is terminated; this cannot be undone. With --process or --state all \
             matching instances that have not ended are cancelled, after you confirm their number.
 
+            With --compensate, the completed work is undone first, newest first, by its compensation handlers or the \
+            undo steps of a bundle. The instance ends when they have. Cancel it again without the flag to skip the rest.
+
             Examples:
               thalweg cancel 2251799813685252 2251799813685260
+              thalweg cancel 2251799813685252 --compensate --reason 'The customer withdrew'
               thalweg cancel --process order --dry-run
               thalweg cancel --process order --state suspended
 
@@ -28,12 +32,16 @@ struct CancelCommand: AsyncParsableCommand {
     @Flag(name: .customLong("dry-run"), help: "With --process or --state: only count the matches.")
     var isDryRun = false
 
+    @Flag(help: "Undo the completed work first.")
+    var compensate = false
+
     @OptionGroup var change: ReasonOption
 
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
         try self.many.check(self.keys)
+        if self.compensate, self.many.isUsed { throw ValidationError("--compensate can only be used with keys.") }
         if self.change.reason != nil, self.many.isUsed { throw ValidationError("--reason can only be used with keys.") }
         if self.isDryRun, !self.many.isUsed { throw ValidationError("--dry-run requires --process or --state.") }
     }
@@ -45,10 +53,14 @@ struct CancelCommand: AsyncParsableCommand {
                 return try await session.change(self.many, change, isDryRun: self.isDryRun)
             }
             try await session.forEach(self.keys) { key in
+                var body = JSONFields()
+                body["compensate"] = self.compensate ? .bool(true) : nil
+                let isPlain = self.change.reason == nil && !self.compensate
                 try await session.connection.send(
-                    self.change.reason == nil ? .cancel(key.text) : self.change.request("termination", of: key)
+                    isPlain ? .cancel(key.text) : self.change.request("termination", of: key, body)
                 )
-                try session.confirm("processInstanceKey", key, "cancelled", "process instance \(key) cancelled")
+                let text = "process instance \(key) cancelled" + (self.compensate ? "; it ends once it is undone" : "")
+                try session.confirm("processInstanceKey", key, "cancelled", text)
             }
         }
     }

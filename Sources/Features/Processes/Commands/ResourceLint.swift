@@ -1,4 +1,6 @@
+import BPMNModel
 import BPMNParsing
+import BuiltInJobs
 import Bundles
 import DMN
 import Forms
@@ -37,10 +39,8 @@ enum ResourceLint {
             return []
         }
         if let id = ServiceDescription.id(ofFile: file) {
-            let (bytes, values) = (ServiceDescription.byteLimit, ServiceDescription.valueLimit)
             do {
-                let document = try YAMLDocument.json(content, byteLimit: bytes, valueLimit: values)
-                _ = try ServiceDescription(id: id, version: nil, document: document)
+                _ = try self.description(id, content)
             } catch let fault as YAMLDocument.Fault {
                 return [finding(.yamlNotWellFormed, fault.line, 1, nil, fault.message)]
             } catch {
@@ -64,6 +64,40 @@ enum ResourceLint {
             return [finding(.form, error.line, 1, error.component, error.message)]
         }
         return []
+    }
+
+    /// The settings of service nodes and descriptions that have no effect, as far as these files show.
+    static func serviceWarnings(in files: [(name: String, content: [UInt8])], beside decisions: [DMNFile]) -> [String] {
+        var descriptions: [ServiceDescription] = []
+        var models: [(file: String, model: ProcessModel)] = []
+        for (name, content) in files {
+            if let id = ServiceDescription.id(ofFile: name) {
+                if let description = try? self.description(id, content) { descriptions.append(description) }
+                continue
+            }
+            let bundle =
+                BundleFile.isNamed(name)
+                ? try? CompiledBundle.compile(content, fileName: name, jobs: BuiltInJobs.declarations) : nil
+            let parsed = try? BPMNParser.parse(bundle?.model ?? content, resourceName: name)
+            models += (parsed?.processes ?? []).map { (name, $0) }
+        }
+        var warnings = ServiceWarnings(descriptions: descriptions) { id in
+            // A decision may read a name through a file that it imports.
+            decisions.contains { $0.bytes.firstRange(of: "\"\(id)\"".utf8) != nil } ? decisions.flatMap(\.bytes) : nil
+        }
+        for (file, model) in models { try? warnings.check(model, file: file) }
+        for description in descriptions where !models.isEmpty {
+            for entry in description.mappings {
+                warnings.check(entry, of: description, against: models.map(\.model), absence: "is not in these files")
+            }
+        }
+        return warnings.lines
+    }
+
+    private static func description(_ id: String, _ content: [UInt8]) throws -> ServiceDescription {
+        let (bytes, values) = (ServiceDescription.byteLimit, ServiceDescription.valueLimit)
+        let document = try YAMLDocument.json(content, byteLimit: bytes, valueLimit: values)
+        return try ServiceDescription(id: id, version: nil, document: document)
     }
 
     static func warnings(in content: [UInt8], of file: String, beside others: [DMNFile]) -> [String] {

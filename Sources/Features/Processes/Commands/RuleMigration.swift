@@ -69,7 +69,13 @@ extension Session {
                 isForAllTenants: true,
                 subject: "the migration"
             )
-            return try await self.withProgress({ label }) { try await self.connection.send(request) }
+            do {
+                return try await self.withProgress({ label }) { try await self.connection.send(request) }
+            } catch let failure as ClientFailure where failure.status == 404 {
+                // What is missing is the process or a rule's target, which the server's reason names.
+                let missing = "\(request.subject) was not found"
+                throw ClientFailure.refused(failure.message.replacing(missing, with: "the migration cannot start"))
+            }
         }
         if isDryRun || asks && self.terminal.showsProgress {
             let preview = try await send("?dryRun=true", "trying the rules")

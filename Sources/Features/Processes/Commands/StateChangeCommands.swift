@@ -90,9 +90,11 @@ struct RepeatCommand: AsyncParsableCommand {
 struct RebindCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rebind",
-        abstract: "Bind another provider to an active service node.",
+        abstract: "Bind another provider to a service node.",
         discussion: """
-            The current provider's job is cancelled, and its late result is refused.
+            The current provider's job is cancelled, and its late result is refused. A node that is not active yet is \
+            assigned the provider, and calls it when the instance gets there. Without --provider, such an assignment \
+            is removed.
 
             Example:
               thalweg rebind 2251799813685252 reserve_restaurant --provider R1 --reason 'R2 is closed'

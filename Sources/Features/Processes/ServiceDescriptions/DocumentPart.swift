@@ -1,3 +1,4 @@
+import BPMNModel
 import JSON
 import Suggestions
 
@@ -77,6 +78,14 @@ struct DocumentPart {
     func number() throws -> JSONNumber {
         guard let number = value.numberValue, number.double?.isFinite == true else { throw fault("a number") }
         return number
+    }
+
+    /// In milliseconds.
+    func duration(in range: ClosedRange<Int64>, _ limits: String) throws -> Int64 {
+        guard let length = value.stringValue.flatMap(DurationText.milliseconds), range.contains(length) else {
+            throw fault("a duration of \(limits)")
+        }
+        return length
     }
 
     /// An object that is forwarded unchanged.

@@ -3,10 +3,17 @@ package import JSON
 /// The content of a file `NAME.service.yaml` (docs/reference/services.md).
 package struct ServiceDescription: Sendable {
     /// A mapping for the nodes that it names; nil stands for all.
-    private struct NodeMapping: Sendable {
-        var process: String?
-        var node: String?
-        var mapping = ServiceMapping()
+    package struct NodeMapping: Sendable {
+        package var process: String?
+        package var node: String?
+        package var mapping = ServiceMapping()
+
+        /// From 0, if it is for all nodes, to 3.
+        package var exactness: Int { (node == nil ? 0 : 2) + (process == nil ? 0 : 1) }
+
+        func applies(process: String, node: String) -> Bool {
+            (self.process ?? process) == process && (self.node ?? node) == node
+        }
     }
 
     package static let suffix = ".service.yaml"
@@ -21,8 +28,10 @@ package struct ServiceDescription: Sendable {
     package let pools: [String]
     package let inputs: [ServicePort]
     package let outputs: [ServicePort]
+    /// Whether it has the key `health`, which nodes before feature level 3 cannot read.
+    package private(set) var mentionsHealth = false
     package private(set) var offers: [ServiceOffer] = []
-    private var mappings: [NodeMapping] = []
+    package private(set) var mappings: [NodeMapping] = []
 
     /// The id of the description in a file; nil for other files.
     package static func id(ofFile name: String) -> String? {
@@ -36,7 +45,7 @@ package struct ServiceDescription: Sendable {
             throw ServiceFault("Expected a name of 1 to 256 bytes before '\(Self.suffix)'. Rename the file")
         }
         let root = DocumentPart(document)
-        try root.allow(["service", "description", "pools", "inputs", "outputs", "providers", "mappings"])
+        try root.allow(["service", "description", "pools", "inputs", "outputs", "providers", "mappings", "health"])
         self.id = id
         service = try root["service"]?.name() ?? id
         summary = try root["description"]?.text()
@@ -50,20 +59,29 @@ package struct ServiceDescription: Sendable {
                 throw part.fault("each provider once", got: "'\(offer.provider)' again", advice: "Rename one")
             }
             offer.version = version
+            offer.probe = try HealthProbe(part["health"], default: root["health"], of: offer)
+            if [part, root].contains(where: { $0.value.objectValue?["health"] != nil }) { mentionsHealth = true }
             offers.append(offer)
+        }
+        let probes = offers.count { $0.probe != nil }
+        guard probes <= HealthProbe.limit else {
+            throw ServiceFault("\(probes) providers have a health probe, but the limit is \(HealthProbe.limit)")
+        }
+        if let health = root["health"], probes == 0 {
+            throw ServiceFault("'\(health.path)' applies to no provider. Give a whole URL, or providers with HTTP URLs")
         }
         for part in try root["mappings"]?.items(limit: 1_000) ?? [] { mappings.append(try readMapping(part)) }
     }
 
     /// The mapping that names the node most exactly.
-    package func mapping(process: String, node: String) -> ServiceMapping? {
-        func exactness(_ entry: NodeMapping) -> Int { (entry.node == nil ? 0 : 2) + (entry.process == nil ? 0 : 1) }
-        return mappings.filter { ($0.process ?? process) == process && ($0.node ?? node) == node }
-            .max { exactness($0) < exactness($1) }?.mapping
+    package func mapping(process: String, node: String) -> NodeMapping? {
+        mappings.filter { $0.applies(process: process, node: node) }.max { $0.exactness < $1.exactness }
     }
 
     private func readProvider(_ part: DocumentPart) throws -> ServiceOffer {
-        try part.allow(["name", "job", "http", "process", "priority", "price", "billing", "healthy", "attributes"])
+        try part.allow([
+            "name", "job", "http", "process", "priority", "price", "billing", "healthy", "health", "attributes",
+        ])
         var offer = ServiceOffer(description: id, provider: try part.required("name").name())
         (offer.inputs, offer.outputs) = (inputs, outputs)
         offer.isHealthy = try part["healthy"]?.flag() ?? true

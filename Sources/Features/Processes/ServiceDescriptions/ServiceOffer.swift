@@ -23,13 +23,14 @@ package struct ServiceOffer: Sendable {
     package var price: JSONNumber?
     package var billing = JSONObject()
     package var isHealthy = true
+    package var probe: HealthProbe?
     /// What rules may ask about.
     package var attributes = JSONObject()
     /// The one that came with a broker's offer.
     package var mapping: ServiceMapping?
 
     /// What rules see of every provider, so no attribute may have these names.
-    static let ownNames = ["rank", "provider", "description", "priority", "price"]
+    package static let ownNames = ["rank", "provider", "description", "priority", "price"]
 
     package init(description: String, provider: String) {
         self.description = description
@@ -38,6 +39,9 @@ package struct ServiceOffer: Sendable {
 
     /// Unique among the offers of a service.
     package var id: String { "\(description)/\(provider)" }
+
+    /// - Parameter name: that of the provider, or its `id`.
+    package func isNamed(_ name: String) -> Bool { provider == name || id == name }
 
     /// Reads what files and brokers write in the same way.
     mutating func readTerms(_ part: DocumentPart) throws {

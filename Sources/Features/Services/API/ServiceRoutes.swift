@@ -11,6 +11,7 @@ enum ServiceRoutes {
     private static let provider: Shape = [
         "name target": .text, "protocol": .words(["job", "http", "process"]), "priority": .integer,
         "price": .anything, "healthy": .boolean, "billing attributes": .variables,
+        "healthUrl healthNote": optionalText,
     ]
     private static let item: Shape = [
         "description service": .text, "version": .integer, "resourceKey": .key, "summary": optionalText,

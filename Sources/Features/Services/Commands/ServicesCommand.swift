@@ -61,6 +61,10 @@ struct ListServicesCommand: AsyncParsableCommand {
                 return Console.note("no services are deployed" + (self.service == nil ? "" : " by that name"))
             }
             try Console.lines(Self.table(items).lines(fitting: session.terminal.width))
+            for provider in items.flatMap({ $0.member("providers")?.arrayValue ?? [] })
+            where !provider.text("healthNote").isEmpty {
+                Console.note(TerminalText.sanitized("\(provider.text("name")): \(provider.text("healthNote"))"))
+            }
         }
     }
 
@@ -76,7 +80,8 @@ struct ListServicesCommand: AsyncParsableCommand {
             for provider in providers {
                 let cells: [String] = [
                     provider.text("name"), provider.digits("priority"), provider.member("price")?.compactText ?? "",
-                    provider.member("healthy")?.boolValue == false ? "unhealthy" : "healthy",
+                    provider.member("healthy")?.boolValue == false
+                        ? "unhealthy" : provider.text("healthNote").isEmpty ? "healthy" : "unknown",
                     "\(provider.text("protocol")) \(provider.text("target"))", item.text("resourceKey"),
                 ]
                 table.append(head + cells)

@@ -251,6 +251,11 @@ package enum RowWriter {
         var isTruncated = false
         writer.beginObject()
         for item in schema.items {
+            if case .field(let field, _) = item.source, row.values[field] == .null,
+                schema.view.fields[field].uses.contains(.itemIfSet)
+            {
+                continue
+            }
             writer.key(item.name)
             switch item.source {
             case .text(let text): writer.string(text)

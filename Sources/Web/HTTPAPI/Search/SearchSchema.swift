@@ -72,7 +72,7 @@ package struct SearchSchema: Sendable {
         self.filters = filters.filter { names?.contains($0.name) ?? true }
         let sortable = view.fields.enumerated().filter { $0.element.uses.contains(.sort) }
         self.sorts = sortable.map { ($0.element.name, $0.offset) } + view.sorts.map { ($0, nil) }
-        let shown = view.fields.enumerated().filter { $0.element.uses.contains(.item) }
+        let shown = view.fields.enumerated().filter { !$0.element.uses.isDisjoint(with: [.item, .itemIfSet]) }
         self.items =
             shown.map { ($0.element.name, .field($0.offset, $0.element.type)) }
             + view.items.map { ($0.name, Source($0.content, view)) }

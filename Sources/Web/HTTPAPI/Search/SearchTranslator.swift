@@ -297,7 +297,9 @@ extension SearchTranslator {
                 filters.append(.element(field: field, values: comparison.values))
             case .exists:
                 let isEmpty = comparison.values == [.integer(0)]
-                filters.append(.compare(field: field, isEmpty ? .equal : .notEqual, values: [.text("[]")]))
+                // An added list is null instead of empty.
+                let none: ViewValue = self.schema.view.fields[field].isAdded ? .null : .text("[]")
+                filters.append(.compare(field: field, isEmpty ? .equal : .notEqual, values: [none]))
             case .notEqual, .notIn, .like, .less, .lessOrEqual, .greater, .greaterOrEqual:
                 throw .invalid("'\(name)' takes only a string, '$eq', '$in' or '$exists'")
             }

@@ -156,6 +156,7 @@ extension Compiler {
         }
         let selection: KeyValuePairs<String, String?> = [
             "decision": node["decision"]?.scalar, "max": node["max"]?.scalar, "onEmpty": "error:NO_SERVICE",
+            "failover": node["failover"]?.items?.compactMap(\.scalar).joined(separator: ","),
         ]
         parts.append(XMLElement("thalweg:selection", selection, choice))
         let attempts = self.attempts(of: step, type: nil, timeout: nil)
@@ -275,6 +276,9 @@ extension Compiler {
         ]
         var task = Figure("userTask", .activity, id: step.id, name: step.title)
         task.extensions = [XMLElement("zeebe:userTask"), XMLElement("zeebe:assignmentDefinition", attributes)]
+        if let roles = self.candidates(node["roles"]) {
+            task.extensions.append(XMLElement("thalweg:assignment", ["candidateRoles": roles]))
+        }
         if let form = self.attribute(node["form"]) {
             task.extensions.append(XMLElement("zeebe:formDefinition", ["formId": form]))
         }

@@ -215,6 +215,7 @@ struct Vocabulary: Sendable {
         Field("assignee", .text, "The user who gets the task."),
         Field("users", .either([.text, .list(.text)]), "Users who may take it."),
         Field("groups", .either([.text, .list(.text)]), "Groups whose members may take it."),
+        Field("roles", .either([.text, .list(.text)]), "Roles whose members may take it."),
         Field("form", .text, "The id of a deployed form. It must have a field with the key 'approved'."),
     ])
 
@@ -225,6 +226,11 @@ struct Vocabulary: Sendable {
         Field("broker", .text, "The name of a replacement broker."),
         Field("deadline", .duration, "How long each provider may take before the next is called."),
         Field("max", .integer(1...100), "How many providers are tried. Default: 5."),
+        Field(
+            "failover",
+            .list(.words(["invalidAnswer", "incident"])),
+            "What else makes the next provider take over, once the work of the first is undone."
+        ),
     ])
 
     private static let decision = Shape.object([

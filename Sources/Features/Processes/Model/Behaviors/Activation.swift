@@ -4,7 +4,8 @@ import BPMNModel
 struct Lifecycle: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesAdHocSubProcesses, UsesCompensations,
     UsesConditions, UsesDataTypes, UsesExecutionListeners, UsesExpressions, UsesIncidents, UsesInstanceAuthorization,
     UsesJoins, UsesLoops, UsesMappings, UsesPlacements, UsesRegions, UsesRemoteStarts, UsesRewinds,
-    UsesRuntimeInstructions, UsesServiceNodes, UsesSlots, UsesSuspensions, UsesTriggers, UsesUserTasks, UsesVariables
+    UsesRuntimeInstructions, UsesServiceNodes, UsesSlots, UsesSuspensions, UsesTriggers, UsesUndo, UsesUndoLog,
+    UsesUserTasks, UsesVariables
 {
     let core: Core<Self>
 
@@ -21,7 +22,7 @@ struct Lifecycle: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesAdHo
             enqueue(.childEnded(scope: scope))
             return
         }
-        guard try !isBeingEnded(instance.record) || regions.isInCompensatingRegion(scopeRecord, of: instance) else {
+        guard try !isBeingEnded(instance.record) || isInHandler(scopeRecord, of: instance) else {
             if try state.elementInstance(instance.key)?.state != .terminating { enqueue(.terminate(instance.key)) }
             // Keep the flow, or the scope might complete first. It is dropped when the scope is terminated.
             return enqueue(.enter(element: Int32(index), flow: flow, scope: scope))
@@ -63,9 +64,14 @@ struct Lifecycle: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesAdHo
     /// tree could grow faster than it is terminated.
     private func isBeingEnded(_ record: ProcessInstanceRecord) throws -> Bool {
         guard let caller = record.parentElementInstanceKey else { return false }
-        return try [record.rootInstanceKey, caller].contains {
-            try state.elementInstance($0)?.state == .terminating
-        }
+        return try undo.isAbandoned(root: record.rootInstanceKey)
+            || state.elementInstance(caller)?.state == .terminating
+    }
+
+    /// Whether a scope belongs to a compensation handler that runs although its called instance is being ended.
+    private func isInHandler(_ scope: ElementInstanceRecord, of instance: InstanceContext) throws -> Bool {
+        try !undo.isAbandoned(root: instance.record.rootInstanceKey)
+            && scopeChain(scope).contains(where: undo.isUndoing)
     }
 
     /// An element instance that is not yet in the state.

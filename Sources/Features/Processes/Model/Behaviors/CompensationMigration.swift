@@ -61,6 +61,10 @@ extension Compensations {
                 record.scopeKey = scope.new
                 record.elementID = plan.migration.target.model.elements[place].id
                 if plan.activities[index] == nil { record.hasHandler = false }
+                if plan.migration.target.model.elements[place].kind != plan.migration.source.model.elements[index].kind
+                {
+                    record.calledInstanceKey = nil
+                }
                 try emit(CompensationMigrated(record))
             }
         }

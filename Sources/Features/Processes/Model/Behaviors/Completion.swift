@@ -16,6 +16,7 @@ extension Lifecycle {
     /// Completes an element with a result. With output mappings the result stays local and only mapped values
     /// propagate. Without them all of it propagates (camunda8.md, section 2.3).
     func complete(_ active: ActiveElement, result: VariableDocument) throws {
+        try undoLog.noteResult(result, of: active)
         if let name = active.element.resultVariable {
             try variables.setLocal(
                 name,
@@ -64,11 +65,13 @@ extension Lifecycle {
         }
         if try conditions.isInterruptedByOutputs(active) { return }
         if let pass { try loops.note(pass) }
+        // Such an event completes after its handler instead of before it.
+        let isHandlerScope = try active.element.isCompensationEvent && undo.isUndoing(active.key)
         try leave(active, flows: flows)
         if active.element.kind == .endEvent, active.element.event?.endsScope ?? false {
             try active.element.eventBehavior?.endScope(of: active, in: execution)
         }
-        if active.element.isCompensationEvent { try compensations.beginCompensation(behind: active) }
+        if active.element.isCompensationEvent, !isHandlerScope { try compensations.beginCompensation(behind: active) }
         // An event that the loop has thrown may have ended it already.
         if let pass, pass.isLast, try pass.events.isEmpty || state.elementInstance(pass.loop)?.state == .activated {
             try loops.stopLoop(after: pass)
@@ -136,8 +139,8 @@ extension Lifecycle {
         case let other:
             throw StepFailure(
                 type: .extractValue,
-                message:
-                    "Expected the condition of flow '\(flow.id)' to be a BOOLEAN, but got \(expressions.describe(other))"
+                message: "Expected the condition of flow '\(flow.id)' to be a BOOLEAN, but got "
+                    + expressions.describe(other)
             )
         }
     }
@@ -161,6 +164,7 @@ extension Lifecycle {
             )
         }
         try regions.releaseVariables(of: active)
+        if active.record.scopeKey != nil { try undo.unprotect(active) }
         try compensations.keepForCompensation(active)
         try runtimeInstructions.followInstructions(after: active)
         guard let scope = active.record.scopeKey else {
@@ -202,6 +206,7 @@ extension Lifecycle {
         let isBounded = scope.kind == .multiInstanceBody && active.element.loop?.concurrency != nil
         guard scope.activeChildren <= 0 || hasWaitingGateways || isInTurns || isBounded else { return }
         guard !active.instance.isSuspended else { return hold(.childEnded(scope: scope.key), of: active.instance) }
+        if scope.kind == .serviceTask { return try serviceNodes.providerWasUndone(at: active) }
         if hasWaitingGateways, scope.kind == .adHocSubProcessInnerInstance, let outer = scope.scopeKey,
             !active.instance.process.sharedJoins(in: active.index).isEmpty
         {

@@ -8,7 +8,7 @@ enum ThrownKind {
 }
 
 /// Finds the event that catches an error or an escalation, and throws to it.
-struct Errors: EnginePart, UsesServiceData, UsesTriggers {
+struct Errors: EnginePart, UsesServiceData, UsesTriggers, UsesUndo {
     let core: Core<Self>
 
     /// Looks for the event that catches an error or an escalation, from an element instance outwards, across calls.
@@ -24,6 +24,8 @@ struct Errors: EnginePart, UsesServiceData, UsesTriggers {
         var cancellation: (event: Int, host: ActiveElement)?
         while let host = current {
             if let inner, !host.record.letsGoOn(inner.key) { return cancellation }
+            // The handler that undoes a provider's work has an incident instead of ending its node.
+            if inner?.element.isCompensationEvent == true, host.record.kind == .serviceTask { return cancellation }
             if kind == .error, cancellation == nil, inner != nil, let event = host.regionCancelEvent,
                 host.instance.process.regions?.definitions[host.index]?.compensatesHazards == true
             {
@@ -61,6 +63,11 @@ struct Errors: EnginePart, UsesServiceData, UsesTriggers {
     ) throws -> Bool {
         guard let caught = try catchingEvent(.error, code: code, from: origin, includingOrigin: includingOrigin) else {
             return false
+        }
+        if origin.instance.record.parentInstanceKey != nil || origin.instance.process.isCompensable(0) {
+            for key in try undo.ancestors(of: origin.key).prefix(while: { $0 != caught.host.key }) {
+                try undo.unprotect(try located(key))
+            }
         }
         var variables = variables
         if let name = caught.host.model.elements[caught.event].resultVariable {

@@ -1,5 +1,5 @@
 /// Raises incidents.
-struct Incidents: EnginePart, EmitsEvents, UsesTransaction {
+struct Incidents: EnginePart, EmitsEvents, UsesTransaction, UsesServiceNodes {
     let core: Core<Self>
 
     /// Raises an incident for a failure. The element keeps its state.
@@ -24,6 +24,9 @@ struct Incidents: EnginePart, EmitsEvents, UsesTransaction {
             )
         )
         try environment.observer?.incidentRaised(under: owner.rootInstanceKey, in: transaction)
+        if owner.parentInstanceKey != nil {
+            try serviceNodes.failOver(afterIncidentAt: record, message: failure.message)
+        }
         return key
     }
 }

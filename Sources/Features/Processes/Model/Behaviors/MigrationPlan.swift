@@ -163,7 +163,10 @@ struct MigrationPlan {
             return "waits for its events in another way"
         }
         let events = [old, new].map { $0.eventBehaviors.map { ObjectIdentifier(type(of: $0)) } }
-        return events[0] == events[1] ? nil : "has another kind of event"
+        if events[0] == events[1] { return nil }
+        guard old.isServiceNode else { return "has another kind of event" }
+        return events[0].isEmpty
+            ? "has a deadline or broker, which it did not start with" : "has lost its deadline or broker"
     }
 
     private static func repetition(of element: Element) -> String {

@@ -11,12 +11,17 @@ extension ElementInstanceRecord {
 
 extension Lifecycle {
     /// Terminates an element instance and its contents, in several steps if there are many.
-    func terminate(_ key: Key) throws {
+    ///
+    /// - Parameter compensates: for a root instance, whether it waits for compensation handlers.
+    func terminate(_ key: Key, compensates: Bool = false) throws {
         guard let record = try state.elementInstance(key), !record.state.isFinal else { return }
         try liftQuarantine(ofInstance: record.processInstanceKey)
         var active = try located(record)
         try authorization.authorizeEnd(ofCallsIn: record, root: active.instance.record.rootInstanceKey)
-        if record.key == active.instance.record.rootInstanceKey { try regions.abandonRegions(underRoot: key) }
+        if record.key == active.instance.record.rootInstanceKey, !compensates {
+            try regions.abandonRegions(underRoot: key)
+        }
+        if try undo.spares(active) { return }
         if active.instance.isSuspended, record.scopeKey == nil {
             try suspensions.endSuspension(of: active.instance, beforeEnd: true)
             active = try located(record)
@@ -88,7 +93,14 @@ extension Lifecycle {
     func finishTermination(_ active: ActiveElement) throws {
         guard let record = try state.elementInstance(active.key), !record.state.isFinal else { return }
         guard try loops.dropLoop(record), try regions.finishesAbort(of: active) else { return }
-        if record.scopeKey == nil, try !executionListeners.passCancelListeners(of: try located(record)) { return }
+        if record.scopeKey == nil {
+            let process = try located(record)
+            if try undo.continues(in: process) { return }
+            guard try undo.isUndoInstance(record.key) || executionListeners.passCancelListeners(of: process) else {
+                return
+            }
+        }
+        try undo.unprotect(active)
         try triggers.closeTriggers(of: active)
         try cancelWork(of: record)
         try serviceNodes.cancelBinding(of: active)
@@ -142,10 +154,14 @@ extension Lifecycle {
     ///
     /// - Parameter chain: its key and those of the scopes around it, innermost first.
     func isEnding(_ chain: [Key]) throws -> Bool {
-        let ending = try zip(chain, chain.dropFirst()).first { inner, scope in
-            try !(state.elementInstance(scope)?.letsGoOn(inner) ?? false)
+        for (inner, scope) in zip(chain, chain.dropFirst()) {
+            guard let record = try state.elementInstance(scope) else { return true }
+            // What compensates ends only after its handlers.
+            if !record.letsGoOn(inner) { return try !undo.isUndoing(scope) }
+            if record.kind == .boundaryEvent || record.kind == .eventSubProcess, try undo.isUndoing(scope) {
+                return false
+            }
         }
-        // A region ends only after its compensation handlers.
-        return try ending.map { try state.region($0.1)?.state != .compensating } ?? false
+        return false
     }
 }

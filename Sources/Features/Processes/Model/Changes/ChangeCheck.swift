@@ -5,7 +5,7 @@ import Records
 /// Checks whether a running instance can take a changed model.
 ///
 /// Decides whether an instance can continue with another model. Nothing is written.
-struct ChangeChecks: EnginePart, UsesDataTypes, UsesMigrations, UsesPlacements, UsesRewinds {
+struct ChangeChecks: EnginePart, UsesDataFlowCheck, UsesDataTypes, UsesMigrations, UsesPlacements, UsesRewinds {
     let core: Core<Self>
 
     /// - Throws: a rejection for an instance that has ended, is quarantined or is too large, and for wrong options.
@@ -57,6 +57,7 @@ struct ChangeChecks: EnginePart, UsesDataTypes, UsesMigrations, UsesPlacements, 
         count(furtherSteps: states / 10)
         change.violations.add(all: soundness.violations)
         change.warnings.add(all: soundness.warnings)
+        try dataFlowCheck.check(&change)
         return change
     }
 

@@ -57,7 +57,7 @@ extension ChangeChecks {
     func checkCompensations(_ change: inout CheckedChange, past: [ElementInstanceRecord]) throws {
         let (source, target) = (change.source, change.target)
         var scopes: [(key: Key, isInRegion: Bool)] = []
-        for record in source.isCompensable(0) ? change.kept + change.dissolved : [] {
+        for record in source.isUndoable(0) ? change.kept + change.dissolved : [] {
             let isInRegion = try ([record] + change.elements.scopes(around: record)).contains {
                 source.model.elements[try source.place(of: $0.elementID)].isTransaction
             }
@@ -68,7 +68,12 @@ extension ChangeChecks {
                 scopes.append((record.elementInstanceKey, isInRegion))
                 let id = record.elementID
                 let place = source.model.index(of: id).flatMap { change.pair.elements[$0] }
-                guard record.hasHandler, !(place.map(target.hasCompensationHandler) ?? false) else { continue }
+                let isLost =
+                    record.calledInstanceKey == nil
+                    ? record.hasHandler && !(place.map(target.hasHandler) ?? false)
+                    : place.map { target.model.elements[$0].kind }
+                        != source.model.index(of: id).map { source.model.elements[$0].kind }
+                guard isLost else { continue }
                 let message = "'\(id)' has completed, and the new model has no handler to compensate it"
                 if isInRegion {
                     change.violations.add(.regionCompensation, id, message)
@@ -79,7 +84,7 @@ extension ChangeChecks {
         }
         for record in target.isCompensable(0) ? past : [] where record.state == .completed {
             guard let index = source.model.index(of: record.elementID), let place = change.pair.elements[index],
-                target.hasCompensationHandler(place), !source.hasCompensationHandler(index)
+                target.hasHandler(place), !source.hasHandler(index)
             else { continue }
             let id = target.model.elements[place].id
             guard let scope = record.scopeKey, change.anchors[scope] == scope,
@@ -87,6 +92,11 @@ extension ChangeChecks {
             else {
                 change.warnings.add(.compensation, id, "'\(id)' has completed, and its new handler will not undo that")
                 continue
+            }
+            if change.compensable.contains(where: { $0.elementID == id }) {
+                let message =
+                    "'\(id)' has completed several times, and its new handler will see only the current variables"
+                change.warnings.add(.compensation, id, message)
             }
             // Its own key puts it among the others in the order in which they ran.
             change.compensable.append(
@@ -99,12 +109,5 @@ extension ChangeChecks {
                 )
             )
         }
-    }
-}
-
-extension CompiledProcess {
-    fileprivate func hasCompensationHandler(_ index: Int) -> Bool {
-        compensationSubProcesses[index] != nil
-            || model.elements[index].boundaryEvents.contains { model.elements[$0].isCompensationEvent }
     }
 }

@@ -89,7 +89,7 @@ extension Command.ChangeSetting {
         case .limit(let limit):
             try access.require(tenant: limit.tenantID)
             try access.require(.updateSystem)
-        case .options:
+        case .options, .health:
             try access.require(tenant: defaultTenantID)
             try access.require(.updateSystem)
         }
@@ -404,7 +404,10 @@ extension Access {
         var properties = [Access.everything]
         if task.assignee.map(isNamed) ?? false { properties.append("assignee") }
         if task.candidateUsers.contains(where: isNamed) { properties.append("candidateUsers") }
-        if task.candidateGroups.contains(where: groups.contains) { properties.append("candidateGroups") }
+        if task.candidateGroups.contains(where: groups.contains) || task.candidateRoles.contains(where: roles.contains)
+        {
+            properties.append("candidateGroups")
+        }
         return [action, "UPDATE"].contains { word in
             allows(.process("\(word)_USER_TASK"), on: processID)
                 || properties.contains { allows(.userTask(word), on: $0) }

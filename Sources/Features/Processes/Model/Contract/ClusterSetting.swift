@@ -6,6 +6,7 @@ package enum ClusterSetting: Hashable, Sendable {
     case variable(ClusterVariableRecord)
     case listener(GlobalListenerRecord)
     case options(EngineOptionsRecord)
+    case health(ProviderHealthRecord)
     case limit(JobLimitRecord)
 
     var isJobLimit: Bool { if case .limit = self { true } else { false } }
@@ -18,6 +19,7 @@ package enum ClusterSetting: Hashable, Sendable {
         case .listener(let listener): "global task listener '\(listener.listenerID)'"
         case .options: "the engine's options"
         case .limit(let limit): limit.title
+        case .health(let health): "the health of provider '\(health.offerID)'"
         }
     }
 }
@@ -39,6 +41,9 @@ extension ClusterSetting: PackedValue {
         case .limit(let limit):
             writer.write(UInt8(3))
             limit.write(to: &writer)
+        case .health(let health):
+            writer.write(UInt8(4))
+            health.write(to: &writer)
         }
     }
 
@@ -48,6 +53,7 @@ extension ClusterSetting: PackedValue {
         case 1: self = .listener(try GlobalListenerRecord(from: &reader))
         case 2: self = .options(try EngineOptionsRecord(from: &reader))
         case 3: self = .limit(try JobLimitRecord(from: &reader))
+        case 4: self = .health(try ProviderHealthRecord(from: &reader))
         case let other: throw DecodingFailure("Expected a known kind of setting, but got \(other)")
         }
     }

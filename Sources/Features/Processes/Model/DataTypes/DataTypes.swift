@@ -23,11 +23,11 @@ struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariables {
     /// to a later one.
     ///
     /// - Parameter instance: nil for one that is about to start.
-    private func typeFile(of object: DataObject, in process: CompiledProcess, _ instance: ProcessInstanceRecord?) throws
+    private func typeFile(_ type: String, in process: CompiledProcess, _ instance: ProcessInstanceRecord?) throws
         -> FileVersionRecord?
     {
         let definition = process.definition
-        guard let name = TypeName(object.type) else { return nil }
+        guard let name = TypeName(type) else { return nil }
         guard let instance, name.version == nil else { return try state.typeFile(name, tenantID: definition.tenantID) }
         var later = Int32.max
         while let file = try state.newestFile(
@@ -43,12 +43,18 @@ struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariables {
         return nil
     }
 
+    /// The name of a type with that version. A type that is younger than the instance keeps its name, and so means the
+    /// latest.
+    func pinned(_ type: String, for instance: InstanceContext) throws -> String {
+        try typeFile(type, in: instance.process, instance.record)?.typeName?.description ?? type
+    }
+
     /// The form key of a user task without a form: the newest of the type versions that its form is generated from.
     func generatedFormKey(of active: ActiveElement) throws -> Key? {
         guard active.element.userTask?.externalFormReference == nil else { return nil }
         let instance = active.instance
         return try active.element.formData.compactMap {
-            try typeFile(of: $0, in: instance.process, instance.record)?.key
+            try typeFile($0.type, in: instance.process, instance.record)?.key
         }
         .max()
     }
@@ -64,7 +70,7 @@ struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariables {
     ) throws {
         for object in objects where object.variable.hasSameBytes(as: name) {
             if object.isOptional, value.elementsEqual("null".utf8) { continue }
-            guard let key = try typeFile(of: object, in: process, instance)?.key else {
+            guard let key = try typeFile(object.type, in: process, instance)?.key else {
                 guard object.needsType else { continue }
                 throw StepFailure(type: .ioMapping, message: TypeName.absence(of: object.type), isMisfit: true)
             }

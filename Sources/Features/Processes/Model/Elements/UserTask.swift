@@ -44,6 +44,12 @@ struct UserTaskBehavior: ElementBehavior {
                 .key
         }
         if task.formKey == nil { task.formKey = try execution.dataTypes.generatedFormKey(of: active) }
+        task.candidateRoles = try execution.expressions.evaluateNames(
+            active.element[extension: "assignment"]?.expression("candidateRoles"),
+            "the candidate roles",
+            in: active,
+            chain: chain
+        )
         task.key = execution.newKey()
         return task
     }

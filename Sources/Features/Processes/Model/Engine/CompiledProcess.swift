@@ -26,6 +26,9 @@ final class CompiledProcess {
     /// For each such activity: the element that holds its instances.
     private let loopBodies: [Int: Element]
     private let compensable: Set<Int>
+    /// Call activities and service nodes, and the scopes around them.
+    private let calling: Set<Int>
+    private var uses: [Int: ElementUse] = [:]
     /// For each sub-process with a compensation event sub-process: that event sub-process.
     let compensationSubProcesses: [Int: Int]
     private var upstream: [WaysIn: Set<Int>] = [:]
@@ -77,6 +80,10 @@ final class CompiledProcess {
             while let index = next, compensable.insert(index).inserted { next = model.elements[index].parent }
         }
         self.compensable = compensable
+        let callers = model.elements.indices.filter {
+            model.elements[$0].kind == .callActivity || model.elements[$0].isServiceNode
+        }
+        self.calling = Set(callers.flatMap { [$0] + model.scopes(around: $0) })
         self.compensationSubProcesses = undoingThemselves
         let loops = model.elements.enumerated().filter { $0.element.loop != nil }
         self.loopBodies = Dictionary(uniqueKeysWithValues: loops.map { ($0.offset, $0.element.loopBody) })
@@ -85,6 +92,16 @@ final class CompiledProcess {
 
     /// Whether completing an element leaves something that can be undone: its own work, or work inside of it.
     func isCompensable(_ index: Int) -> Bool { compensable.contains(index) }
+
+    /// The same for an abort, which also undoes the work of called instances.
+    func isUndoable(_ index: Int) -> Bool { compensable.contains(index) || calling.contains(index) }
+
+    func use(of index: Int) -> ElementUse {
+        if let known = uses[index] { return known }
+        let use = ElementUse(index, in: model)
+        uses[index] = use
+        return use
+    }
 
     /// The element at an index, as instances of this kind see it. Borrowed, because each step reads it many times.
     subscript(index: Int, as kind: ElementKind) -> Element {

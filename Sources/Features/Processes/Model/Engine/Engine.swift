@@ -103,7 +103,7 @@ package final class Engine: ModuleRuntime {
 
     package func isEnding(_ payer: Payer, in state: any GroupState) throws -> Bool {
         guard let root = payer.root else { return false }
-        return try state.elementInstance(root)?.state == .terminating
+        return try state.elementInstance(root)?.state == .terminating && state.undo(root) == nil
     }
 
     package func stop(_ payer: Payer, after units: Int64, in state: any GroupState) throws -> InternalCommand? {

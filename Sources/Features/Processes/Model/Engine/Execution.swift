@@ -90,7 +90,8 @@ package final class Execution {
         contentBytes += event.contentBytes
         if Kind.self == DefinitionAdded.self || Kind.self == DefinitionDeleted.self { definitions.forgetLatest() }
         if Kind.self == IncidentCreated.self || Kind.self == IncidentResolved.self { haveIncidentsChanged = true }
-        if Kind.self == FileVersionAdded.self || Kind.self == DefinitionDeleted.self {
+        if Kind.self == FileVersionAdded.self || Kind.self == DefinitionDeleted.self || Kind.self == SettingChanged.self
+        {
             try transaction.runtime(Engine.self).services.markStale()
         }
     }

@@ -3,7 +3,7 @@ import FEEL
 import Records
 
 /// Runs the input and output mappings of elements.
-struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, UsesVariables {
+struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, UsesUndoLog, UsesVariables {
     let core: Core<Self>
 
     /// Runs the input mappings: variables local to the element, in order, later sources see earlier targets. A nested
@@ -49,20 +49,31 @@ struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, Us
         }
     }
 
+    /// Runs the output mappings. Only their targets propagate.
     func applyOutputMappings(of active: ActiveElement) throws {
         if active.element.outputMappings.isEmpty { return }
-        try applyOutputMappings(active, chain: try scopeChain(active.record))
+        let targets = Self.targets(of: active, in: try scopeChain(active.record))
+        let document = try outputs(of: active, overlay: [:])
+        // All or none are written, because a retry evaluates them all again.
+        for entry in document.entries {
+            try dataTypes.checkType(of: entry.name, entry.value, along: targets, instance: active.instance.key)
+        }
+        try undoLog.note(document, for: active)
+        try variables.propagateAll(document, chain: targets, instance: active.instance.key)
     }
 
-    /// Runs the output mappings. Only their targets propagate, and a nested target keeps its siblings.
-    private func applyOutputMappings(_ active: ActiveElement, chain: [Key]) throws {
-        let mappings = active.element.outputMappings
-        guard !mappings.isEmpty else { return }
-        // The output element of a loop instance may be one of its local variables (camunda8.md, section 2.13).
-        let targets = active.isLoopInstance ? chain[...] : chain.dropFirst()
+    /// The output element of a loop instance may be one of its local variables (camunda8.md, section 2.13).
+    private static func targets(of active: ActiveElement, in chain: [Key]) -> ArraySlice<Key> {
+        active.isLoopInstance ? chain[...] : chain.dropFirst()
+    }
+
+    /// The values of the output mappings. A nested target keeps its siblings.
+    func outputs(of active: ActiveElement, overlay: [TextID: FEELValue]) throws -> VariableDocument {
+        let (mappings, chain) = (active.element.outputMappings, try scopeChain(active.record))
+        let targets = Self.targets(of: active, in: chain)
         var results: [(name: String, value: FEELValue)] = []
         for mapping in mappings {
-            let value = try mappedValue(mapping, active: active, chain: chain, overlay: [:])
+            let value = try mappedValue(mapping, active: active, chain: chain, overlay: overlay)
             let name = mapping.target[0]
             let position = results.firstIndex { $0.name.hasSameBytes(as: name) }
             var base = position.map { results[$0].value }
@@ -72,14 +83,7 @@ struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, Us
             let merged = nested(mapping.target.dropFirst(), value: value, in: base)
             if let position { results[position].value = merged } else { results.append((name, merged)) }
         }
-        let document = VariableDocument(
-            results.map { .init(name: $0.name, value: VariableConversion.json(of: $0.value)) }
-        )
-        // All or none are written, because a retry evaluates them all again.
-        for entry in document.entries {
-            try dataTypes.checkType(of: entry.name, entry.value, along: targets, instance: active.instance.key)
-        }
-        try variables.propagateAll(document, chain: targets, instance: active.instance.key)
+        return VariableDocument(results.map { .init(name: $0.name, value: VariableConversion.json(of: $0.value)) })
     }
 
     /// The checked result of a task that sets one variable, or a path inside of one.

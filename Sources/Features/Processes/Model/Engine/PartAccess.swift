@@ -18,6 +18,9 @@ extension UsesCompensations { var compensations: Compensations { part() } }
 protocol UsesConditions: PartUser {}
 extension UsesConditions { var conditions: Conditions { part() } }
 
+protocol UsesDataFlowCheck: PartUser {}
+extension UsesDataFlowCheck { var dataFlowCheck: DataFlowCheck { part() } }
+
 protocol UsesDataTypes: PartUser {}
 extension UsesDataTypes { var dataTypes: DataTypes { part() } }
 
@@ -87,6 +90,9 @@ extension UsesModelChanges { var modelChanges: ModelChanges { part() } }
 protocol UsesModifications: PartUser {}
 extension UsesModifications { var modifications: Modifications { part() } }
 
+protocol UsesNodeOverrides: PartUser {}
+extension UsesNodeOverrides { var nodeOverrides: NodeOverrides { part() } }
+
 protocol UsesOutputCollections: PartUser {}
 extension UsesOutputCollections { var outputCollections: OutputCollections { part() } }
 
@@ -153,6 +159,12 @@ extension UsesTransfers { var transfers: Transfers { part() } }
 protocol UsesTriggers: PartUser {}
 extension UsesTriggers { var triggers: Triggers { part() } }
 
+protocol UsesUndo: PartUser {}
+extension UsesUndo { var undo: Undo { part() } }
+
+protocol UsesUndoLog: PartUser {}
+extension UsesUndoLog { var undoLog: UndoLog { part() } }
+
 protocol UsesUserTasks: PartUser {}
 extension UsesUserTasks { var userTasks: UserTasks { part() } }
 
@@ -164,13 +176,15 @@ extension UsesVariables { var variables: Variables { part() } }
 
 /// Commands and behaviours get the execution, and can call every part.
 extension Execution: UsesAdHocSubProcesses, UsesAddedGroups, UsesBatchOperations, UsesChangeChecks, UsesCompensations,
-    UsesConditions, UsesDataTypes, UsesDecisions, UsesDeployments, UsesErrors, UsesExecutionListeners, UsesExpressions,
+    UsesConditions, UsesDataFlowCheck, UsesDataTypes, UsesDecisions, UsesDeployments, UsesErrors,
+    UsesExecutionListeners, UsesExpressions,
     UsesIncidentResolution, UsesIncidents, UsesInstanceAuthorization, UsesInstances, UsesJobs, UsesJoins, UsesLifecycle,
     UsesLinkedResources, UsesLoops, UsesMappings, UsesMessageDeliveries, UsesMessages, UsesMigrations, UsesModelChanges,
-    UsesModifications, UsesOutputCollections, UsesPlacements, UsesQuarantines, UsesReceipts, UsesRegionVariables,
+    UsesModifications, UsesNodeOverrides, UsesOutputCollections, UsesPlacements, UsesQuarantines, UsesReceipts,
+    UsesRegionVariables,
     UsesRegions, UsesRemoteStarts, UsesRewinds, UsesRuleMigrations, UsesRunRetries, UsesRuntimeInstructions,
     UsesServiceData,
     UsesServiceNodes, UsesServiceSelector, UsesSharedSettings, UsesSignals, UsesSlots, UsesStartTriggers,
-    UsesSuspensions, UsesTimers, UsesTransfers, UsesTriggers, UsesUserTasks, UsesVariableLocks, UsesVariables,
-    UsesJobAdmission, UsesJobTickets
+    UsesSuspensions, UsesTimers, UsesTransfers, UsesTriggers, UsesUndo, UsesUndoLog, UsesUserTasks, UsesVariableLocks,
+    UsesVariables, UsesJobAdmission, UsesJobTickets
 {}

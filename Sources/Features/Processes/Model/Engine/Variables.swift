@@ -4,7 +4,7 @@ import Records
 
 /// Reads and writes variables. It is the only part that emits variable events, so that every write is seen by type
 /// checks, snapshots and conditions.
-struct Variables: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, UsesRegionVariables {
+struct Variables: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, UsesRegionVariables, UsesUndoLog {
     let core: Core<Self>
 
     /// Writes a variable exactly in a scope.
@@ -21,7 +21,14 @@ struct Variables: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, UsesRe
     /// Writes a variable into the nearest scope that holds its name, else into the process instance.
     func propagate(_ name: String, _ value: [UInt8], chain: ArraySlice<Key>, instance: Key) throws {
         try dataTypes.checkType(of: name, value, along: chain, instance: instance)
-        if try self.instance(instance).process.regions != nil {
+        let context = try self.instance(instance)
+        var chain = chain
+        if context.process.isCompensable(0) {
+            let rest = try undoLog.follow(name, value, along: chain, in: context)
+            if rest.count < chain.count { try dataTypes.checkType(of: name, value, along: rest, instance: instance) }
+            chain = rest
+        }
+        if context.process.regions != nil {
             return try regionVariables.propagateThroughRegions(name, value, chain: chain, instance: instance)
         }
         for scope in chain {

@@ -39,15 +39,18 @@ struct CancelEvent: EventBehavior {
 }
 
 /// Remembers completed activities and runs their compensation handlers.
-struct Compensations: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesRegions, UsesRewinds, UsesVariables {
+struct Compensations: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesRegions, UsesRewinds, UsesUndo,
+    UsesUndoLog, UsesVariables
+{
     let core: Core<Self>
 
     // MARK: Compensable activities
 
     /// Records a completed element instance, if it or one of its children is compensable.
     func keepForCompensation(_ active: ActiveElement) throws {
-        guard active.instance.process.isCompensable(active.index), let scope = try compensationScope(of: active.record)
+        guard active.instance.process.isUndoable(active.index), let scope = try compensationScope(of: active.record)
         else { return }
+        if try undoLog.hasCurrentRules(active.instance) { return try undoLog.keepCompleted(active, in: scope) }
         let hasHandler =
             active.element.boundaryEvents.contains { active.model.elements[$0].isCompensationEvent }
             || undoesItself(active)
@@ -66,14 +69,14 @@ struct Compensations: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesR
     }
 
     /// Whether it has a compensation event sub-process. In a looping sub-process, each instance has its own.
-    private func undoesItself(_ active: ActiveElement) -> Bool {
+    func undoesItself(_ active: ActiveElement) -> Bool {
         active.record.kind.traits.role != .wrapper
             && active.instance.process.compensationSubProcesses[active.index] != nil
     }
 
     /// The scope in which an element is compensated. An element of an ad-hoc sub-process belongs to that, not to its
     /// inner instance.
-    private func compensationScope(of record: ElementInstanceRecord) throws -> Key? {
+    func compensationScope(of record: ElementInstanceRecord) throws -> Key? {
         guard let scope = record.scopeKey, let around = try state.elementInstance(scope),
             around.kind == .adHocSubProcessInnerInstance
         else { return record.scopeKey }
@@ -83,11 +86,23 @@ struct Compensations: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesR
     /// When a canceled transaction interrupts a scope, its completed children are compensated too. A process may
     /// request this for every interruption.
     func keepForCancellation(_ active: ActiveElement) throws {
-        guard active.instance.process.isCompensable(active.index), let scope = active.record.scopeKey else { return }
+        guard active.instance.process.isUndoable(active.index), let scope = active.record.scopeKey else { return }
         let isAlways = active.model.elements[0].undoesInterrupted
-        guard try isAlways || state.elementInstance(scope)?.state == .terminating,
-            try state.firstCompensation(scope: active.key) != nil
-        else { return }
+        let isVisible = try isAlways || state.elementInstance(scope)?.state == .terminating
+        if try undoLog.hasCurrentRules(active.instance), let ended = try state.elementInstance(active.key) {
+            let hasHandler = try isAlways && undoesItself(active) && state.firstCompensation(scope: active.key) != nil
+            let around = try compensationScope(of: ended) ?? scope
+            // If its work counts as done, its own handler undoes the called instance as a whole.
+            let isDone = try state.lastCompensation(scope: around)?.elementInstanceKey == active.key
+            return try undoLog.keep(
+                try located(ended),
+                in: around,
+                hasHandler: hasHandler,
+                isVisible: isVisible,
+                reachesCall: !isDone
+            )
+        }
+        guard isVisible, try state.firstCompensation(scope: active.key) != nil else { return }
         try emit(
             CompensationKept(
                 CompensationRecord(
@@ -110,40 +125,77 @@ struct Compensations: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesR
         guard let next = try nextCompensation(for: thrower) else { return enqueue(.childEnded(scope: key)) }
         try emit(CompensationBegan(next.key))
         enqueue(.resume(event: CompensationEvent.number, key))
-        try beginHandler(for: next, in: thrower)
+        guard try !beginHandler(for: next, in: thrower, isAbort: false), next.isAbortOnly == nil,
+            try state.lastCompensation(scope: next.elementInstanceKey) != nil
+        else { return }
+        // An abort can still undo what the event has passed over.
+        var rest = next
+        rest.isAbortOnly = true
+        try emit(CompensationKept(rest))
     }
 
     /// Starts a completed element's handler, as a child of `thrower`.
-    func beginHandler(for next: CompensationRecord, in thrower: ActiveElement) throws {
+    ///
+    /// - Returns: false if it has none.
+    @discardableResult
+    func beginHandler(for next: CompensationRecord, in thrower: ActiveElement, isAbort: Bool) throws -> Bool {
         if try regions.isCommittedRegion(next, undoneIn: thrower) {
-            return try regions.compensateCommitted(next, in: thrower)
+            try regions.compensateCommitted(next, in: thrower)
+            return true
         }
-        guard next.hasHandler else { return }
-        let place = try thrower.instance.process.place(of: next.elementID)
+        let process = thrower.instance.process
+        let place = try process.place(of: next.elementID)
+        if let called = next.calledInstanceKey { return try undo.beginUndoing(called: called, by: place, in: thrower) }
+        guard next.hasHandler else { return false }
+        let hasOwnValues =
+            try thrower.record.kind == .process
+            || (isAbort || process.isAdaptive(place)) && undoLog.hasCurrentRules(thrower.instance)
         let events = thrower.model.elements[place].boundaryEvents
         if let event = events.first(where: { thrower.model.elements[$0].isCompensationEvent }) {
-            try lifecycle.complete(
-                lifecycle.newElement(event, scope: thrower.key, instance: thrower.instance, consumedFlows: 0)
-            )
-        } else if let handler = thrower.instance.process.compensationSubProcesses[place] {
-            try compensate(next, by: handler, in: thrower)
+            if hasOwnValues {
+                try undo.beginHandler(behind: event, undoing: next.elementInstanceKey, in: thrower)
+            } else {
+                try lifecycle.complete(
+                    lifecycle.newElement(event, scope: thrower.key, instance: thrower.instance, consumedFlows: 0)
+                )
+            }
+            return true
         }
+        guard let handler = process.compensationSubProcesses[place] else { return false }
+        try compensate(
+            next,
+            by: handler,
+            in: thrower,
+            hasOwnValues: hasOwnValues && next.elementInstanceKey != thrower.key
+        )
+        return true
     }
 
     /// Starts a sub-process's compensation event sub-process (BPMN 2.0.2, clause 10.7). It sees the variables that the
     /// sub-process ended with. The sub-process's children are compensated only if it throws compensation itself.
-    private func compensate(_ completed: CompensationRecord, by index: Int, in thrower: ActiveElement) throws {
+    private func compensate(
+        _ completed: CompensationRecord,
+        by index: Int,
+        in thrower: ActiveElement,
+        hasOwnValues: Bool
+    ) throws {
         let instance = thrower.instance
         var handler = lifecycle.newElement(index, scope: thrower.key, instance: instance, consumedFlows: 0)
         try lifecycle.enterActivating(handler)
         handler.isNew = false
-        let variables = try state.variables(scope: completed.elementInstanceKey, processInstance: instance.key)
-        let document = VariableDocument(variables.map { .init(name: $0.name, value: $0.value) })
-        try self.variables.createAll(document, scope: handler.key, instance: instance.key)
+        let document: VariableDocument
+        if hasOwnValues {
+            document = try undoLog.values(of: completed.elementInstanceKey, seenIn: thrower)
+            try undo.protect(handler)
+        } else {
+            let locals = try state.variables(scope: completed.elementInstanceKey, processInstance: instance.key)
+            document = VariableDocument(locals.map { .init(name: $0.name, value: $0.value) })
+        }
+        try variables.createAll(document, scope: handler.key, instance: instance.key)
         var kept = completed
         kept.key = newKey()
         kept.scopeKey = handler.key
-        kept.hasHandler = false
+        (kept.hasHandler, kept.isAbortOnly) = (false, nil)
         try emit(CompensationKept(kept))
         guard
             let start = thrower.model.elements[index].children.first(where: {

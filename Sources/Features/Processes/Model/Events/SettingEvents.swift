@@ -33,6 +33,7 @@ package struct SettingChanged: EventKind, FieldCoded {
         case .listener(let listener): try store(listener)
         case .options(let options): try store(options)
         case .limit(let limit): try store(limit)
+        case .health(let health): try store(health)
         }
     }
 }

@@ -42,6 +42,11 @@ struct SharedSettings: EnginePart, EmitsEvents, UsesTransaction, UsesTransfers {
             )
             return .limit(limit)
         case .options: return command.setting
+        case .health(var health):
+            try transaction.require(3)
+            let known = try state.providerHealth().first { $0.isAbout(sameProviderAs: health) }
+            health.key = try key(for: command, known: known?.key)
+            return .health(health)
         }
     }
 
@@ -74,5 +79,6 @@ struct SharedSettings: EnginePart, EmitsEvents, UsesTransaction, UsesTransfers {
         return try limits.map(ClusterSetting.limit) + state.clusterVariables().map { .variable($0) }
             + state.globalListeners().map { .listener($0) }
             + state.rows(EngineOptionsRecord.self).scan(limit: 1).map { .options($0) }
+            + state.providerHealth().map { .health($0) }
     }
 }

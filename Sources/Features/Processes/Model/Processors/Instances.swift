@@ -4,7 +4,7 @@ import Records
 /// Creates, cancels and deletes process instances, and sets their variables for clients.
 struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDataTypes, UsesInstanceAuthorization,
     UsesLifecycle, UsesMappings, UsesModifications, UsesPlacements, UsesRegions, UsesRuntimeInstructions,
-    UsesServiceNodes, UsesSlots, UsesSuspensions, UsesTriggers, UsesUserTasks, UsesVariables
+    UsesServiceNodes, UsesSlots, UsesSuspensions, UsesTriggers, UsesUndo, UsesUserTasks, UsesVariables
 {
     let core: Core<Self>
 
@@ -138,7 +138,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
 
     /// Creates the rows of an instance. It stays ACTIVATING if it has start listeners, or event sub-processes, whose
     /// triggers may read its first variables.
-    private func beginInstance(
+    func beginInstance(
         _ record: ProcessInstanceRecord,
         process: CompiledProcess,
         flows: Int
@@ -234,7 +234,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
     }
 
     /// Cancels a root instance.
-    func cancelInstance(_ key: Key) throws -> Answer {
+    func cancelInstance(_ key: Key, compensates: Bool = false) throws -> Answer {
         guard let record = try state.processInstance(key), record.state == .active else {
             throw Rejection(.notFound, "No active process instance with key \(key) exists. It may have ended")
         }
@@ -245,7 +245,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
                     + "cancel instance \(record.rootInstanceKey) instead"
             )
         }
-        try lifecycle.terminate(key)
+        try compensates ? undo.cancel(key) : lifecycle.terminate(key)
         return .done
     }
 

@@ -3,7 +3,7 @@ import Records
 
 /// Moves an instance to another definition.
 struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCompensations, UsesModifications,
-    UsesPlacements, UsesRegions, UsesRuntimeInstructions, UsesSlots, UsesTriggers
+    UsesNodeOverrides, UsesPlacements, UsesRegions, UsesRuntimeInstructions, UsesSlots, UsesTriggers
 {
     let core: Core<Self>
 
@@ -48,6 +48,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
             try self.compensations.migrateCompensations(in: record.key, by: compensations)
         }
         try runtimeInstructions.migrateInstructions(of: instance, by: plan)
+        try nodeOverrides.migrate(instance, by: plan)
         let former = instance.process.definition
         if !former.processID.hasSameBytes(as: definition.processID) {
             // It no longer holds the locks of the old process.

@@ -11,6 +11,10 @@ package struct CompensationRecord: Hashable, Sendable {
     package var elementID = ""
     /// Whether it has a handler itself, not only its children.
     package var hasHandler = false
+    /// True if plain BPMN would not have kept it, so that compensation events pass it over.
+    package var isAbortOnly: Bool?
+    /// The ended instance that it has called, whose handlers undo it.
+    package var calledInstanceKey: Key?
 }
 
 extension CompensationRecord: Record {
@@ -32,6 +36,8 @@ extension CompensationRecord: Record {
         try visitor.field("elementInstanceKey", &elementInstanceKey)
         try visitor.field("elementId", &elementID)
         try visitor.field("hasHandler", &hasHandler)
+        try visitor.field("isAbortOnly", &isAbortOnly, since: 3)
+        try visitor.field("calledInstanceKey", &calledInstanceKey, since: 3)
     }
 }
 
@@ -41,11 +47,24 @@ extension RecordStore {
         try rows(CompensationRecord.self).scan(CompensationRecord.scope, [.key(scope)])
     }
 
-    /// The element instance that completed first in a scope and can be undone.
+    /// The element instance that completed first in a scope, of those that a compensation event can undo.
     /// - Parameter elementID: the element that is wanted; nil for any.
     package func firstCompensation(scope: Key, elementID: String? = nil) throws -> CompensationRecord? {
         let rows = rows(CompensationRecord.self)
-        guard let elementID else { return try rows.scan(CompensationRecord.scope, [.key(scope)], limit: 1).first }
-        return try rows.scan(CompensationRecord.element, [.key(scope), .text(elementID)], limit: 1).first
+        var limit = 1
+        while true {
+            let page =
+                try elementID.map { try rows.scan(CompensationRecord.element, [.key(scope), .text($0)], limit: limit) }
+                ?? rows.scan(CompensationRecord.scope, [.key(scope)], limit: limit)
+            let found = page.first { $0.isAbortOnly != true }
+            if found != nil || page.count < limit { return found }
+            limit *= 8
+        }
+    }
+
+    /// The element instance that completed last in a scope, of all that an abort undoes.
+    func lastCompensation(scope: Key) throws -> CompensationRecord? {
+        try rows(CompensationRecord.self).scan(CompensationRecord.scope, [.key(scope)], isReversed: true, limit: 1)
+            .first
     }
 }

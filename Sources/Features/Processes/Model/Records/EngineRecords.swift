@@ -18,7 +18,8 @@ package enum EngineRecords {
         RemoteSubscriptionRecord.self, MessageDeliveryRecord.self, ClusterLayoutRecord.self,
         ClusterVariableRecord.self, GlobalListenerRecord.self, EngineOptionsRecord.self,
         SlotTableRecord.self, SlotMoveRecord.self, SlotLockRecord.self, WatchedNameRecord.self, TypeArrivalRecord.self,
-        DecisionInstanceRecord.self, LeaseSecretRecord.self,
+        DecisionInstanceRecord.self, LeaseSecretRecord.self, UndoRecord.self, UndoValueRecord.self,
+        ProviderHealthRecord.self,
     ]
 
     /// The searchable views of these records.

@@ -37,6 +37,11 @@ struct LeaseSecretCreated: InsertsRow {
 }
 
 extension RecordStore {
+    /// The key counter at which the group reached feature level 3, and got its secret.
+    func lastCounterBeforeLevel3() throws -> Int64 {
+        try rows(LeaseSecretRecord.self).get(LeaseSecretRecord.blank.id)?.lastUnsignedCounter ?? 0
+    }
+
     /// `JOBKEY-SIGNATURE-ATTEMPT`. Runners read the attempt from its end.
     func leaseToken(of job: Key, attempt: Int32) throws -> String {
         let unsigned = "\(job)-\(attempt)"

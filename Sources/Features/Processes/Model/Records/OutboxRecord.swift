@@ -89,6 +89,7 @@ extension Transfer {
         case .definitions(let definitions, _) where definitions.contains(where: { $0.hasStartForm != nil }): 2
         case .batch(.details), .batch(.turn), .batch(.turnEnded), .batch(.counts): 2
         case .slots(.change(.start, _)), .slots(.bounce(.start, _)), .report, .cancellation, .quarantinedStart: 2
+        case .setting(let change): if case .health = change.setting { 3 } else { .first }
         default: .first
         }
     }

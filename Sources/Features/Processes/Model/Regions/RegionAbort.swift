@@ -25,11 +25,13 @@ extension Regions {
         guard var region = try state.region(key), region.isActive, region.compensates else { return }
         region.compensates = false
         try emit(RegionChanged(region))
+        try undo.abandon(in: key, root: region.rootInstanceKey)
         if region.isEnding { enqueue(.terminateFurther(scope: key, after: Key(0))) }
     }
 
     /// A root instance is being canceled, which does not wait for compensation handlers.
     func abandonRegions(underRoot root: Key) throws {
+        try undo.abandon(in: root, root: root)
         for region in try state.activeRegions(underRoot: root) where region.isEnding {
             enqueue(.terminateFurther(scope: region.key, after: Key(0)))
         }
@@ -38,6 +40,9 @@ extension Regions {
     /// An activity in a region is about to be terminated. It is compensated anyway if its work is done and only its
     /// result waits, or if it is a loop in which some work is done.
     func keepFinishedWork(of active: ActiveElement) throws {
+        if active.instance.process.isCompensable(active.index), try undoLog.hasCurrentRules(active.instance) {
+            return try undoLog.keepFinishedWork(of: active)
+        }
         guard let plan = active.instance.process.regions, plan.region(around: active.index) != nil,
             plan.definitions[active.index] == nil, active.record.state != .terminating
         else { return }
@@ -53,23 +58,13 @@ extension Regions {
         if isDone { try compensations.keepForCompensation(active) }
     }
 
-    /// Whether a scope belongs to a compensation handler that runs although its called instance is being ended.
-    func isInCompensatingRegion(_ scope: ElementInstanceRecord, of instance: InstanceContext) throws -> Bool {
-        guard instance.process.regions != nil, try !isCanceled(instance) else { return false }
-        return try scopeChain(scope).contains { try state.region($0)?.state == .compensating }
-    }
-
-    private func isCanceled(_ instance: InstanceContext) throws -> Bool {
-        try state.elementInstance(instance.record.rootInstanceKey)?.state == .terminating
-    }
-
     /// Takes the next step of the abort of a region inside which everything has ended.
     ///
     /// - Returns: whether the element instance is to be marked TERMINATED now; always for one that is no region.
     func finishesAbort(of active: ActiveElement) throws -> Bool {
         guard let definition = active.regionDefinition, var region = try state.region(active.key), region.isActive
         else { return true }
-        let isAbandoned = try isCanceled(active.instance)
+        let isAbandoned = try undo.isAbandoned(root: active.instance.record.rootInstanceKey)
         if active.instance.isSuspended, !isAbandoned {
             hold(.childEnded(scope: active.key), of: active.instance)
             return false
@@ -91,11 +86,14 @@ extension Regions {
                     elementID: active.element.id,
                     hasHandler: true
                 )
-                try compensations.beginHandler(for: own, in: active)
+                try compensations.beginHandler(for: own, in: active, isAbort: true)
                 return false
             }
         }
-        if compensates, try beginsHandlers(of: region, active, all: definition.compensatesInParallel) { return false }
+        let all = definition.compensatesInParallel
+        if compensates, try undo.beginHandlers(of: region.key, before: region.undoesBefore, in: active, all: all) {
+            return false
+        }
         if !isHazard || !region.compensates {
             for left in try state.compensations(scope: active.key) { try emit(CompensationBegan(left.key)) }
         }
@@ -112,47 +110,6 @@ extension Regions {
     private func holderOfEvents(of active: ActiveElement) throws -> ActiveElement {
         guard active.isLoopInstance, let loop = active.record.scopeKey else { return active }
         return try located(loop)
-    }
-
-    /// Starts the handler of the last completed activity, or those of all.
-    ///
-    /// - Returns: whether any was started.
-    private func beginsHandlers(of region: RegionRecord, _ active: ActiveElement, all: Bool) throws -> Bool {
-        var hasBegun = false
-        while all || !hasBegun, var next = try lastCompensation(in: region.key) {
-            guard next.key < region.undoesBefore else {
-                try emit(CompensationBegan(next.key))
-                continue
-            }
-            while try !isUndoneAsWhole(next, in: active), let inner = try lastCompensation(in: next.elementInstanceKey)
-            {
-                next = inner
-            }
-            try emit(CompensationBegan(next.key))
-            guard try next.hasHandler || isUndoneAsWhole(next, in: active) else { continue }
-            count(furtherSteps: 1)
-            try compensations.beginHandler(for: next, in: active)
-            hasBegun = true
-        }
-        return hasBegun
-    }
-
-    private func lastCompensation(in scope: Key) throws -> CompensationRecord? {
-        try state.rows(CompensationRecord.self).scan(
-            CompensationRecord.scope,
-            [.key(scope)],
-            isReversed: true,
-            limit: 1
-        )
-        .first
-    }
-
-    /// Whether a completed scope's own handler is responsible for compensating its children.
-    private func isUndoneAsWhole(_ completed: CompensationRecord, in region: ActiveElement) throws -> Bool {
-        if try isCommittedRegion(completed, undoneIn: region) { return true }
-        let place = try region.instance.process.place(of: completed.elementID)
-        return completed.hasHandler
-            && (place == region.index || region.instance.process.compensationSubProcesses[place] != nil)
     }
 
     /// Ends an aborted region, unless it aborted by itself: then it restarts, or is left by its cancel event.

@@ -102,8 +102,7 @@ struct ElementUse {
             return
         }
         let all = [VariableLockRecord.all]
-        let declared = ([index] + model.scopes(around: index)).lazy.compactMap { model.elements[$0].declaredAccess }
-            .first
+        let declared = model.accessLists(of: index)
         if element.script == nil { work.reads = Set(declared?.read ?? all) }
         // With these, a result stays in the element's scope.
         if element.outputMappings.isEmpty, element.resultVariable == nil {

@@ -1,6 +1,7 @@
 import Identifiers
 import JSONSchema
 import Records
+import ServiceDescriptions
 
 /// Gives versions to the resources of a deployment that are not processes.
 extension Deployments {
@@ -18,7 +19,11 @@ extension Deployments {
             do {
                 let outline = try format.read(resource, resources)
                 if outline.identity.kind == .service {
-                    _ = try environment.modelReader.serviceDescription(resource.content, named: resource.name)
+                    let description = try environment.modelReader.serviceDescription(
+                        resource.content,
+                        named: resource.name
+                    )
+                    if description.mentionsHealth { try transaction.require(3) }
                 }
                 outlines.append(outline)
                 for identity in [outline.identity] + outline.parts where faults.count < Self.faultLimit {

@@ -6,10 +6,12 @@ extension Module {
     package static let services = Module(
         "services",
         eventNumbers: 2_300...2_399,
-        records: [ServiceBindingRecord.self],
+        records: [ServiceBindingRecord.self, NodeOverrideRecord.self],
         views: [.serviceBinding],
-        events: [ServiceBindingAdded.self, ServiceBindingChanged.self],
-        commands: [ListServices.self, SelectService.self]
+        events: [
+            ServiceBindingAdded.self, ServiceBindingChanged.self, NodeOverrideAdded.self, NodeOverrideRemoved.self,
+        ],
+        commands: [ListServices.self, SelectService.self, CheckServices.self]
     )
 }
 
@@ -58,7 +60,7 @@ package struct ServiceBindingRecord: Hashable, Sendable {
     package var billing = Array("{}".utf8)
     package var mapping = Array("[]".utf8)
     package var outputs = Array("[]".utf8)
-    /// The worker's input.
+    /// The provider's input.
     package var variables = VariableDocument()
     /// The ids of the offers that were bound since the search began, including this one.
     package var tried: [String] = []

@@ -43,7 +43,10 @@ extension ServiceNodes {
         binding.tried = Array((binding.tried + [offer.id]).suffix(100))
         let call: () throws -> Void
         switch offer.kind {
-        case .process: call = try prepareProcess(offer.target, with: inputs, at: active)
+        case .process:
+            binding.variables = inputs
+            try checkRecursion(of: binding, at: active)
+            call = try prepareProcess(offer.target, with: inputs, at: active)
         case .job:
             binding.variables = inputs
             call = try prepareCall(type: offer.target, binding, in: search)
@@ -51,18 +54,39 @@ extension ServiceNodes {
             binding.variables = Self.request(to: offer, with: inputs, idempotencyKey: binding.key)
             call = try prepareCall(type: "thalweg:http" + (offer.runner.map { "@" + $0 } ?? ""), binding, in: search)
         }
-        do {
-            try variables.propagateAll(
-                VariableDocument(ruleOutputs),
-                chain: search.chain[...],
-                instance: active.instance.key
-            )
-        } catch let rejection as Rejection {
-            throw StepFailure.service("INVALID_OUTPUT", rejection.reason)
-        }
+        try write(VariableDocument(ruleOutputs), in: search)
+        try undoLog.forgetValues(of: active)
+        try undoLog.note(Self.variables(for: inputs, by: mapping), for: active)
+        try undoLog.note(VariableDocument(ruleOutputs), for: active)
         try record(binding)
         try schedule(due, for: active)
         try call()
+    }
+
+    /// Sets the variables of `selection/out`. Each call of a loop also keeps its own.
+    private func write(_ ruleOutputs: VariableDocument, in search: ServiceSearch) throws {
+        let (active, isShared) = (search.active, search.active.isLoopInstance)
+        do {
+            let chain = isShared ? search.chain.dropFirst() : search.chain[...]
+            let element = active.element
+            let ownNames =
+                [element.loop?.output?.variable, element.loop?.inputElement]
+                + element.inputMappings.map { $0.target[0] }
+            let leaving = ruleOutputs.entries.filter { !isShared || !ownNames.contains($0.name) }
+            try variables.propagateAll(VariableDocument(leaving), chain: chain, instance: active.instance.key)
+            if isShared { try variables.setAllLocal(ruleOutputs, scope: active.key, instance: active.instance.key) }
+        } catch let rejection as Rejection {
+            throw StepFailure.service("INVALID_OUTPUT", rejection.reason)
+        }
+    }
+
+    /// The inputs of a call under the names of the process's variables.
+    private static func variables(for inputs: VariableDocument, by mapping: ServiceMapping) -> VariableDocument {
+        VariableDocument(
+            inputs.entries.map { input in
+                .init(name: mapping.inputs.first { $0.port == input.name }?.variable ?? input.name, value: input.value)
+            }
+        )
     }
 
     func bindFixedJob(_ search: ServiceSearch, after previous: ServiceBindingRecord?) throws {
@@ -163,19 +187,7 @@ extension ServiceNodes {
         }
         let variables = try mappings.withInputs(inputs, of: called)
         return {
-            let child = ProcessInstanceRecord(
-                key: self.newKey(),
-                definitionKey: called.definition.key,
-                parentInstanceKey: parent.key,
-                parentElementInstanceKey: active.key,
-                rootInstanceKey: parent.rootInstanceKey,
-                state: .active,
-                startedAt: self.now,
-                tenantID: parent.tenantID,
-                tags: parent.tags,
-                depth: parent.depth + 1,
-                awaitedVariables: []
-            )
+            let child = parent.child(self.newKey(), of: called.definition.key, calledBy: active.key, at: self.now)
             try self.emit(ElementWaits(key: active.key, target: child.key))
             try self.instances.createInstance(child, process: called, variables: variables, starts: [start])
         }

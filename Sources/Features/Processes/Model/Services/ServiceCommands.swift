@@ -41,7 +41,8 @@ package struct ListServices: EngineCommand, FieldCoded {
     }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        let entries = try execution.serviceSelector.serviceRepository(of: tenantID).entries.filter { entry in
+        let repository = try execution.serviceSelector.serviceRepository(of: tenantID)
+        let entries = repository.entries.filter { entry in
             let id = entry.description.id
             guard id > after ?? "", id.hasPrefix(prefix ?? "") else { return false }
             return service.map { $0 == id || $0 == entry.description.service } ?? true
@@ -52,7 +53,7 @@ package struct ListServices: EngineCommand, FieldCoded {
         writer.beginArray()
         var count = 0
         for entry in entries.prefix(Int(clamping: max(limit ?? .max, 1))) where writer.bytes.count < Self.pageBytes {
-            writer.value(Self.item(entry))
+            writer.value(Self.item(entry, of: repository))
             count += 1
         }
         writer.endArray()
@@ -61,13 +62,17 @@ package struct ListServices: EngineCommand, FieldCoded {
         return .content(Answer.Evaluation(value: writer.bytes))
     }
 
-    private static func item(_ entry: ServiceRepository.Entry) -> JSONValue {
+    private static func item(_ entry: ServiceRepository.Entry, of repository: ServiceRepository) -> JSONValue {
         let description = entry.description
         let providers = ServiceOffer.ranked(description.offers).map { offer in
-            JSONValue(members: [
+            let verdict = repository.verdict(on: offer)
+            return JSONValue(members: [
                 "name": .string(offer.provider), "protocol": .string(offer.kind.rawValue),
                 "target": .string(offer.target), "priority": .int(offer.priority),
-                "price": offer.price.map { .number($0) } ?? .null, "healthy": .bool(offer.isHealthy),
+                "price": offer.price.map { .number($0) } ?? .null,
+                "healthy": .bool(offer.isHealthy && verdict?.isDown != true),
+                "healthUrl": offer.probe.map { .string($0.url) } ?? .null,
+                "healthNote": verdict.map { .string($0.reason) } ?? .null,
                 "billing": .object(offer.billing), "attributes": .object(offer.attributes),
             ])
         }
@@ -168,7 +173,7 @@ package struct SelectService: EngineCommand, FieldCoded {
                     variables: given
                 )
             }
-            if let read = node.element.declaredAccess?.read {
+            if let read = process.model.accessLists(of: try process.place(of: node.element.id))?.read {
                 let locals = node.element.inputMappings.map { $0.target[0] } + [node.element.loop?.inputElement ?? ""]
                 given = FEELContext(
                     given.entries.filter { (read + locals).contains($0.key) }.map { ($0.key, $0.value) }

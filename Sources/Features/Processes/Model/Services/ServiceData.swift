@@ -9,43 +9,49 @@ import ServiceDescriptions
 ///
 /// What passes between a process and a provider: only what is mapped, has the declared type and is on the node's lists.
 /// The node's own local variables are on both lists.
-struct ServiceData: EnginePart, UsesTransaction, UsesServiceNodes, UsesServiceSelector, UsesVariables {
+struct ServiceData: EnginePart, UsesTransaction, UsesDataTypes, UsesNodeOverrides, UsesRegions, UsesServiceNodes,
+    UsesServiceSelector, UsesUndoLog, UsesVariables
+{
     let core: Core<Self>
 
+    /// The variables that a service node may use; nil if it may use all. Lists that it inherits from a scope are about
+    /// the variables outside of that, so those of the scopes in between are on both.
+    func accessLists(at active: ActiveElement) throws -> (read: [String], write: [String])? {
+        guard let lists = active.model.accessLists(of: active.index),
+            try lists.owner == active.index || undoLog.hasCurrentRules(active.instance)
+        else { return nil }
+        let instance = active.instance.key
+        var locals = try state.variables(scope: active.key, processInstance: instance).map(\.name)
+        for key in try lists.owner == active.index ? [] : scopeChain(active.record).dropFirst().dropLast() {
+            guard let scope = try state.elementInstance(key) else { break }
+            let place = try active.instance.process.place(of: scope.elementID)
+            if scope.kind != .multiInstanceBody {
+                locals += try state.variables(scope: key, processInstance: instance).map(\.name)
+                    .filter { try state.regionVariable($0, of: key) == nil }
+            }
+            if place == lists.owner { break }
+        }
+        return (lists.read + locals, lists.write + locals)
+    }
+
     /// - Parameter names: empty for all.
-    func readableVariables(
-        at record: ElementInstanceRecord,
-        of element: Element,
-        only names: [String]
-    ) throws -> VariableDocument {
+    func readableVariables(at active: ActiveElement, only names: [String]) throws -> VariableDocument {
         var wanted = names
-        if let access = element.declaredAccess {
-            let locals = try state.variables(scope: record.key, processInstance: record.processInstanceKey)
-            let readable = access.read + locals.map(\.name)
+        if let readable = try accessLists(at: active)?.read {
             wanted = names.isEmpty ? readable : names.filter(readable.contains)
             if wanted.isEmpty { return VariableDocument() }
         }
         return try variables.visibleVariables(
-            chain: try scopeChain(record),
-            instance: record.processInstanceKey,
+            chain: try scopeChain(active.record),
+            instance: active.instance.key,
             only: wanted
         )
     }
 
-    private func isLocal(_ name: String, at active: ActiveElement) throws -> Bool {
-        try state.variable(name, scope: active.key, processInstance: active.instance.key) != nil
-    }
-
-    private func mayRead(_ name: String, at active: ActiveElement) throws -> Bool {
-        try active.element.declaredAccess?.read.contains(name) ?? true || isLocal(name, at: active)
-    }
-
-    /// With a result variable or output mappings, a result stays local, and the model says what leaves.
-    private func mayWrite(_ name: String, at active: ActiveElement) throws -> Bool {
-        let element = active.element
-        guard let access = element.declaredAccess, element.resultVariable == nil, element.outputMappings.isEmpty
-        else { return true }
-        return try access.write.contains(name) || isLocal(name, at: active)
+    /// Nil for all. With a result variable or output mappings, a result stays local, and the model says what leaves.
+    private func writableNames(at active: ActiveElement) throws -> [String]? {
+        let staysLocal = active.element.resultVariable != nil || !active.element.outputMappings.isEmpty
+        return staysLocal ? nil : try accessLists(at: active)?.write
     }
 
     /// What the worker of a service node's job gets; nil for the usual variables.
@@ -55,9 +61,11 @@ struct ServiceData: EnginePart, UsesTransaction, UsesServiceNodes, UsesServiceSe
             return VariableDocument(binding.variables.entries.filter { names.isEmpty || names.contains($0.name) })
         }
         guard let instance = try state.processInstance(record.processInstanceKey) else { return nil }
-        let process = try process(instance.definitionKey)
-        let element = process.model.elements[try process.place(of: record.elementID)]
-        return try element.declaredAccess == nil ? nil : readableVariables(at: record, of: element, only: names)
+        // Not `located`, which refuses a quarantined instance.
+        let context = InstanceContext(record: instance, process: try process(instance.definitionKey))
+        let place = try context.process.place(of: record.elementID)
+        let active = ActiveElement(record: record, index: place, instance: context, isNew: false)
+        return try accessLists(at: active) == nil ? nil : readableVariables(at: active, only: names)
     }
 
     // MARK: Before the call
@@ -65,12 +73,8 @@ struct ServiceData: EnginePart, UsesTransaction, UsesServiceNodes, UsesServiceSe
     /// The broker's mapping, else the node's, else the description's, else one of equal names.
     func mapping(for offer: ServiceOffer, in search: ServiceSearch) throws -> ServiceMapping {
         let (active, nodeID) = (search.active, search.active.record.elementID)
-        let described = try serviceSelector.serviceRepository(of: search.binding.tenantID).description(
-            offer.description
-        )
-        let stated =
-            offer.mapping ?? search.node.mapping(for: offer.description, of: search.binding.service)
-            ?? described?.mapping(process: active.instance.process.definition.processID, node: nodeID)
+        let stated = try offer.mapping ?? statedMapping(for: offer.description, of: search.binding.service, at: active)
+        let (readable, writable) = (try accessLists(at: active)?.read, try writableNames(at: active))
         let mapping = try stated ?? identityMapping(for: offer, in: search)
         func missing(_ detail: String) -> StepFailure {
             let file = offer.description + ServiceDescription.suffix
@@ -84,7 +88,7 @@ struct ServiceData: EnginePart, UsesTransaction, UsesServiceNodes, UsesServiceSe
         for port in offer.inputs where port.isRequired && search.givenInputs[port.name] == nil {
             if !mapping.inputs.contains(where: { $0.port == port.name }) { throw missing("input '\(port.name)'") }
         }
-        for pair in mapping.inputs where try !mayRead(pair.variable, at: active) {
+        for pair in mapping.inputs where readable?.contains(pair.variable) == false {
             throw Self.violation(
                 "The mapping for '\(offer.description)' reads",
                 pair.variable,
@@ -92,7 +96,7 @@ struct ServiceData: EnginePart, UsesTransaction, UsesServiceNodes, UsesServiceSe
                 at: active
             )
         }
-        for pair in mapping.outputs where try !mayWrite(pair.variable, at: active) {
+        for pair in mapping.outputs where writable?.contains(pair.variable) == false {
             guard stated != nil else { throw missing("output '\(pair.port)'") }
             throw Self.violation(
                 "The mapping for '\(offer.description)' writes",
@@ -104,12 +108,26 @@ struct ServiceData: EnginePart, UsesTransaction, UsesServiceNodes, UsesServiceSe
         return mapping
     }
 
+    private func statedMapping(for description: String, of service: String, at active: ActiveElement) throws
+        -> ServiceMapping?
+    {
+        guard let node = active.serviceNode else { return nil }
+        let former = try nodeOverrides.override(of: active.record.elementID, in: active.instance.key)?.formerNodes ?? []
+        return try nodeOverrides.mapping(
+            for: description,
+            of: service,
+            at: node,
+            in: active.instance.process,
+            former: former
+        )
+    }
+
     private func identityMapping(for offer: ServiceOffer, in search: ServiceSearch) throws -> ServiceMapping {
         var mapping = ServiceMapping()
         mapping.outputs = offer.outputs.map { .init(variable: $0.name, port: $0.name) }
         guard !offer.inputs.isEmpty else { return mapping }
         let names = offer.inputs.map(\.name)
-        let found = try readableVariables(at: search.active.record, of: search.node.element, only: names)
+        let found = try readableVariables(at: search.active, only: names)
         mapping.inputs = found.entries.map { .init(variable: $0.name, port: $0.name) }
         return mapping
     }
@@ -124,7 +142,7 @@ struct ServiceData: EnginePart, UsesTransaction, UsesServiceNodes, UsesServiceSe
             if let value = found.entries.first?.value { entries.append(.init(name: pair.port, value: value)) }
         }
         let inputs = VariableDocument(entries)
-        if let misfit = try misfit(of: inputs, for: offer.inputs, noun: "input", tenantID: search.binding.tenantID) {
+        if let misfit = try misfit(of: inputs, for: offer.inputs, noun: "input", in: search.active.instance) {
             let advice = "'\(offer.provider)' was not called. Correct the variable, then resolve the incident"
             throw StepFailure.service("INVALID_INPUT", "\(misfit). \(advice)")
         }
@@ -136,7 +154,7 @@ struct ServiceData: EnginePart, UsesTransaction, UsesServiceNodes, UsesServiceSe
         of values: VariableDocument,
         for ports: [ServicePort],
         noun: String,
-        tenantID: String
+        in instance: InstanceContext
     ) throws -> String? {
         for port in ports {
             let json = values.entries.first { $0.name == port.name }?.value
@@ -149,8 +167,8 @@ struct ServiceData: EnginePart, UsesTransaction, UsesServiceNodes, UsesServiceSe
             do {
                 try transaction.requireFit(
                     json,
-                    type: schema,
-                    tenantID: tenantID,
+                    type: try dataTypes.pinned(schema, for: instance),
+                    tenantID: instance.record.tenantID,
                     subject: "The \(noun) '\(port.name)'"
                 )
             } catch let rejection as Rejection {
@@ -173,7 +191,8 @@ struct ServiceData: EnginePart, UsesTransaction, UsesServiceNodes, UsesServiceSe
     ) throws -> VariableDocument {
         let who = "'\(binding.provider ?? "")'"
         guard !binding.isFixed else {
-            for entry in answer.entries where try !mayWrite(entry.name, at: active) {
+            let writable = try writableNames(at: active)
+            for entry in answer.entries where writable?.contains(entry.name) == false {
                 throw Self.violation("The worker of \(who) returned", entry.name, list: "write", at: active)
             }
             return answer
@@ -189,7 +208,7 @@ struct ServiceData: EnginePart, UsesTransaction, UsesServiceNodes, UsesServiceSe
                     + "then resolve the incident"
             )
         }
-        if let misfit = try misfit(of: answer, for: ports, noun: "output", tenantID: binding.tenantID) {
+        if let misfit = try misfit(of: answer, for: ports, noun: "output", in: active.instance) {
             throw StepFailure.service("INVALID_OUTPUT", "\(misfit). Correct \(who), then resolve the incident")
         }
         var entries: [VariableDocument.Entry] = []
@@ -200,13 +219,81 @@ struct ServiceData: EnginePart, UsesTransaction, UsesServiceNodes, UsesServiceSe
         return VariableDocument(entries)
     }
 
+    /// An answer under the names of the process's variables, unchecked, with null for each output that it lacks.
+    func outputs(in answer: VariableDocument, by binding: ServiceBindingRecord, at active: ActiveElement) throws
+        -> VariableDocument
+    {
+        guard !binding.isFixed else {
+            let writable = try writableNames(at: active)
+            return VariableDocument(answer.entries.filter { writable?.contains($0.name) ?? true })
+        }
+        var seen: Set<String> = []
+        let pairs = try ServiceMapping(json: try JSONParser.parse(binding.mapping)).outputs
+        return VariableDocument(
+            pairs.filter { seen.insert($0.variable).inserted }.map { pair in
+                .init(name: pair.variable, value: answer.entries.first { $0.name == pair.port }?.value ?? Self.null)
+            }
+        )
+    }
+
+    // MARK: Calls that share variables
+
+    private static let null = Array("null".utf8)
+
+    /// Writes variables of one call. Those that the node reads when the call ends also become its local variables, so
+    /// that it does not see the values of another call.
+    ///
+    /// - Parameter candidates: the outputs that the call could have given. Those that it lacks are null.
+    func keepApart(_ given: VariableDocument, of candidates: [String], at active: ActiveElement) throws {
+        let (element, instance) = (active.element, active.instance)
+        var expressions = element.outputMappings.map(\.source)
+        if active.isLoopInstance { expressions += [element.loop?.output?.element, element.loop?.completionCondition] }
+        var read: Set<String> = []
+        for case .feel(let source)? in expressions {
+            read.formUnion(try instance.process.expression(source).variableNames)
+        }
+        for name in read.intersection(candidates).sorted()
+        where try state.variable(name, scope: active.key, processInstance: instance.key) == nil {
+            let entry = given.entries.first { $0.name == name }
+            if let entry, element.outputMappings.isEmpty {
+                try regions.deliver(
+                    VariableDocument([entry]),
+                    of: active,
+                    chain: try scopeChain(active.record).dropFirst()
+                )
+            }
+            try variables.setLocal(name, entry?.value ?? Self.null, scope: active.key, instance: instance.key)
+        }
+    }
+
+    /// The variables that any call of a node could write, as far as the repository and its own bindings say.
+    func outputNames(at active: ActiveElement, service: String) throws -> [String] {
+        guard let node = active.serviceNode, active.element.resultVariable == nil,
+            active.isLoopInstance || !active.element.outputMappings.isEmpty
+        else { return [] }
+        if node.isFixed { return active.isLoopInstance ? active.element.declaredAccess?.write ?? [] : [] }
+        let repository = try serviceSelector.serviceRepository(of: active.instance.record.tenantID)
+        var names = active.isLoopInstance ? node.ruleOutputs.map(\.name) : []
+        for service in node.pool.map(repository.members(ofPool:)) ?? [service] {
+            for description in repository.descriptions(of: service) {
+                let stated = try statedMapping(for: description.id, of: service, at: active)
+                names += stated?.outputs.map(\.variable) ?? description.outputs.map(\.name)
+            }
+        }
+        for binding in try state.rows(ServiceBindingRecord.self).scan(ServiceBindingRecord.element, [.key(active.key)])
+        {
+            names += try ServiceMapping(json: try JSONParser.parse(binding.mapping)).outputs.map(\.variable)
+        }
+        return names
+    }
+
     /// The variables of an error, without those that a service node on its way may not write.
     func permitted(_ variables: VariableDocument, from origin: ActiveElement, to host: ActiveElement) throws
         -> VariableDocument
     {
         var (entries, next): ([VariableDocument.Entry], ActiveElement?) = (variables.entries, origin)
         while let active = next, !entries.isEmpty {
-            if active.element.isServiceNode, let write = active.element.declaredAccess?.write {
+            if active.element.isServiceNode, let write = try accessLists(at: active)?.write {
                 let refused = entries.map(\.name).filter { !write.contains($0) }
                 entries.removeAll { !write.contains($0.name) }
                 if !refused.isEmpty, let binding = try state.serviceBinding(of: active.key) {

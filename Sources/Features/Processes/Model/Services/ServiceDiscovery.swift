@@ -17,6 +17,8 @@ struct ServiceSearch {
     var parameters = FEELContext()
     /// See `ServiceQuery.enough`.
     var enough: Int?
+    /// The provider that an operator chose before the node was active.
+    var assigned: String?
 
     var isBody: Bool { active.record.kind == .multiInstanceBody }
     /// Whether it is the instance of a multiservice node for one provider.
@@ -27,9 +29,9 @@ struct ServiceSearch {
 ///
 /// A service node is ACTIVATED from the start, so that its boundary events work while it has no provider. It then waits
 /// for a broker, a provider, or the resolution of an incident.
-struct ServiceNodes: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesErrors, UsesExpressions, UsesIncidents,
-    UsesInstances, UsesJobs, UsesLifecycle, UsesLoops, UsesMappings, UsesServiceData, UsesServiceSelector,
-    UsesSuspensions, UsesTriggers, UsesVariables
+struct ServiceNodes: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesDataTypes, UsesErrors, UsesExpressions,
+    UsesIncidents, UsesInstances, UsesJobs, UsesLifecycle, UsesLoops, UsesMappings, UsesNodeOverrides, UsesServiceData,
+    UsesServiceSelector, UsesSuspensions, UsesTriggers, UsesUndo, UsesUndoLog, UsesVariables
 {
     let core: Core<Self>
 
@@ -50,7 +52,10 @@ struct ServiceNodes: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesE
         let active = try located(key)
         guard active.record.state == .activated, var search = try newSearch(at: active) else { return }
         search.binding.tried = previous?.tried ?? []
-        if !search.isBody, !search.node.isSticky, previous?.successor == nil {
+        if !search.isBody, search.binding.tried.isEmpty, previous?.successor == nil {
+            search.assigned = try nodeOverrides.override(of: active.record.elementID, in: active.instance.key)?.provider
+        }
+        if !search.isBody, !search.node.isSticky, previous?.successor == nil, search.assigned == nil {
             search.enough = search.binding.tried.count + ServiceSelection.shownLimit
         }
         do {
@@ -138,9 +143,11 @@ struct ServiceNodes: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesE
         query.parameters = search.parameters
         query.chain = search.chain
         query.enough = search.enough
-        guard node.element.declaredAccess != nil, node.rule != nil || node.decision != nil else { return query }
+        guard node.rule != nil || node.decision != nil, try serviceData.accessLists(at: active) != nil else {
+            return query
+        }
         query.chain = []
-        for entry in try serviceData.readableVariables(at: active.record, of: node.element, only: []).entries {
+        for entry in try serviceData.readableVariables(at: active, only: []).entries {
             query.variables[TextID(entry.name)] = try VariableConversion.value(of: entry.value)
         }
         return query
@@ -156,6 +163,16 @@ struct ServiceNodes: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesE
         var choice = open.first.map { (place: $0, reason: selection.reason(for: $0, before: open.dropFirst().first)) }
         if let wanted = previous?.successor, let place = selection.eligible.first(where: { offers[$0].id == wanted }) {
             choice = (place, "An operator chose it")
+        } else if let assigned = search.assigned {
+            guard let place = selection.eligible.first(where: { offers[$0].isNamed(assigned) }) else {
+                throw StepFailure.service(
+                    "NO_SERVICE",
+                    "An operator assigned '\(assigned.prefix(100))', which does not qualify now, according to "
+                        + "\(selection.chooser). Choose another with 'thalweg rebind', or resolve the incident "
+                        + "once it does"
+                )
+            }
+            choice = (place, "An operator assigned it")
         } else if tried.count >= search.node.attempts, previous?.state != .replaced {
             choice = nil
         } else if search.node.isSticky, let earlier = try lastCompletedBinding(like: search.binding),
@@ -203,7 +220,7 @@ struct ServiceNodes: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesE
         try recordUnbound(search.binding, failure)
         switch search.node.onEmpty {
         case .skip where search.isBody: try loops.beginLoop(search.active, through: [])
-        case .skip: try lifecycle.complete(search.active, result: VariableDocument())
+        case .skip: try finish(search.active, with: VariableDocument(), service: service)
         case .error(let code): try throwOrRaise(code, failure, at: search.active)
         default: try incidents.raise(failure, at: search.active.record, job: nil)
         }

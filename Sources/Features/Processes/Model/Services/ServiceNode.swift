@@ -57,6 +57,13 @@ struct ServiceNode {
     var attempts: Int { selection?.integer("max") ?? 5 }
     var onEmpty: Handling { Handling(selection?["onEmpty"]) ?? .incident }
 
+    /// What makes the next provider take over only if the model asks for it.
+    enum Failover: String {
+        case invalidAnswer, incident
+    }
+
+    func failsOver(after cause: Failover) -> Bool { selection?.names("failover").contains(cause.rawValue) ?? false }
+
     var deadline: ModelExpression? { node.child("deadline")?.expression("due") }
     var onExpire: Handling { Handling(node.child("deadline")?["onExpire"]) ?? .rebind }
 
@@ -72,6 +79,11 @@ struct ServiceNode {
     /// The variables that are set when a provider is bound.
     var ruleOutputs: [(name: String, value: ModelExpression)] {
         Self.named(selection?.children("out") ?? [], name: "target", value: "source")
+    }
+
+    /// The descriptions that it has a mapping for.
+    var mappedDescriptions: Set<String> {
+        Set(node.children("mapping").map { $0["description"] ?? node["description"] ?? "" })
     }
 
     /// A mapping that names no description is for the one that is named like the service.
@@ -92,6 +104,16 @@ struct ServiceNode {
         value: String
     ) -> [(name: String, value: ModelExpression)] {
         elements.compactMap { element in element.expression(value).map { (element[name] ?? "", $0) } }
+    }
+}
+
+extension ProcessModel {
+    /// The access lists of an element, or else those of the nearest scope around it that has some.
+    func accessLists(of index: Int) -> (read: [String], write: [String], owner: Int)? {
+        for owner in [index] + scopes(around: index) {
+            if let lists = elements[owner].declaredAccess { return (lists.read, lists.write, owner) }
+        }
+        return nil
     }
 }
 

@@ -46,32 +46,24 @@ extension ServiceNodes {
 
     // MARK: Answers
 
-    /// Takes the answer of a provider or broker. One that is refused leaves the job with an incident, and no other
-    /// provider is called, because this one may have done the work.
+    /// Takes the answer of a provider or broker. One that is refused leaves the job with an incident, because the
+    /// provider may have done the work. With failover, that work is undone and the next provider is called.
     ///
     /// - Returns: nil for a job that has no binding.
     func completeService(_ job: JobRecord, at active: ActiveElement, with variables: VariableDocument) throws -> Answer?
     {
         guard job.role == .element, let binding = try openBinding(of: active) else { return nil }
-        let (answer, result): (String?, VariableDocument)
+        var (answer, result) = (String?.none, VariableDocument())
         do {
             if binding.state == .asking {
-                (answer, result) = (try brokerAnswer(in: variables, to: binding), VariableDocument())
+                answer = try brokerAnswer(in: variables, to: binding)
             } else {
                 let isHTTP = binding.protocolName == ServiceOffer.Kind.http.rawValue
                 let given = isHTTP ? Self.members(of: variables, at: ["result", "body"]) : variables
-                (answer, result) = (
-                    nil, try self.serviceData.result(of: given, by: binding, at: active, isStrict: !isHTTP)
-                )
+                result = try accept(given, by: binding, at: active, isStrict: !isHTTP)
             }
         } catch let failure as StepFailure {
-            var refused = job
-            (refused.state, refused.mark, refused.deadline) = (.failed, .failed, nil)
-            (refused.retries, refused.updatedAt) = (max(job.retries, 1), now)
-            refused.errorMessage = failure.message
-            try emit(JobChanged(refused))
-            try change(binding, to: binding.state, note: failure.message)
-            try incidents.raise(failure, at: active.record, job: job)
+            try refuse(job, of: binding, at: active, failure)
             // Returned rather than thrown, so that the refusal stays in the log.
             return .rejected(Rejection(.invalidArgument, failure.message))
         }
@@ -81,9 +73,62 @@ extension ServiceNodes {
             try seekProvider(at: active.key, after: try change(binding, to: .discovered, answer: answer))
         } else {
             try change(binding, to: .completed)
-            try lifecycle.complete(active, result: result)
+            try finish(active, with: result, service: binding.service)
         }
         return .done
+    }
+
+    /// Checks a provider's answer, and keeps it for the node's handler even if it is refused.
+    private func accept(
+        _ answer: VariableDocument,
+        by binding: ServiceBindingRecord,
+        at active: ActiveElement,
+        isStrict: Bool
+    ) throws -> VariableDocument {
+        do {
+            let result = try serviceData.result(of: answer, by: binding, at: active, isStrict: isStrict)
+            if active.serviceNode?.failsOver(after: .invalidAnswer) == true {
+                try dataTypes.checkTypes(ofResult: result, at: active)
+            }
+            try undoLog.note(try serviceData.outputs(in: answer, by: binding, at: active), for: active)
+            return result
+        } catch let failure as StepFailure {
+            try undoLog.noteRefused(try serviceData.outputs(in: answer, by: binding, at: active), of: active)
+            throw failure.isMisfit ? StepFailure.service("INVALID_OUTPUT", failure.message) : failure
+        }
+    }
+
+    private func refuse(
+        _ job: JobRecord,
+        of binding: ServiceBindingRecord,
+        at active: ActiveElement,
+        _ failure: StepFailure
+    ) throws {
+        if binding.state == .bound, active.serviceNode?.failsOver(after: .invalidAnswer) == true {
+            try endAsFailed(job, message: failure.message)
+            return try giveUp(binding, as: .failed, note: failure.message, hasAnswered: true, at: active)
+        }
+        var refused = job
+        (refused.state, refused.mark, refused.deadline) = (.failed, .failed, nil)
+        (refused.retries, refused.updatedAt) = (max(job.retries, 1), now)
+        refused.errorMessage = failure.message
+        try emit(JobChanged(refused))
+        try change(binding, to: binding.state, note: failure.message)
+        try incidents.raise(failure, at: active.record, job: job)
+    }
+
+    private func endAsFailed(_ job: JobRecord, message: String) throws {
+        var failed = job
+        (failed.state, failed.mark, failed.retries, failed.deadline) = (.canceled, .failed, 0, nil)
+        (failed.updatedAt, failed.endedAt) = (now, now)
+        failed.errorMessage = String(message.prefix(10_000))
+        try emit(JobChanged(failed))
+    }
+
+    /// Completes a service node with what its provider gave, which is nothing if it was skipped.
+    func finish(_ active: ActiveElement, with result: VariableDocument, service: String) throws {
+        try serviceData.keepApart(result, of: try serviceData.outputNames(at: active, service: service), at: active)
+        try lifecycle.complete(active, result: result)
     }
 
     private func brokerAnswer(in variables: VariableDocument, to binding: ServiceBindingRecord) throws -> String {
@@ -123,11 +168,13 @@ extension ServiceNodes {
     /// - Returns: false if the caller is no service node.
     func serviceProcessEnded(_ child: ProcessInstanceRecord, at active: ActiveElement) throws -> Bool {
         guard active.serviceNode != nil, let binding = try state.serviceBinding(of: active.key) else { return false }
-        guard active.record.waitsFor == child.key, active.record.incidentKey == nil else { return true }
+        guard active.record.waitsFor == child.key else { return true }
         guard binding.state == .bound else {
-            try seekProvider(at: active.key, after: binding)
+            try undoProvider(of: active, hasAnswered: false)
+            try moveOn(at: active.key, after: binding)
             return true
         }
+        guard active.record.incidentKey == nil else { return true }
         guard child.state == .completed else {
             try giveUp(binding, as: .failed, note: "Its process instance was terminated", at: active)
             return true
@@ -138,14 +185,18 @@ extension ServiceNodes {
         try closeTimer(of: active)
         let result: VariableDocument
         do {
-            result = try self.serviceData.result(of: answer, by: binding, at: active, isStrict: false)
+            result = try accept(answer, by: binding, at: active, isStrict: false)
         } catch let failure as StepFailure {
-            try change(binding, to: .failed, note: failure.message)
-            try incidents.raise(failure, at: active.record, job: nil)
+            if active.serviceNode?.failsOver(after: .invalidAnswer) == true {
+                try giveUp(binding, as: .failed, note: failure.message, hasAnswered: true, at: active)
+            } else {
+                try change(binding, to: .failed, note: failure.message)
+                try incidents.raise(failure, at: active.record, job: nil)
+            }
             return true
         }
         try change(binding, to: .completed)
-        try lifecycle.complete(active, result: result)
+        try finish(active, with: result, service: binding.service)
         return true
     }
 
@@ -156,11 +207,7 @@ extension ServiceNodes {
     /// - Returns: false if the failure is handled like that of any job.
     func failService(_ job: JobRecord, message: String, at active: ActiveElement) throws -> Bool {
         guard let binding = try openBinding(of: active), !binding.isFixed else { return false }
-        var failed = job
-        (failed.state, failed.mark, failed.retries, failed.deadline) = (.canceled, .failed, 0, nil)
-        (failed.updatedAt, failed.endedAt) = (now, now)
-        failed.errorMessage = String(message.prefix(10_000))
-        try emit(JobChanged(failed))
+        try endAsFailed(job, message: message)
         let note = message.isEmpty ? "Its job failed" : message
         guard binding.state == .asking else {
             try giveUp(binding, as: .failed, note: note, at: active)
@@ -215,34 +262,44 @@ extension ServiceNodes {
         }
     }
 
-    /// Ends a binding with its job or process, its timer and its incident.
+    /// Ends a binding with its job or process, its timer and its incident, and begins to undo what is done.
+    ///
+    /// - Parameter hasAnswered: whether the provider has just given an answer that is refused.
     @discardableResult
     private func end(
         _ binding: ServiceBindingRecord,
         as state: ServiceBindingState,
         note: String,
         successor: String? = nil,
+        hasAnswered: Bool = false,
         at active: ActiveElement
     ) throws -> ServiceBindingRecord {
+        let hasAnswered = try hasAnswered || hasRefusedAnswer(active)
         try closeTimer(of: active)
         try lifecycle.dropWork(of: active.record)
-        if let child = try runningProvider(of: active) { enqueue(.terminate(child)) }
-        return try change(binding, to: state, note: note, successor: successor)
+        let ended = try change(binding, to: state, note: note, successor: successor)
+        if let child = try runningProvider(of: active) {
+            enqueue(.terminate(child))
+        } else {
+            try undoProvider(of: active, hasAnswered: hasAnswered)
+        }
+        return ended
     }
 
-    /// Ends a binding and binds the next provider; after a process, once that has been terminated.
-    private func giveUp(
+    /// Ends a binding, and binds the next provider once the work of this one has ended and is undone.
+    func giveUp(
         _ binding: ServiceBindingRecord,
         as state: ServiceBindingState,
         note: String,
         successor: String? = nil,
+        hasAnswered: Bool = false,
         at active: ActiveElement
     ) throws {
-        let ended = try end(binding, as: state, note: note, successor: successor, at: active)
-        if try runningProvider(of: active) == nil { try seekProvider(at: active.key, after: ended) }
+        let ended = try end(binding, as: state, note: note, successor: successor, hasAnswered: hasAnswered, at: active)
+        try moveOn(at: active.key, after: ended)
     }
 
-    private func runningProvider(of active: ActiveElement) throws -> Key? {
+    func runningProvider(of active: ActiveElement) throws -> Key? {
         try active.record.waitsFor.flatMap { try state.processInstance($0)?.state == .active ? $0 : nil }
     }
 
@@ -255,7 +312,8 @@ extension ServiceNodes {
         guard active.serviceNode != nil, let binding = try state.serviceBinding(of: active.key),
             [.unbound, .failed, .expired].contains(binding.state), try state.loop(active.key) == nil
         else { return false }
-        if try runningProvider(of: active) == nil { try seekProvider(at: active.key, after: nil) }
+        try undoProvider(of: active, hasAnswered: try hasRefusedAnswer(active))
+        try moveOn(at: active.key, after: nil)
         return true
     }
 
@@ -285,7 +343,7 @@ extension ServiceNodes {
         }
         let offers = selection.eligible.map { selection.all.offers[$0] }
         let next = offers.first { offer in
-            provider.map { offer.provider == $0 || offer.id == $0 } ?? !binding.tried.contains(offer.id)
+            provider.map(offer.isNamed) ?? !binding.tried.contains(offer.id)
         }
         guard let next else {
             let wanted = provider.map { "'\($0.prefix(100))' is not a candidate" } ?? "No untried candidate is left"

@@ -1,7 +1,7 @@
 import FEEL
 import Identifiers
 import JSON
-import Records
+package import Records
 import ServiceDescriptions
 
 /// The providers of one service in their default order, prepared for rules.
@@ -14,6 +14,10 @@ struct RankedOffers {
     let list: FEELValue
     /// By the name of the provider.
     let places: [String: [Int]]
+    /// The attributes that any provider has.
+    let attributeNames: Set<String>
+    /// Those of them that some provider lacks, sorted.
+    let sparseNames: [String]
 
     init(ranked offers: [ServiceOffer]) {
         let values = offers.enumerated().map { place, offer -> FEELValue in
@@ -27,6 +31,21 @@ struct RankedOffers {
         self.healthy = healthy
         list = .list(healthy.map { values[$0] })
         places = Dictionary(grouping: offers.indices) { offers[$0].provider }
+        let counts = Dictionary(offers.flatMap(\.attributes.keys).map { ($0, 1) }, uniquingKeysWith: +)
+        attributeNames = Set(counts.keys)
+        sparseNames = counts.filter { $0.value < offers.count }.keys.sorted()
+    }
+
+    /// Some of the offers as a rule sees them. Each has all of `names`, if only as null, so that inside a filter none
+    /// falls through to a variable.
+    func list(of places: some Sequence<Int>, with names: [String]) -> FEELValue {
+        .list(
+            places.map { place in
+                guard case .context(var context) = values[place] else { return values[place] }
+                for name in names where context[name] == nil { context[name] = FEELValue.null }
+                return .context(context)
+            }
+        )
     }
 
     /// The offers that an item of a rule's result stands for: one of `values`, or a provider's name, alone or in an
@@ -65,9 +84,12 @@ final class ServiceRepository {
     let weight: Int
     private let ids: [String: Int]
     private let services: [String: [Int]]
+    /// By the id of the offer.
+    private let health: [String: ProviderHealthRecord]
     private var ranked: [String: RankedOffers] = [:]
 
-    init(_ unsorted: [Entry]) {
+    init(_ unsorted: [Entry], health: [ProviderHealthRecord]) {
+        self.health = Dictionary(health.map { ($0.offerID, $0) }) { first, _ in first }
         let entries = unsorted.sorted { $0.description.id < $1.description.id }
         self.entries = entries
         processIDs = Set(entries.flatMap { $0.description.offers.filter { $0.kind == .process }.map(\.target) })
@@ -80,13 +102,24 @@ final class ServiceRepository {
 
     var serviceNames: [String] { services.keys.sorted() }
 
-    /// The providers of all descriptions that offer a service, or else those of the description with this id.
+    /// The descriptions that offer a service, or else the one with this id.
+    func descriptions(of service: String) -> [ServiceDescription] {
+        (services[service] ?? ids[service].map { [$0] } ?? []).map { entries[$0].description }
+    }
+
+    /// Why a provider's probe does not succeed; nil if it does, or if there is none.
+    func verdict(on offer: ServiceOffer) -> ProviderHealthRecord? {
+        offer.probe.flatMap { probe in health[offer.id].flatMap { $0.url == probe.url ? $0 : nil } }
+    }
+
     func offers(of service: String) -> RankedOffers {
         if let known = ranked[service] { return known }
-        guard let places = services[service] ?? ids[service].map({ [$0] }) else { return RankedOffers(ranked: []) }
-        let offers = RankedOffers(ranked: ServiceOffer.ranked(places.flatMap { entries[$0].description.offers }))
-        ranked[service] = offers
-        return offers
+        var offers = descriptions(of: service).flatMap(\.offers)
+        guard !offers.isEmpty else { return RankedOffers(ranked: []) }
+        for place in offers.indices where verdict(on: offers[place])?.isDown == true { offers[place].isHealthy = false }
+        let result = RankedOffers(ranked: ServiceOffer.ranked(offers))
+        ranked[service] = result
+        return result
     }
 
     func members(ofPool pool: String) -> [String] {
@@ -98,12 +131,11 @@ final class ServiceRepository {
 final class ServiceCache {
     /// Of all repositories together.
     private static let weightLimit = 100_000
-    private static let pageLimit = 1_000
 
     private var repositories: [String: (repository: ServiceRepository, isStale: Bool)] = [:]
     var hasChanged = false
 
-    /// A resource was added or deleted in the open transaction. Files that stay are not parsed again.
+    /// A resource or a provider's health has changed in the open transaction. Files that stay are not parsed again.
     func markStale() {
         repositories = repositories.mapValues { ($0.repository, true) }
         hasChanged = true
@@ -116,10 +148,13 @@ final class ServiceCache {
         let known = repositories[tenantID]
         if let known, !known.isStale { return known.repository }
         let parsed = Dictionary((known?.repository.entries ?? []).map { ($0.file.key, $0) }) { first, _ in first }
-        let entries = try Self.latestFiles(of: tenantID, in: state).map { file in
+        let entries = try state.latestServiceFiles(of: tenantID).map { file in
             try parsed[file.key] ?? .init(file: file, description: Self.read(file, in: state, reader: reader))
         }
-        let repository = ServiceRepository(entries)
+        let repository = ServiceRepository(
+            entries,
+            health: try state.providerHealth().filter { $0.tenantID == tenantID }
+        )
         repositories[tenantID] = nil
         var weight = repositories.values.reduce(repository.weight) { $0 + $1.repository.weight }
         // Evicts the largest first, so that few tenants have to reload theirs.
@@ -133,18 +168,6 @@ final class ServiceCache {
         return repository
     }
 
-    private static func latestFiles(of tenantID: String, in state: any GroupState) throws -> [FileVersionRecord] {
-        var latest: [String: FileVersionRecord] = [:]
-        var page: [FileVersionRecord] = []
-        repeat {
-            page = try state.rows(FileVersionRecord.self).scan(after: page.last?.key, limit: pageLimit)
-            for file in page where file.kind == .service && file.deletedAt == nil && file.tenantID == tenantID {
-                if file.version > latest[file.resourceID]?.version ?? 0 { latest[file.resourceID] = file }
-            }
-        } while page.count == pageLimit
-        return Array(latest.values)
-    }
-
     private static func read(
         _ file: FileVersionRecord,
         in state: any GroupState,
@@ -156,6 +179,28 @@ final class ServiceCache {
         } catch let rejection as Rejection {
             throw ExecutionFault("Expected a readable service description \(file.key), but got: \(rejection.reason)")
         }
+    }
+}
+
+extension RecordStore {
+    /// The latest version of each service description.
+    ///
+    /// - Parameter tenantID: nil for all tenants.
+    package func latestServiceFiles(of tenantID: String?) throws -> [FileVersionRecord] {
+        let pageLimit = 1_000
+        var latest: [[String]: FileVersionRecord] = [:]
+        var page: [FileVersionRecord] = []
+        repeat {
+            page = try rows(FileVersionRecord.self).scan(after: page.last?.key, limit: pageLimit)
+            for file in page where file.kind == .service && file.deletedAt == nil {
+                let name = [file.tenantID, file.resourceID]
+                guard file.tenantID == tenantID ?? file.tenantID, file.version > latest[name]?.version ?? 0 else {
+                    continue
+                }
+                latest[name] = file
+            }
+        } while page.count == pageLimit
+        return Array(latest.values)
     }
 }
 

@@ -41,6 +41,9 @@ struct ServiceQuery {
         return false
     }
 
+    /// False only if the rule certainly does not use a name.
+    fileprivate func mayRead(_ name: String) -> Bool { decision != nil || rule?.firstRange(of: name) != nil }
+
     /// How bindings show the rule.
     var ruleText: String? { decision.map { "decision \($0)" } ?? rule.map { String($0.prefix(2_000)) } }
 }
@@ -140,12 +143,17 @@ struct ServiceSelector: EnginePart, UsesTransaction, UsesDecisions, UsesExpressi
         // The first few providers usually suffice. The rest are evaluated only if they do not.
         let head = 64
         guard let enough = query.enough, all.healthy.count > 2 * head, query.isPlainFilter,
-            case (var selection, isList: true) = try select(query, from: all, among: 0..<head, at: active)
-        else { return try select(query, from: all, among: nil, at: active).selection }
+            case (var selection, isList: true) = try select(
+                query,
+                from: all,
+                among: Array(all.healthy[..<head]),
+                at: active
+            )
+        else { return try selectAmongAll(query, from: all, at: active) }
         var seen = head
         while seen < all.healthy.count, selection.eligible.count <= enough {
             let part = seen..<min(seen * 4, all.healthy.count)
-            let further = try select(query, from: all, among: part, at: active).selection
+            let further = try select(query, from: all, among: Array(all.healthy[part]), at: active).selection
             selection.eligible += further.eligible
             selection.warning = selection.warning ?? further.warning
             seen = part.upperBound
@@ -154,17 +162,41 @@ struct ServiceSelector: EnginePart, UsesTransaction, UsesDecisions, UsesExpressi
         return selection
     }
 
-    /// - Parameter part: which of the healthy providers the rule sees; nil for all.
+    /// FEEL cannot sort by null. So if a rule that sorts finds nothing, the providers that lack a value which it reads
+    /// are set aside, and follow the others.
+    private func selectAmongAll(_ query: ServiceQuery, from all: RankedOffers, at active: ActiveElement?) throws
+        -> ServiceSelection
+    {
+        let whole = try select(query, from: all, among: nil, at: active).selection
+        guard whole.eligible.isEmpty, query.decision == nil, query.mayRead("sort") else { return whole }
+        let (names, readsPrice) = (all.sparseNames.filter(query.mayRead), query.mayRead("price"))
+        func isComplete(_ place: Int) -> Bool {
+            let offer = all.offers[place]
+            return (offer.price != nil || !readsPrice) && names.allSatisfy { offer.attributes[$0] != nil }
+        }
+        let lacking = all.healthy.filter { !isComplete($0) }
+        guard !lacking.isEmpty else { return whole }
+        var selection = try select(query, from: all, among: all.healthy.filter(isComplete), at: active).selection
+        for place in lacking
+        where try select(query, from: all, among: [place], at: active).selection.eligible == [place] {
+            selection.eligible.append(place)
+        }
+        return selection
+    }
+
+    /// - Parameter part: the providers that the rule sees; nil for all healthy ones.
     /// - Returns: also whether the result was a list, which that of an index such as `services[1]` is not.
     private func select(
         _ query: ServiceQuery,
         from all: RankedOffers,
-        among part: Range<Int>?,
+        among part: [Int]?,
         at active: ActiveElement?
     ) throws -> (selection: ServiceSelection, isList: Bool) {
         var overlay = query.variables
         for entry in query.parameters.entries { overlay[TextID(entry.key)] = entry.value }
-        overlay[TextID("services")] = part.map { .list(all.healthy[$0].map { all.values[$0] }) } ?? all.list
+        let sparse = all.sparseNames.filter(query.mayRead)
+        overlay[TextID("services")] =
+            part == nil && sparse.isEmpty ? all.list : all.list(of: part ?? all.healthy, with: sparse)
         let scope = VariableLookup(
             expressions: expressions,
             chain: query.chain,

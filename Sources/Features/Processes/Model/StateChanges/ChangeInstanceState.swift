@@ -42,7 +42,7 @@ package struct ChangeInstanceState: Hashable, Sendable {
         var details = JSONObject()
         if !elementID.isEmpty { details.set("elementId", .string(elementID)) }
         if let provider { details.set("provider", .string(provider)) }
-        if kind == .rewind { details.set("compensate", .bool(compensates)) }
+        if kind == .rewind || compensates { details.set("compensate", .bool(compensates)) }
         if kind == .variables {
             details.set("variables", .array(variables.entries.prefix(100).map { .string(String($0.name.prefix(200))) }))
         }
@@ -55,7 +55,7 @@ package struct ChangeInstanceState: Hashable, Sendable {
         case .repetition: elementID
         case .rewind: "to \(elementID)" + (compensates ? ", with compensation" : "")
         case .rebinding: "\(elementID) to \(provider ?? "the next candidate")"
-        case .termination: "the instance"
+        case .termination: "the instance" + (compensates ? ", with compensation" : "")
         }
     }
 }
@@ -130,7 +130,7 @@ extension Rewinds {
             try rebind(command.elementID, of: try modifications.changeable(record.key), to: command.provider)
         case .termination:
             try authorization.authorize(.terminate, on: instance)
-            _ = try instances.cancelInstance(record.key)
+            _ = try instances.cancelInstance(record.key, compensates: command.compensates)
         }
         return .made(key: key, tenantID: record.tenantID)
     }
@@ -138,16 +138,15 @@ extension Rewinds {
     /// - Parameter node: the id of a service node, or the key of one of its element instances.
     private func rebind(_ node: String, of instance: InstanceContext, to provider: String?) throws {
         let found = try placements.activeElements(of: instance.key).records.filter { record in
-            record.kind != .multiInstanceBody && (record.elementID.hasSameBytes(as: node) || "\(record.key)" == node)
+            record.kind != .multiInstanceBody && record.state != .terminating
+                && (record.elementID.hasSameBytes(as: node) || "\(record.key)" == node)
         }
+        if found.isEmpty { return try nodeOverrides.assign(provider, to: node, in: instance) }
         guard found.count == 1 else {
-            let name = node.prefix(200)
             let keys = found.prefix(10).map { "\($0.key)" }.joined(separator: ", ")
             throw Rejection(
                 .invalidState,
-                found.isEmpty
-                    ? "'\(name)' is not active in process instance \(instance.key). Only an active node can be rebound"
-                    : "'\(name)' is active \(found.count) times. Name one element instance by its key: \(keys)"
+                "'\(node.prefix(200))' is active \(found.count) times. Name one element instance by its key: \(keys)"
             )
         }
         try serviceNodes.rebindService(at: found[0].key, to: provider)

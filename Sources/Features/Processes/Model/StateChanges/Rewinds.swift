@@ -6,8 +6,9 @@ import Records
 /// Rewinds a running instance. The target is entered at once and stays ACTIVATING, which keeps its scope alive, until
 /// the interrupted work has ended and the compensation handlers have run inside it.
 struct Rewinds: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesChangeCache, UsesCompensations,
-    UsesInstanceAuthorization, UsesInstances, UsesLifecycle, UsesModelChanges, UsesModifications, UsesPlacements,
-    UsesRegions, UsesServiceNodes
+    UsesInstanceAuthorization, UsesInstances, UsesLifecycle, UsesModelChanges, UsesModifications, UsesNodeOverrides,
+    UsesPlacements,
+    UsesRegions, UsesServiceNodes, UsesUndo, UsesUndoLog
 {
     let core: Core<Self>
 
@@ -104,18 +105,31 @@ struct Rewinds: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesChang
             }
             open += try state.compensations(scope: record.key)
         }
+        // A running call has no record yet, so its element instance stands for it.
+        let calls = try plan.interrupted.filter { record in
+            try !inRegions.contains(record.scopeKey ?? Key(0)) && undoLog.hasCurrentRules(plan.instance)
+                && record.waitsFor.flatMap { try state.processInstance($0) } != nil
+        }
         // Collected oldest first and a scope before its parts, which is the reverse of the order that is wanted.
         open.sort { $0.key > $1.key }
         var keys: [Key] = []
         let process = plan.instance.process
         while let next = open.popLast() {
+            // As for a compensation event, the handler of a plain loop runs once.
+            if next.hasHandler, next.isAbortOnly == true, try isInPlainLoop(next, of: plan.instance) { continue }
             keys.append(next.key)
             let place = process.model.index(of: next.elementID)
             let undoesItself = next.hasHandler && place.flatMap { process.compensationSubProcesses[$0] } != nil
             guard !undoesItself, try !isCommittedRegion(next) else { continue }
             open += try state.compensations(scope: next.elementInstanceKey).reversed()
         }
-        return keys.reversed()
+        return calls.map(\.key) + keys.reversed()
+    }
+
+    private func isInPlainLoop(_ completed: CompensationRecord, of instance: InstanceContext) throws -> Bool {
+        let place = try instance.process.place(of: completed.elementID)
+        return try instance.element(place).loop != nil && !instance.process.isAdaptive(place)
+            && state.elementInstance(completed.scopeKey)?.state == .completed
     }
 
     // MARK: Continuing
@@ -135,12 +149,17 @@ struct Rewinds: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesChang
         let target = try located(record)
         guard !target.instance.isSuspended else { return hold(.childEnded(scope: record.key), of: target.instance) }
         for key in reentry.compensations {
-            guard let next = try state.rows(CompensationRecord.self).get(key) else { continue }
-            try emit(CompensationBegan(key))
-            if try isCommittedRegion(next) {
-                try regions.compensateCommitted(next, in: target)
-            } else {
-                try compensations.beginHandler(for: next, in: target)
+            if let next = try state.rows(CompensationRecord.self).get(key) {
+                try emit(CompensationBegan(key))
+                if try isCommittedRegion(next) {
+                    try regions.compensateCommitted(next, in: target)
+                } else {
+                    try compensations.beginHandler(for: next, in: target, isAbort: false)
+                }
+            } else if let caller = try state.elementInstance(key),
+                let called = try undoLog.calledInstanceWithWork(of: caller)
+            {
+                _ = try undo.beginUndoing(called: called, by: try located(caller).index, in: target)
             }
             if try state.elementInstance(record.key)?.activeChildren ?? 0 > 0 { return }
         }
