@@ -29,6 +29,11 @@ def sql(lake, query, storage=None):
         return database.execute(query).fetchall()
 
 
+def column(lake, name, field):
+    """Also of the tables in `lost/`."""
+    return table(lake, name).to_pyarrow_table(columns=[field])[field].to_pylist()
+
+
 def counts(lake, name):
     """The rows of a table by three readers, each of which decodes every column itself."""
     delta = table(lake, name)

@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import subprocess
 import unittest
 from pathlib import Path
@@ -44,6 +45,10 @@ def failure(api):
     return wait_for("a failure", lambda: api.call("GET", LAKE)["failure"])
 
 
+def verify(api, **request):
+    return api.call("POST", f"{LAKE}/verification", request)
+
+
 def table_status(api, name):
     return next(table for table in api.call("GET", LAKE)["tables"] if table["name"] == name)
 
@@ -72,3 +77,46 @@ def instant(process):
           </process>
         </definitions>"""
     }
+
+
+# Ways to damage a lake. `copy` is the lake as it was three commits of `instances` earlier.
+
+
+def lose_table(lake, copy):
+    shutil.rmtree(lake / "instances")
+
+
+def put_table_back(lake, copy):
+    lose_table(lake, copy)
+    shutil.copytree(copy / "instances", lake / "instances")
+
+
+def lose_end_of_log(lake, copy):
+    for entry in sorted(lake.glob("instances/_delta_log/*.json"))[-3:]:
+        entry.unlink()
+
+
+def garble_log(lake, copy):
+    shutil.rmtree(lake / "instances/_snapshots", ignore_errors=True)
+    max(lake.glob("instances/_delta_log/*.json")).write_text("{")
+
+
+def lose_day(lake, copy):
+    shutil.rmtree(min(lake.glob("instances/day=*")))
+
+
+def truncate_files(lake, copy):
+    for file in lake.glob("instances/day=*/*.parquet"):
+        file.write_bytes(file.read_bytes()[:-20])
+
+
+def put_journal_back(lake, copy):
+    lose_journal(lake, copy)
+    shutil.copytree(copy / "_journal", lake / "_journal")
+
+
+def lose_journal(lake, copy):
+    shutil.rmtree(lake / "_journal")
+
+
+HARMS = [lose_table, put_table_back, lose_end_of_log, garble_log, lose_day, truncate_files, put_journal_back, lose_journal]
