@@ -85,7 +85,7 @@ class Lake(unittest.TestCase):
         self.assertEqual({id: json.loads(data) for id, data in self.rows("events", "id, data", faulty)}, stream)
 
         reference = (PROJECT / "docs/reference/lake-tables.md").read_text()
-        kinds = {r"_key$|_ms$": "long", "_version$|^priority$": "integer", "_at$": "timestamp", "^is_": "boolean"}
+        kinds = {r"_key$|_ms$|^sequence$": "long", "_version$|^priority$|^group_id$": "integer", "_at$": "timestamp", "^is_": "boolean"}
         kinds |= {"^day$": "date", "": "string"}
         for name in TABLES:
             with self.subTest(name):

@@ -4,7 +4,7 @@ import json
 import shutil
 import unittest
 
-from event_stream import activate, latest, one_task, start
+from event_stream import latest, one_task, start
 from harness import start_thalweg, wait_for
 from lakes import HARMS, LAKE, TABLES, Reader, failure, flush, has_alarm, instant, verify
 
@@ -130,7 +130,7 @@ class Rows(Case):
             "steps": [{"emit": {"type": "length", "data": "=string length(account)"}}],
         })})  # fmt: skip
         steps = [
-            {"id": "text", "file": {"write": f"{self.thalweg.files}/pay.txt", "content": "Pay to ${{ iban }}"}},
+            {"id": "text", "file": {"action": "write", "path": "pay.txt", "content": "Pay to ${{ iban }}"}},
             {"id": "plain", "emit": {"type": "plain", "data": "=note"}},
             {"call": "inner", "with": {"account": "=iban"}},
         ]
@@ -149,12 +149,10 @@ class Rows(Case):
         self.assertEqual(self.sql(query), [[str(number)] for number in range(12)])
 
     def test_a_changed_instance_has_its_private_version(self):
-        model = one_task("changed")
-        self.api.deploy(model)
+        self.api.deploy(one_task("changed"))
         key = start(self.api, "changed")
-        (self.thalweg.root / "changed.bpmn").write_text(model["changed.bpmn"].replace("EndEvent_1", "EndEvent_2"))
-        self.thalweg.cli("change", key, "--file", "changed.bpmn", "--reason", "test", "--yes")
-        self.api.call("POST", f"/v2/jobs/{activate(self.api, 'changed')[0]['jobKey']}/completion", {})
+        self.thalweg.cli("change", key, "--insert", "catering", "--after", "Task_Work", "--reason", "test")
+        self.api.call("POST", f"/v2/process-instances/{key}/cancellation", {})
         flush(self.api)
         version = self.api.call("GET", f"/v2/process-instances/{key}")["processDefinitionVersion"]
         self.assertLess(version, 0)

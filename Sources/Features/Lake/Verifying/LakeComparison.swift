@@ -92,7 +92,7 @@ final class LakeComparison: @unchecked Sendable {
     private func finish() throws -> JSONValue {
         let rebuilt = writer.entry.rebuilding
         let gaps = repairs ? writer.sortedTables.compactMap(gap) : []
-        if repairs { try writer.commitRepair(gaps: gaps) }
+        if repairs { try writer.commitRepair(gaps: gaps, purges: findings.values.contains(where: \.hasErasedRows)) }
         var problems = rebuilt.sorted().map { "The log of '\($0)' was rebuilt from its files" }
         let items = writer.sortedTables.map { log in
             let found = findings[log.folder] ?? TableFindings()

@@ -12,6 +12,7 @@ struct TableFindings {
     /// Rows that are there twice, were erased, or have no event in the history.
     var extra: Int64 = 0
     var damagedFiles: [DataFile] = []
+    var hasErasedRows = false
 
     var isSound: Bool { missing == 0 && extra == 0 && damagedFiles.isEmpty }
 }
@@ -48,6 +49,7 @@ final class TableDay {
     /// Rows without a sequence that are there once more with one.
     private var superseded: Set<Int> = []
     private var hasEarlierRows = false
+    private var hasErasedRows = false
     private var occurrences = (justified: Occurrences(), required: Occurrences())
     private var missing: ParquetWriter
     private var missingCount: Int64 = 0
@@ -92,9 +94,9 @@ final class TableDay {
 
     private func admit(_ row: RowIdentity.Row, hash: Int, _ scope: RetainedHistory.Scope) -> (Int, Standing) {
         if row.sequence == nil { hasEarlierRows = true }
-        guard row.instance.map(writer.rows.erased.contains) != true, present.insert(hash).inserted else {
-            return (hash, .surplus)
-        }
+        let isErased = row.instance.map(writer.rows.erased.contains) ?? false
+        if isErased { hasErasedRows = true }
+        guard !isErased, present.insert(hash).inserted else { return (hash, .surplus) }
         guard !log.folder.hasPrefix(LakeWriter.lostPrefix) else { return (hash, .unjudged) }
         if let instance = row.instance { instances.insert(instance) }
         return (hash, scope.starts[row.group].map(row.follows) == true ? .needsEvent : .unjudged)
@@ -142,6 +144,7 @@ final class TableDay {
     /// Adds what was found, and for a repair the actions that correct it.
     func finish(_ findings: inout TableFindings, _ actions: inout [String: [JSONValue]]) throws {
         findings.missing += missingCount
+        if hasErasedRows { findings.hasErasedRows = true }
         findings.damagedFiles += damaged
         for (file, rows) in files {
             let fates = rows.map { row -> LakeWriter.Fate in

@@ -157,10 +157,13 @@ final class LakeWriter: @unchecked Sendable {
         if entry.isPurging { try purge() }
     }
 
-    func commitRepair(gaps: [JSONValue]) throws {
+    /// - Parameter purges: deletes replaced files at once, because they have erased rows.
+    func commitRepair(gaps: [JSONValue], purges: Bool) throws {
         (entry.rebuilding, damaged, needsRepair, differs) = ([], [:], false, false)
         note(gaps)
+        entry.isPurging = purges
         try commit("REPAIR", [:])
+        if purges { try purge() }
     }
 
     private func note(_ gaps: [JSONValue]) { entry.gaps = Array((entry.gaps + gaps).suffix(Self.gapLimit)) }

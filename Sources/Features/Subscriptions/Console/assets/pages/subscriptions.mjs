@@ -88,7 +88,7 @@ const seeking = subscription => ({
         {
             name: 'to',
             label: t('subscriptions.to'),
-            options: ['time', 'earliest', 'latest'].map(place => [place, t(`position.${place}`)]),
+            options: ['time', 'retained', 'earliest', 'latest'].map(place => [place, t(`position.${place}`)]),
         },
         { name: 'time', label: t('column.time'), type: 'datetime-local', isShown: ({ to }) => to === 'time' },
     ],

@@ -11,6 +11,7 @@ export const subscriptionTexts = {
     'delivery.TRIGGER': ['Trigger', 'Auslöser'],
     'position.latest': ['The next new event', 'Das nächste neue Ereignis'],
     'position.earliest': ['The oldest retained event', 'Das älteste aufbewahrte Ereignis'],
+    'position.retained': ['Past the expired events', 'Hinter die abgelaufenen Ereignisse'],
     'position.time': ['A time', 'Ein Zeitpunkt'],
     'subscriptions.hint': [
         'Named positions in the event stream. Lag is the age of the oldest event that waits.',
