@@ -830,6 +830,34 @@ let targets: [Target] = [
         ]
     ),
     .library(
+        "Features/Projects",
+        named: "ProjectsFeature",
+        uses: [
+            "CommandLineClient", "FeatureKit", "HTTPAPI", "ProcessEngine", "ProcessesFeature", "ProjectsCommands",
+            nioHTTP1,
+        ]
+    ),
+    .library(
+        "Features/Projects/Commands",
+        named: "ProjectsCommands",
+        .cold,
+        uses: [
+            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "DataTypesCommands", "Hashing",
+            "Identifiers", "JobLimitsCommands", "JSON", "JSONSchema", "ProcessEngine", "ProcessesCommands",
+            "ProcessKit", "ProjectTesting", "Records", "ResourceFiles", "Schedules", "StateMachine", "Subscriptions",
+            "Suggestions", argumentParser,
+        ]
+    ),
+    .library(
+        "Features/Projects/Testing",
+        named: "ProjectTesting",
+        uses: [
+            "BPMNModel", "BuiltInJobs", "Bundles", "ClusterState", "CommandLineClient", "DMN", "Encodings", "FEEL",
+            "Forms", "Identifiers", "JobKit", "JobSchema", "JSON", "JSONSchema", "ProcessEngine", "ProcessesFeature",
+            "ProcessKit", "Records", "StateStore", "Suggestions", "TextFiles", "TimeZones", "XMLReading",
+        ]
+    ),
+    .library(
         "Features/Runners",
         named: "RunnersFeature",
         uses: [
@@ -1004,7 +1032,7 @@ let targets: [Target] = [
             "ClusterAdminFeature", "ConnectorsFeature", "DataTypesFeature", "DecisionsFeature", "DoctorFeature",
             "EventsFeature", "FeatureKit", "FleetFeature", "Identifiers", "IdentityFeature", "InboxFeature",
             "InsightFeature", "JobLimitsFeature", "LakeFeature", "Node", "ObjectsFeature", "PluginsFeature",
-            "ProcessesFeature", "Records", "RunnersFeature", "Schedules", "SchedulesFeature",
+            "ProcessesFeature", "ProjectsFeature", "Records", "RunnersFeature", "Schedules", "SchedulesFeature",
             "ServicesFeature", "StateMachine", "SubscriptionsFeature", "TracingFeature", "WebDAVFeature",
         ]
     ),

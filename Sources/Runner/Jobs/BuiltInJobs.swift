@@ -59,7 +59,7 @@ package struct BuiltInJobs: Sendable {
         ("file-object", "file", nil), ("file-remote", "file", .host),
     ]
 
-    private let resources: JobResources
+    let resources: JobResources
 
     /// Provides the jobs, and the resources that they share, for the duration of `body`.
     package static func with<Value>(

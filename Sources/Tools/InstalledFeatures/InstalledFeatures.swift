@@ -19,6 +19,7 @@ import LakeFeature
 import ObjectsFeature
 import PluginsFeature
 import ProcessesFeature
+import ProjectsFeature
 import RunnersFeature
 import Schedules
 import SchedulesFeature
@@ -51,6 +52,7 @@ package let installedFeatures: [any Feature] = [
     InsightFeature(),
     BundlesFeature(),
     AuthoringFeature(),
+    ProjectsFeature(),
     PluginsFeature(),
     BackupFeature(),
     FleetFeature(),

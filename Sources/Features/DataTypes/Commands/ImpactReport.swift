@@ -1,13 +1,13 @@
 import CommandLineClient
-import JSON
+package import JSON
 
 /// Formats the result of an impact test.
-struct ImpactReport {
+package struct ImpactReport {
     private let report: JSONValue
 
-    init(_ report: JSONValue) { self.report = report }
+    package init(_ report: JSONValue) { self.report = report }
 
-    func lines(width: Int?) -> [String] { self.changes + [""] + self.users(width: width) + [""] + self.misfits }
+    package func lines(width: Int?) -> [String] { self.changes + [""] + self.users(width: width) + [""] + self.misfits }
 
     private func items(_ name: String) -> [JSONValue] { self.report.member(name)?.arrayValue ?? [] }
 

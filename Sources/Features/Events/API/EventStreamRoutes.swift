@@ -5,10 +5,12 @@ import HTTPAPI
 import Identifiers
 import JSON
 import NIOHTTP1
+import StateMachine
 
 /// Reads the durable event stream by cursor (docs/reference/event-types.md).
 enum EventStreamRoutes {
     private static let typeLimit = 50
+    private static let instanceLimit = 10_000
     private static let longestWait: Int64 = 60_000
 
     static let routes: [Route] = [
@@ -20,7 +22,7 @@ enum EventStreamRoutes {
             audit: .resource.readOnly,
             takes: [
                 "after": .name, "types?": .list(.name), "limit?": .integer(in: 1...Int64(EventReader.eventLimit)),
-                "requestTimeout?": .integer(in: 0...longestWait),
+                "requestTimeout?": .integer(in: 0...longestWait), "processInstanceKeys?": .list(.key),
             ],
             gives: [
                 "items": .list(.variables), "cursor": .text, "hasMore": .boolean, "unavailableGroups": .list(.integer),
@@ -38,9 +40,14 @@ enum EventStreamRoutes {
         let selection = EventSelection(types: try types(body), access: call.access)
         let limit = try body.integer("limit", in: 1...EventReader.eventLimit) ?? 1_000
         let wait = try body.integer("requestTimeout", in: 0...longestWait) ?? 0
+        let instances = try body.strings("processInstanceKeys", limit: instanceLimit).map { texts in
+            Set(try texts.map { try Call.key($0, name: "processInstanceKeys") })
+        }
         do {
             let start = try await cursor(after, reader)
-            guard wait > 0 else { return response(try await reader.read(after: start, selection, limit: limit)) }
+            guard wait > 0 else {
+                return response(try await reader.read(after: start, selection, limit: limit), of: instances)
+            }
             let outcome = try await call.waiting { () async -> Result<EventBatch, any Error> in
                 do {
                     return .success(
@@ -50,7 +57,7 @@ enum EventStreamRoutes {
                     return .failure(error)
                 }
             }
-            return response(try outcome.get())
+            return response(try outcome.get(), of: instances)
         } catch let error as EventStreamError {
             throw error.problem
         }
@@ -70,16 +77,20 @@ enum EventStreamRoutes {
     private static func cursor(_ text: String, _ reader: EventReader) async throws -> EventCursor {
         if text == "earliest" { return try await reader.earliest() }
         if text == "latest" { return try await reader.latest() }
+        if let time = DateTime.milliseconds(text) { return try await reader.cursor(at: GroupTime(time)) }
         guard let cursor = EventCursor(text) else {
             throw Problem.invalid(
-                "Expected 'earliest', 'latest' or the cursor of an earlier response for 'after', but got "
+                "Expected 'earliest', 'latest', a time or the cursor of an earlier response for 'after', but got "
                     + Problem.quoted(text)
             )
         }
         return cursor
     }
 
-    private static func response(_ batch: EventBatch) -> Response {
+    /// - Parameter instances: nil for all events.
+    private static func response(_ batch: EventBatch, of instances: Set<Key>?) -> Response {
+        var batch = batch
+        if let instances { batch.events.removeAll { $0.instanceKey.map(instances.contains) != true } }
         var writer = JSONWriter(capacity: batch.events.reduce(256) { $0 + $1.byteCount })
         writer.beginObject()
         writer.key("items")

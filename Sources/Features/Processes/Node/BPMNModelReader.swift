@@ -2,10 +2,12 @@ import BPMNModel
 import BPMNParsing
 import Bundles
 import JSON
-import ProcessEngine
+package import ProcessEngine
 import ServiceDescriptions
 
 /// Reads BPMN files for the engine.
+package var bpmnModelReader: any ModelReader { BPMNModelReader() }
+
 struct BPMNModelReader: ModelReader {
     func models(in content: [UInt8], resourceName: String) throws(Rejection) -> [ProcessModel] {
         guard

@@ -1,0 +1,91 @@
+package import ArgumentParser
+import CommandLineClient
+import JSON
+import ProcessKit
+
+/// `export`: writes a tenant as a project.
+package struct ExportCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "export",
+        abstract: "Write a tenant's resources and settings to a folder that 'thalweg apply' accepts.",
+        discussion: """
+            It has the latest version of each resource, and no secrets, instances or objects.
+
+            Example:
+              thalweg export orders
+            """
+    )
+
+    @Argument(help: "A new or empty folder.", completion: .directory)
+    var folder: String
+
+    @OptionGroup var common: CommonOptions
+
+    package init() {}
+
+    package func run() async throws {
+        try await common.performOnProject { session in
+            guard Files.names(in: folder).allSatisfy({ $0.hasPrefix(".") }) else {
+                throw ClientFailure.usage("\(folder) is not empty. Export to a new folder, and compare the two")
+            }
+            let tenant = Tenant(session: session)
+            var files = try await session.withProgress({ "reading" }) {
+                try await resources(of: tenant) + settings(of: tenant)
+            }
+            try Files.makeFolder(folder)
+            var manifest = JSONFields(texts: ["name": try Project(at: folder).name])
+            let plain = files.map(\.path).filter {
+                $0.hasPrefix("resources/") && (!Project.isResource($0) || $0.contains("/."))
+            }
+            manifest["resources"] = plain.isEmpty ? nil : .array(plain.map { .string($0) })
+            files.append((Project.manifestName, Array(YAMLWriter.text(manifest.value).utf8)))
+            if files.contains(where: { $0.path.hasPrefix("resources/") }) {
+                try Files.makeFolder(folder + "/resources")
+            }
+            for file in files { try Files.write(file.content, to: "\(folder)/\(file.path)") }
+            // Files that were deployed separately may not fit into one folder.
+            let plan = try await Plan(Project(at: folder), EnvironmentOptions.parse([]), prunes: false, in: tenant)
+            for line in plan.changes.filter({ $0.action != .keep }).flatMap(\.lines) {
+                Console.note(TerminalText.sanitized("applying the folder would: " + line))
+            }
+            try session.show(JSONValue(members: ["files": .array(files.map { .string($0.path) })])) {
+                files.map { TerminalText.sanitized("wrote \(folder)/\($0.path)") }
+            }
+        }
+    }
+
+    private func resources(of tenant: Tenant) async throws -> [(path: String, content: [UInt8])] {
+        var files: [(path: String, content: [UInt8])] = []
+        for item in try await tenant.deployedItems() where !item.id.hasSuffix(Ledger.suffix) {
+            let content = try await tenant.source(of: item.latest, kind: item.kind)
+            // The name comes from whoever deployed the file, and must not lead out of the folder.
+            var name = String(item.latest.fileName.utf8.split { "/\\".utf8.contains($0) }.last ?? "".utf8[...]) ?? ""
+            if files.contains(where: { $0 == ("resources/" + name, content) }) { continue }
+            if ["", ".", "..", Project.manifestName].contains(name)
+                || files.contains(where: { $0.path == "resources/" + name })
+            {
+                name = "\(item.latest.key)-\(name)"
+            }
+            files.append(("resources/" + name, content))
+        }
+        return files
+    }
+
+    private func settings(of tenant: Tenant) async throws -> [(path: String, content: [UInt8])] {
+        var sections: [String: JSONObject] = [:]
+        for kind in SettingKind.allCases {
+            for setting in try await tenant.settings(kind) {
+                var entry = Placeholders.escaped(setting.definition)
+                // A connection's limit is a part of its entry.
+                if var known = sections[kind.section]?[setting.name]?.objectValue {
+                    for member in entry.objectValue?.members ?? [] { known.set(member.key, member.value) }
+                    entry = .object(known)
+                }
+                sections[kind.section, default: JSONObject()].set(setting.name, entry)
+            }
+        }
+        return sections.sorted { $0.key < $1.key }.map { section, entries in
+            ("\(section).yaml", Array(YAMLWriter.text(JSONValue(members: [section: .object(entries)])).utf8))
+        }
+    }
+}

@@ -1,0 +1,108 @@
+import ArgumentParser
+import BPMNModel
+import BPMNParsing
+import CommandLineClient
+import JSON
+import ProcessKit
+
+/// `test record`: writes a test from an instance's history.
+struct RecordCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "record",
+        abstract: "Write a test that replays a real process instance.",
+        discussion: """
+            The test gives the answers that workers and people gave, in their order, and expects what happened. It \
+            holds the instance's real data.
+
+            Example:
+              thalweg test record 2251799813685249 --output incident.test.yaml
+            """
+    )
+    private static let warning = "This test holds real data. Remove personal data and secrets before you commit it."
+
+    @Argument(help: "The key of the process instance.", transform: KeyArgument.argument)
+    var key: KeyArgument
+
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp("A new file to write. Default: standard output.", valueName: "file")
+    )
+    var output: String?
+
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        try await common.performOnProject { session in
+            if let output, Files.exists(output) { throw ClientFailure.usage("\(output) exists. Choose another name") }
+            let history = try await session.withProgress({ "reading the history" }) { try await self.history(session) }
+            var recording = Recording(history)
+            let test = recording.test()
+            let notes = [Self.warning] + recording.warnings
+            let text = notes.map { "# \(TerminalText.sanitized($0))\n" }.joined() + YAMLWriter.text(test)
+            if let output {
+                try Files.write(text.utf8, to: output)
+                try session.show(JSONFields(texts: ["file": output]).value) { ["wrote \(output)"] }
+            } else {
+                try Console.output(session.isJSON ? test.compactText + "\n" : text)
+            }
+            for note in notes { Console.note("Warning: " + TerminalText.sanitized(note)) }
+        }
+    }
+
+    private func history(_ session: Session) async throws -> InstanceHistory {
+        let request = APIRequest(.get, "process-instances", key.text, about: "process instance \(key)")
+        var history = InstanceHistory(instance: try await session.connection.send(request))
+        func search(_ collection: String, _ field: String, _ key: String) async throws -> [JSONValue] {
+            try await session.all("/\(collection)/search", where: JSONValue(members: [field: .string(key)]))
+        }
+        var (keys, place) = ([key.text], 0)
+        while place < keys.count {
+            keys += try await search("process-instances", "parentProcessInstanceKey", keys[place]).map {
+                $0.text("processInstanceKey")
+            }
+            history.messages += try await search("correlated-message-subscriptions", "processInstanceKey", keys[place])
+            history.jobs += try await search("jobs", "processInstanceKey", keys[place])
+            place += 1
+        }
+        history.events = try await events(of: keys, since: history.instance.text("startDate"), session)
+        guard history.events.first?.text("type") == "thalweg.instance.created" else {
+            throw ClientFailure.refused(
+                "The events of process instance \(key) are no longer kept, so it cannot be recorded"
+            )
+        }
+        for definition in Set(history.events.map { $0.detail("processDefinitionKey") }) where !definition.isEmpty {
+            let xml = try await Tenant(session: session).content(definition, kind: DeployedItem.process)
+            history.models[definition] = try BPMNParser.parse(xml, resourceName: "model.bpmn", isDeployed: true)
+                .processes
+        }
+        for event in history.events where event.member("data")?.member("isTruncated") == .bool(true) {
+            let variable = event.detail("variableKey")
+            guard !variable.isEmpty, history.longValues[variable] == nil else { continue }
+            let found = try await session.connection.send(APIRequest(.get, "variables", variable, about: "a variable"))
+            history.longValues[variable] = try JSONParser.parse(Array(found.text("value").utf8))
+        }
+        return history
+    }
+
+    private func events(of keys: [String], since start: String, _ session: Session) async throws -> [JSONValue] {
+        var (events, body) = ([JSONValue](), JSONFields(texts: ["after": start]))
+        (body["processInstanceKeys"], body["limit"]) = (.array(keys.map { .string($0) }), .integer(10_000))
+        while true {
+            let request = APIRequest(.post, "events", "read", root: APIRequest.ownRoot, body: body, about: "the events")
+            let page = try await session.connection.send(request)
+            guard page.member("unavailableGroups")?.arrayValue?.isEmpty != false else {
+                throw ClientFailure(
+                    code: .unavailable,
+                    message: "Some events cannot be read now. Check: thalweg status"
+                )
+            }
+            let items = try SearchPage(page).items
+            events += items
+            let hasEnded = items.contains {
+                $0.text("subject") == key.text && ["instance.completed", "instance.terminated"].contains($0.eventType)
+            }
+            if hasEnded || page.member("hasMore") != .bool(true) { return events }
+            body["after"] = page.member("cursor")
+        }
+    }
+}

@@ -1,0 +1,283 @@
+import BPMNModel
+import CommandLineClient
+import JSON
+import ProjectTesting
+
+/// What a server knows of an instance and of those that it called.
+struct InstanceHistory: Sendable {
+    let instance: JSONValue
+    var events: [JSONValue] = []
+    var jobs: [JSONValue] = []
+    var messages: [JSONValue] = []
+    /// By definition key.
+    var models: [String: [ProcessModel]] = [:]
+    /// The latest values of variables that were too long for their events, by key.
+    var longValues: [String: JSONValue] = [:]
+}
+
+extension JSONValue {
+    var eventType: String { String(text("type").trimmingPrefix("thalweg.")) }
+    func detail(_ name: String) -> String { member("data")?.text(name) ?? "" }
+}
+
+/// Turns an instance's events into a test. Events say which variables changed, not what a worker returned, so each
+/// answer is rebuilt from the changes that directly follow it.
+struct Recording {
+    private let history: InstanceHistory
+    private let root: String
+    private let jobs: [String: JSONValue]
+    private(set) var warnings: [String] = []
+    private var start: JSONValue?
+    private var steps: [JSONValue] = []
+    /// The time that the test's clock has reached, and whether a timer may have fired since.
+    private var clock: Int64
+    private var hasTimePassed = false
+    /// Keys of open jobs and user tasks, oldest first, by the name that a test gives them.
+    private var open: [String: [String]] = [:]
+    /// The names of jobs that were canceled before they had an answer.
+    private var unanswered: Set<String> = []
+    private var incidents: [JSONValue] = []
+    private var variables = JSONObject()
+    private var path: [JSONValue] = []
+
+    init(_ history: InstanceHistory) {
+        self.history = history
+        root = history.instance.text("processInstanceKey")
+        jobs = Dictionary(history.jobs.map { ($0.text("jobKey"), $0) }) { $1 }
+        clock = Instant.milliseconds(history.instance.text("startDate")) ?? 0
+    }
+
+    mutating func test() -> JSONValue {
+        for place in history.events.indices { read(at: place) }
+        if let last = history.events.last, hasTimePassed { advance(to: last) }
+        let ending = history.events.last { $0.text("subject") == root && $0.eventType.hasPrefix("instance.") }?
+            .eventType
+        var expect = JSONFields(texts: [
+            "state": ["instance.completed": "COMPLETED", "instance.terminated": "TERMINATED"][ending ?? ""] ?? "ACTIVE"
+        ])
+        let stops = incidents.map {
+            JSONFields(texts: ["element": $0.detail("elementId"), "message": $0.detail("errorType")]).value
+        }
+        expect["incident"] = stops.isEmpty ? nil : .array(stops)
+        (expect["variables"], expect["path"]) = (variables.isEmpty ? nil : .object(variables), .array(path))
+        var waiting = JSONFields()
+        for name in unanswered.union(open.filter { $0.value.contains { jobs[$0] != nil } }.keys).sorted() {
+            waiting[name] = .string("wait")
+        }
+        var test = JSONFields(texts: [
+            "name": "instance \(root)", "process": history.instance.text("processDefinitionId"),
+            "now": history.instance.text("startDate"), "businessId": history.instance.member("businessId")?.stringValue,
+        ])
+        (test["start"], test["jobs"]) = (start, waiting.isEmpty ? nil : waiting.value)
+        (test["steps"], test["expect"]) = (steps.isEmpty ? nil : .array(steps), expect.value)
+        return test.value
+    }
+
+    private mutating func read(at place: Int) {
+        let event = history.events[place]
+        if event.text("authtype") == "system" { hasTimePassed = true }
+        switch event.eventType {
+        case "job.created": open[name(of: event), default: []].append(event.detail("jobKey"))
+        case "task.created": open[name(of: event), default: []].append(event.detail("userTaskKey"))
+        case "job.canceled", "task.canceled":
+            open[name(of: event)]?.removeAll { $0 == event.text("subject") }
+            if event.eventType == "job.canceled" { unanswered.insert(name(of: event)) }
+        case "job.completed", "job.failed", "job.error-thrown", "task.completed": answer(at: place)
+        case "element.activated" where event.detail("elementType") != "multiInstanceBody":
+            if event.detail("elementInstanceKey") != event.detail("processInstanceKey") {
+                path.append(.string(event.detail("elementId")))
+            }
+        case "element.completed": trigger(at: place)
+        case "variable.created", "variable.updated": change(at: place)
+        case "incident.created": incidents.append(event)
+        case "incident.resolved":
+            incidents.removeAll { $0.text("subject") == event.text("subject") }
+            if isFirstOfCommand(place) { add(["resolve": event.detail("elementId")], at: event) }
+        case "instance.terminated" where event.text("subject") == root: steps.append(.string("cancel"))
+        case "instance.migrated", "instance.changed", "instance.suspended", "job.denied":
+            warn("The event \(event.eventType) cannot be replayed, so the test may take another path.")
+        case "service.bound":
+            warn("The answers of service providers are rebuilt from the variables that they set. Check their names.")
+        default: break
+        }
+    }
+
+    // MARK: Steps
+
+    private mutating func answer(at place: Int) {
+        let event = history.events[place]
+        let (name, isTask) = (name(of: event), event.eventType == "task.completed")
+        var step = JSONFields(texts: [isTask ? "task" : "job": name])
+        let position = open[name]?.firstIndex(of: event.text("subject")) ?? 0
+        step["position"] = position == 0 ? nil : .integer(position + 1)
+        var values = changes(after: place, of: event)
+        switch event.eventType {
+        case "job.failed":
+            // A job's own timeout fails it again when the clock gets there.
+            guard event.text("authtype") != "system" else { return }
+            (step["fail"], step["retries"]) = (
+                .string(event.detail("errorMessage")), event.member("data")?.member("retries")
+            )
+        case "job.error-thrown":
+            (step["error"], step["message"]) = (
+                .string(event.detail("errorCode")), event.member("data")?.member("errorMessage")
+            )
+            let rest = history.events[place...].prefix { Self.entry(of: $0) == Self.entry(of: event) }
+            values = rest.firstIndex { $0.eventType == "element.completed" }.map { caught(at: $0) } ?? JSONObject()
+        default: break
+        }
+        if event.eventType != "job.failed" { open[name]?.removeAll { $0 == event.text("subject") } }
+        step["variables"] = values.isEmpty ? nil : .object(values)
+        advance(to: event)
+        steps.append(step.value)
+    }
+
+    /// An element has completed. If it is the start event or a catch event, something from outside may be the cause.
+    private mutating func trigger(at place: Int) {
+        let event = history.events[place]
+        guard let element = element(of: event) else { return }
+        let isStart = element.kind == .startEvent && event.detail("scopeKey") == root
+        if isStart, element.event == nil { start = .object(values(history.events[..<place].filter(Self.isWrite))) }
+        guard ![.intermediateThrowEvent, .endEvent].contains(element.kind) else { return }
+        let values = isStart ? values(history.events[..<place].filter(Self.isWrite)) : caught(at: place)
+        if case .signal(let signal)? = element.event, case .literal(let name) = signal.name {
+            // One that the instance threw itself is thrown again.
+            let thrown = history.events[..<place].reversed().prefix { Self.entry(of: $0) == Self.entry(of: event) }
+            guard
+                !thrown.contains(where: {
+                    self.element(of: $0).map { $0.id != element.id && $0.event == element.event } == true
+                })
+            else { return }
+            return add(["signal": name], values, at: event)
+        }
+        let time = Instant.milliseconds(event.text("time")) ?? 0
+        let message = history.messages.last {
+            $0.text("elementId") == element.id && $0.text("processInstanceKey") == event.detail("processInstanceKey")
+                && Instant.milliseconds($0.text("correlationTime")) ?? 0 <= time
+        }
+        guard let message else { return }
+        add(
+            ["message": message.text("messageName"), "correlationKey": message.text("correlationKey")],
+            values,
+            at: event
+        )
+    }
+
+    /// A command that begins by changing variables is an operator's, unless it goes on to complete a catch event.
+    private mutating func change(at place: Int) {
+        let event = history.events[place]
+        if event.detail("scopeKey") == root { variables.set(event.detail("name"), value(of: event)) }
+        let command = history.events[place...].prefix { Self.entry(of: $0) == Self.entry(of: event) }
+        let next = command.first { !Self.isWrite($0) }.flatMap(element)
+        let isCondition = if case .conditional? = next?.event { true } else { false }
+        guard isFirstOfCommand(place), next == nil || isCondition else { return }
+        let writes = command.prefix(while: Self.isWrite)
+        for scope in Set(writes.map { $0.detail("scopeKey") }).sorted() {
+            var step = JSONFields()
+            step["set"] = .object(values(writes.filter { $0.detail("scopeKey") == scope }))
+            let owner = history.events.first { $0.detail("elementInstanceKey") == scope }
+            step["element"] = scope == root ? nil : owner.map { .string($0.detail("elementId")) }
+            advance(to: event)
+            steps.append(step.value)
+        }
+    }
+
+    private mutating func add(
+        _ texts: KeyValuePairs<String, String?>,
+        _ values: JSONObject = JSONObject(),
+        at event: JSONValue
+    ) {
+        var step = JSONFields(texts: texts)
+        step["variables"] = values.isEmpty ? nil : .object(values)
+        advance(to: event)
+        steps.append(step.value)
+    }
+
+    /// Gaps of less than a second are left out, unless a timer may have fired in them.
+    private mutating func advance(to event: JSONValue) {
+        let time = Instant.milliseconds(event.text("time")) ?? clock
+        if time - clock >= 1_000 || hasTimePassed && time > clock {
+            steps.append(JSONFields(texts: ["advance": event.text("time")]).value)
+            clock = time
+        }
+        hasTimePassed = false
+    }
+
+    private mutating func warn(_ text: String) { if !warnings.contains(text) { warnings.append(text) } }
+
+    // MARK: Reading events
+
+    /// The log entry of an event. Its id ends with its number in that.
+    private static func entry(of event: JSONValue) -> [Substring] { event.text("id").split(separator: "-").dropLast() }
+
+    private static func isWrite(_ event: JSONValue) -> Bool {
+        ["variable.created", "variable.updated"].contains(event.eventType)
+    }
+
+    private func isFirstOfCommand(_ place: Int) -> Bool {
+        let before = history.events[..<place].last { $0.eventType != "job.updated" }
+        return history.events[place].text("authtype") != "system"
+            && before.map(Self.entry) != Self.entry(of: history.events[place])
+    }
+
+    private func element(of event: JSONValue) -> Element? {
+        let model = history.models[event.detail("processDefinitionKey")]?.first {
+            $0.id == event.detail("processDefinitionId")
+        }
+        return model.flatMap { model in model.index(of: event.detail("elementId")).map { model.elements[$0] } }
+    }
+
+    private func name(of event: JSONValue) -> String {
+        event.detail(jobs[event.detail("jobKey")]?.text("kind").hasSuffix("LISTENER") == true ? "jobType" : "elementId")
+    }
+
+    private mutating func value(of write: JSONValue) -> JSONValue {
+        guard write.member("data")?.member("isTruncated") == .bool(true) else {
+            return write.member("data")?.member("value") ?? .null
+        }
+        let key = write.detail("variableKey")
+        if history.events.last(where: { $0.detail("variableKey") == key })?.text("id") != write.text("id") {
+            warn(
+                "'\(write.detail("name"))' has more than 32 KiB, so only its last value is known and used."
+            )
+        }
+        return history.longValues[key] ?? .null
+    }
+
+    private mutating func values(_ writes: some Sequence<JSONValue>) -> JSONObject {
+        var object = JSONObject()
+        for write in writes { object.set(write.detail("name"), value(of: write)) }
+        return object
+    }
+
+    /// With output mappings or a result variable, the answer is in the element's own scope, and the rest is derived.
+    private mutating func result(in writes: [JSONValue], of event: JSONValue) -> JSONObject {
+        let local = writes.filter { $0.detail("scopeKey") == event.detail("elementInstanceKey") }
+        let element = element(of: event)
+        if let name = element?.resultVariable, event.eventType != "job.failed" {
+            let whole = values(local)[name]
+            return (element?.event == nil ? whole : whole?.member("details"))?.objectValue ?? JSONObject()
+        }
+        return values(element?.outputMappings.isEmpty == false ? local : writes)
+    }
+
+    private mutating func changes(after place: Int, of event: JSONValue) -> JSONObject {
+        let rest = history.events[(place + 1)...].lazy.filter { !$0.eventType.hasPrefix("service.") }
+        return result(
+            in: Array(rest.prefix { Self.isWrite($0) && Self.entry(of: $0) == Self.entry(of: event) }),
+            of: event
+        )
+    }
+
+    /// What the catch event that completes at `place` was sent: the changes next to its own events in this command.
+    private mutating func caught(at place: Int) -> JSONObject {
+        let event = history.events[place]
+        let command = history.events[...place].reversed().prefix { Self.entry(of: $0) == Self.entry(of: event) }
+        let key = event.detail("elementInstanceKey")
+        let local = command.filter { Self.isWrite($0) && $0.detail("scopeKey") == key }
+        let adjacent = command.drop {
+            !Self.isWrite($0) && !$0.eventType.hasSuffix("activated") || $0.detail("elementInstanceKey") == key
+        }
+        return result(in: (local.isEmpty ? Array(adjacent.prefix(while: Self.isWrite)) : local).reversed(), of: event)
+    }
+}

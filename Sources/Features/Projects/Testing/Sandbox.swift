@@ -1,0 +1,133 @@
+import BPMNModel
+import ClusterState
+import Identifiers
+import JSON
+import ProcessEngine
+import ProcessesFeature
+import Records
+import StateStore
+import Synchronization
+import TimeZones
+
+/// Why a test has failed.
+struct TestFailure: Error {
+    let lines: [String]
+
+    init(_ lines: [String]) { self.lines = lines }
+    init(_ line: String) { self.init([line]) }
+}
+
+/// The engine of one group on a state in memory, with a clock that only tests move. The project is deployed once, and
+/// each test is a batch that is rolled back.
+final class Sandbox {
+    /// Ends a test whose model loops for ever.
+    private static let workLimit = 200_000
+
+    let state: SQLiteState
+    let environment: EngineEnvironment
+    private(set) var now = GroupTime(TestCase.standardTime)
+    private let machine: GroupMachine
+    private var keyCounter: Int64 = 0
+    private var requestCount: UInt64 = 0
+    private var work = 0
+
+    /// - Parameter variables: the tenant's cluster variables.
+    /// - Throws: `Rejection` if the server would refuse the deployment.
+    init(_ resources: [DeploymentResource], variables: JSONObject) throws {
+        let catalogue = Catalogue([.processEngine, .services, .clusterState])
+        var modules = ModuleEnvironment()
+        environment = EngineEnvironment(modelReader: ParsedModels(bpmnModelReader), timeZoneRules: SystemTimeZones())
+        modules[EngineEnvironment.self] = environment
+        state = try SQLiteState.inMemory(schema: Schema(catalogue))
+        machine = GroupMachine(group: EngineGroups.instances, catalogue: catalogue, environment: modules)
+        try machine.reload(from: state)
+        try state.begin()
+        if let raise = machine.raise(to: catalogue.featureLevel) { try execute(.scheduled(raise)) }
+        for member in variables.members {
+            let row = ClusterVariableRecord(
+                name: member.key,
+                tenantID: defaultTenantID,
+                value: member.value.serialized(),
+                metadata: Array("{}".utf8)
+            )
+            try send(.changeSetting(.create, .variable(row)))
+        }
+        try send(.deploy(resources: resources, tenantID: defaultTenantID))
+        try state.commit(StatePosition(appliedIndex: LogIndex.zero.next, time: now, keyCounter: keyCounter))
+    }
+
+    /// Undoes the last test.
+    func reset(to time: Int64) throws {
+        try state.rollback()
+        try machine.reload(from: state)
+        try state.begin()
+        (now, keyCounter, work) = (GroupTime(time), state.position.keyCounter, 0)
+    }
+
+    /// - Throws: `Rejection`, after which the state is of no further use to the test.
+    @discardableResult
+    func send(_ command: Command) throws -> Answer? {
+        if let refusal = command.content.sizeRefusal { throw refusal }
+        requestCount += 1
+        let id = RequestID.gateway(GatewayID(.local, incarnation: 1), sequence: requestCount)
+        return try execute(.client(RequestedCommand(id: id, command: command)))
+    }
+
+    /// Executes what is due by now.
+    func runDue() throws {
+        while case let due = try nextDue(), !due.isEmpty {
+            for command in due { try execute(.scheduled(command)) }
+        }
+    }
+
+    /// Moves the clock to the next time at which something is due, but not beyond `end`.
+    func tick(until end: GroupTime) throws {
+        now = max(now, min(end, try machine.nextDueTime(state) ?? end))
+    }
+
+    func all<Row: Record>(_ type: Row.Type) throws -> [Row] { try state.rows(type).scan(limit: .max) }
+
+    private func nextDue() throws -> [InternalCommand] {
+        let chains = try machine.continuations(state, after: Key(0), limit: 1).map(\.command)
+        return try chains.isEmpty ? machine.due(state, now: now, limit: 1, endsLeases: true) : chains
+    }
+
+    @discardableResult
+    private func execute(_ input: MachineInput) throws -> Answer? {
+        guard work < Self.workLimit else {
+            throw TestFailure("The test has taken more than \(Self.workLimit) steps. Look for a loop without an end.")
+        }
+        let result = try machine.process(input, state: state, now: now, keyCounter: &keyCounter)
+        work += result.work
+        return result.answer
+    }
+}
+
+/// Parses each model once, although the engine forgets them after every test.
+private final class ParsedModels: ModelReader {
+    private let reader: any ModelReader
+    private let known = Mutex<[String: [ProcessModel]]>([:])
+
+    init(_ reader: any ModelReader) { self.reader = reader }
+
+    func models(in content: [UInt8], resourceName: String) throws(Rejection) -> [ProcessModel] {
+        if let models = known.withLock({ $0[resourceName] }) { return models }
+        let models = try reader.models(in: content, resourceName: resourceName)
+        known.withLock { $0[resourceName] = models }
+        return models
+    }
+
+    func document(inYAML content: [UInt8], resourceName: String) throws(Rejection) -> JSONValue {
+        try reader.document(inYAML: content, resourceName: resourceName)
+    }
+}
+
+extension VariableDocument {
+    init(_ object: JSONObject) { self.init(object.members.map { .init(name: $0.key, value: $0.value.serialized()) }) }
+
+    func object() throws -> JSONObject {
+        var object = JSONObject()
+        for entry in entries { object.set(entry.name, try JSONParser.parse(entry.value)) }
+        return object
+    }
+}

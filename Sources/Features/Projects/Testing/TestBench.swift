@@ -1,0 +1,69 @@
+import BPMNModel
+import CommandLineClient
+import DMN
+import Identifiers
+package import JSON
+package import ProcessEngine
+import Suggestions
+
+/// Runs tests against a project's resources, and notes what they cover.
+package final class TestBench {
+    struct Process {
+        let model: ProcessModel
+        let definitionKey: Key
+        let resource: DeploymentResource
+    }
+
+    let sandbox: Sandbox
+    let processes: [Process]
+    let decisionFiles: [DMNFile]
+    let decisions: [Decision]
+    package private(set) var coverage: Coverage
+
+    /// - Parameter resources: with bundles compiled.
+    package init(_ resources: [DeploymentResource], variables: JSONObject) throws {
+        do {
+            sandbox = try Sandbox(resources, variables: variables)
+        } catch let rejection as Rejection {
+            throw ClientFailure.usage(rejection.reason)
+        }
+        let reader = sandbox.environment.modelReader
+        processes = try sandbox.all(DefinitionRecord.self).flatMap { definition in
+            try resources.filter { $0.name == definition.resourceName }.flatMap { resource in
+                try reader.models(in: resource.content, resourceName: resource.name)
+                    .filter { $0.id == definition.processID }
+                    .map { Process(model: $0, definitionKey: definition.key, resource: resource) }
+            }
+        }
+        let tables = resources.filter(\.hasDecisions)
+        decisionFiles = tables.map { DMNFile(name: $0.name, bytes: $0.content) }
+        decisions = try tables.flatMap { try $0.decisionModel(beside: tables).decisions }
+        coverage = Coverage(processes: processes, decisions: decisions)
+    }
+
+    /// - Returns: why the test has failed; empty if it has passed.
+    package func run(_ test: TestCase) async throws -> [String] {
+        try sandbox.reset(to: test.now)
+        let run = TestRun(test, on: self)
+        var lines: [String] = []
+        do {
+            try await run.execute()
+        } catch let failure as TestFailure {
+            lines = failure.lines
+        } catch let rejection as Rejection {
+            lines = ["The engine refused \(run.activity): \(rejection.reason)"]
+        } catch {
+            lines = ["An error occurred in \(run.activity): \(error)"]
+        }
+        if !lines.isEmpty { lines += try Observation(sandbox, root: run.root).whereabouts }
+        try coverage.add(sandbox)
+        return lines
+    }
+
+    /// Fails for a name that the project does not have, which could otherwise pass as "never happened".
+    func require(_ name: String, among names: [String], as noun: String) throws {
+        guard !names.contains(name) else { return }
+        let hint = NearestWord.hint(for: name, among: names) ?? "It has: \(names.prefix(30).joined(separator: ", "))."
+        throw TestFailure("The project has no \(noun) '\(name)'." + (names.isEmpty ? "" : " " + hint))
+    }
+}

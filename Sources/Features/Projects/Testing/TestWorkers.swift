@@ -1,0 +1,176 @@
+import FEEL
+import Forms
+import Identifiers
+import JSON
+import ProcessEngine
+import Records
+
+/// Stands in for the workers, runners and people of a test.
+final class TestWorkers {
+    private static let userTaskType = "io.camunda.zeebe:userTask"
+    /// Longer than any test, so that only a job's own timeout ends its activation.
+    private static let lease: Int64 = 100 * 365 * 86_400_000
+
+    private let test: TestCase
+    private let sandbox: Sandbox
+    let files: LocalJobs
+    /// Every attempt at a job, in order.
+    private(set) var attempts: [Answer.ActivatedJob] = []
+    /// The reply that is being given, for messages.
+    private(set) var activity: String?
+    var stepsTaken = 0
+    /// How many replies of each name were given.
+    private var turns: [String: Int] = [:]
+    private var lastTask = Key(0)
+    private var preparingTasks: [Key] = []
+
+    init(_ test: TestCase, on bench: TestBench) {
+        (self.test, sandbox, files) = (test, bench.sandbox, LocalJobs(test, on: bench))
+    }
+
+    /// Takes the jobs and tasks that have appeared, oldest first.
+    ///
+    /// - Returns: whether there were any.
+    func serve() async throws -> Bool {
+        let offered = try sandbox.state.rows(JobRecord.self).scan(JobRecord.activatable)
+        guard let oldest = offered.min(by: { $0.key < $1.key }) else { return try serveTasks() }
+        let activation = Command.ActivateJobs(
+            type: oldest.type,
+            worker: "test",
+            timeoutMilliseconds: Self.lease,
+            limit: 1_000
+        )
+        for job in try sandbox.send(.activateJobs(activation))?.activatedJobs ?? [] where try isOpen(job) {
+            attempts.append(job)
+            try give(try await reply(to: job), to: job)
+        }
+        return true
+    }
+
+    /// When the first failed job is offered again.
+    func nextRetry() throws -> GroupTime? {
+        try sandbox.state.rows(JobRecord.self).scan(JobRecord.deadline).first { $0.state == .backingOff }?.deadline
+    }
+
+    /// Answers a job or task that was left waiting.
+    func give(_ reply: Reply, to name: String, isTask: Bool, position: Int) throws {
+        let tasks = try sandbox.all(UserTaskRecord.self).filter { $0.state == .created && $0.elementID == name }
+        if isTask, let task = tasks.dropFirst(position - 1).first { return try give(reply, to: task) }
+        let jobs = try attempts.filter { try $0.names.contains(name) && isOpen($0) }.sorted { $0.key < $1.key }
+        guard let job = jobs.dropFirst(position - 1).first else {
+            let which = position == 1 ? "" : " at position \(position)"
+            throw TestFailure("No \(isTask ? "user task" : "job") '\(name)' waits for an answer\(which).")
+        }
+        try give(reply, to: job)
+    }
+
+    private func isOpen(_ job: Answer.ActivatedJob) throws -> Bool {
+        try sandbox.state.job(job.key).map { $0.state == .activated && $0.activations == job.activation } ?? false
+    }
+
+    private func isLeftToStep(_ names: [String]) -> Bool {
+        test.steps.dropFirst(stepsTaken).contains {
+            if case .reply(let name, _, _, _) = $0 { names.contains(name) } else { false }
+        }
+    }
+
+    /// Nil if none is declared, or the list is used up.
+    private func next(of replies: [String: Replies], _ names: [String]) -> Reply? {
+        guard let name = names.first(where: { replies[$0] != nil }) else { return nil }
+        defer { turns[name, default: 0] += 1 }
+        return replies[name]?[turns[name, default: 0]]
+    }
+
+    private func reply(to job: Answer.ActivatedJob) async throws -> Reply {
+        if isLeftToStep(job.names) { return .wait }
+        if let reply = next(of: test.jobs, job.names) { return reply }
+        if job.type == Self.userTaskType { return next(of: test.tasks, job.names) ?? .wait }
+        let subject = "The job '\(job.type)' at '\(job.elementID)'"
+        if let name = job.names.first(where: { test.jobs[$0] != nil }) {
+            throw TestFailure("\(subject) has no answer for its call \(turns[name] ?? 1). Add one to 'jobs.\(name)'.")
+        }
+        if let reply = try await files.run(job) { return reply }
+        let sent = JSONValue.object(try job.variables.object())
+        throw TestFailure(["\(subject) has no answer. Add one under 'jobs'.", "  it was sent: \(sent.excerpt)"])
+    }
+
+    private func give(_ reply: Reply, to job: Answer.ActivatedJob) throws {
+        activity = "the answer to the job '\(job.type)' at '\(job.elementID)'"
+        switch reply {
+        case .complete(let variables):
+            try sandbox.send(.completeJob(job.key, variables: VariableDocument(variables), lease: nil))
+        case .fail(let message, let retries, let variables):
+            let left = retries.map { Int32($0) } ?? job.retries - 1
+            let failure = Command.FailJob(retries: left, errorMessage: message, variables: VariableDocument(variables))
+            try sandbox.send(.failJob(job.key, failure, lease: nil))
+        case .throwError(let code, let message, let variables):
+            let document = VariableDocument(variables)
+            let error = Command.ThrowJobError(errorCode: code, errorMessage: message, variables: document)
+            try sandbox.send(.throwJobError(job.key, error, lease: nil))
+        case .submitForm: throw TestFailure("The task '\(job.elementID)' is a job. Answer it with 'variables'.")
+        case .wait: break
+        }
+        activity = nil
+    }
+
+    // MARK: User tasks
+
+    /// A task without an answer stays open, as it would while nobody looks at it.
+    private func serveTasks() throws -> Bool {
+        let added = try sandbox.state.rows(UserTaskRecord.self).scan(after: lastTask, limit: .max).map(\.key)
+        lastTask = added.last ?? lastTask
+        var hasAnswered = false
+        for key in exchange(&preparingTasks, with: []) + added {
+            guard let task = try sandbox.state.userTask(key), !task.state.isFinal else { continue }
+            if task.state != .created {
+                preparingTasks.append(key)
+            } else if !isLeftToStep([task.elementID]), let reply = next(of: test.tasks, [task.elementID]) {
+                try give(reply, to: task)
+                hasAnswered = true
+            }
+        }
+        return hasAnswered
+    }
+
+    private func give(_ reply: Reply, to task: UserTaskRecord) throws {
+        activity = "the answer to the user task '\(task.elementID)'"
+        let variables: JSONObject? =
+            switch reply {
+            case .complete(let variables): variables
+            case .submitForm(let values): try submission(of: values, for: task)
+            case .fail, .throwError, .wait: nil
+            }
+        if let variables {
+            try sandbox.send(.completeUserTask(task.key, variables: VariableDocument(variables), action: nil))
+        }
+        activity = nil
+    }
+
+    /// The variables that the task's form makes of what a person enters.
+    private func submission(of values: JSONObject, for task: UserTaskRecord) throws -> JSONObject {
+        guard let schema = try task.formKey.flatMap({ try sandbox.state.rows(ResourceRecord.self).get($0) }) else {
+            throw TestFailure("The user task '\(task.elementID)' has no form file. Answer it with 'variables'.")
+        }
+        let environment = FEELEnvironment(
+            nowEpochMilliseconds: sandbox.now.rawValue,
+            timeZoneRules: sandbox.environment.timeZoneRules,
+            randomSeed: 1
+        )
+        let form = try Form(schema.content, needsID: false).resolve(
+            variables: try sandbox.variables(visibleFrom: task.elementInstanceKey),
+            entered: values,
+            environment: environment
+        )
+        let ignored = values.keys.filter { form.variables[$0] == nil }.map {
+            "  \($0): there is no such field to fill in"
+        }
+        let problems = form.violations.map { "  \($0.key): \($0.message)" } + ignored
+        guard problems.isEmpty else { throw TestFailure(["The form of '\(task.elementID)' refuses:"] + problems) }
+        return form.variables
+    }
+}
+
+extension Answer.ActivatedJob {
+    /// What a test may call it, most specific first. A listener goes by its type alone.
+    var names: [String] { role.isListener ? [type] : [elementID, type] }
+}
