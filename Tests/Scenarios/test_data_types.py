@@ -292,7 +292,7 @@ class Bindings(TypesCase):
                 self.assertEqual(set(rules(f"pair{n}-1", narrow)), {rule})
 
     def test_the_example_runs_on_generated_forms(self):
-        self.assertRegex(self.thalweg.cli("deploy", *sorted(EXAMPLES.iterdir())).stdout, r"type +customer +1")
+        self.assertRegex(self.thalweg.cli("deploy", *sorted(EXAMPLES.glob("*.json")), *EXAMPLES.glob("*.bpmn")).stdout, r"type +customer +1")
         self.assertIn("customer", self.thalweg.cli("types").stdout)
         self.assertEqual(json.loads(self.thalweg.cli("types", "show", "customer").stdout)["title"], "Customer")
         result = self.thalweg.cli("types", "validate", "customer", "-", input=json.dumps(BAD), check=False)

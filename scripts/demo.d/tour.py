@@ -123,7 +123,8 @@ def add_nightly_runs(cluster: Cluster) -> None:
 
 
 def fill(cluster: Cluster) -> None:
-    patterns = ["order-process.bpmn", "expense-claim/*", "types/*.json", "award-ceremony/services/*"]
+    patterns = ["order-process.bpmn", "types/*.json", "award-ceremony/services/*"]
+    patterns += [f"expense-claim/*.{suffix}" for suffix in ("bpmn", "dmn", "form")]
     patterns += ["sync/customers.bundle.yaml", "sync/tables.bundle.yaml"]
     # This waits for the feature level that decisions, forms and types need.
     wait_for("the feature level", lambda: cluster.call("GET", "/thalweg/v1/cluster/status")["featureLevel"] > 1)

@@ -21,7 +21,7 @@ class InboxTests(BrowserTest):
         cls.node = cls.enterClassContext(Node("--auth"))
         cls.api = api = cls.node.client
         cls.keys = api.deploy(
-            *(PROJECT / "docs" / "examples" / "expense-claim").iterdir(),
+            *(path for path in (PROJECT / "docs/examples/expense-claim").iterdir() if path.suffix != ".yaml"),
             pathlib.Path(__file__).with_name("every-component.form"),
             model("every", EVERY_COMPONENT),
         )

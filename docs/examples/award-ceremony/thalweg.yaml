@@ -1,0 +1,1 @@
+name: award-ceremony

@@ -1,0 +1,2 @@
+name: schedules
+resources: [../one-task.bpmn]
