@@ -12,7 +12,7 @@ struct Expectation: Sendable {
     private let path: [String]
     private let skipped: [String]
     private let waitingAt: [String]?
-    private let incidents: [(element: String, message: String)]
+    private let incidents: [ExpectedIncident]
     private let sent: JSONObject
     private let files: [(path: String, text: String)]
     private let result: JSONValue?
@@ -26,11 +26,7 @@ struct Expectation: Sendable {
         variables = try value["variables"]?.object() ?? JSONObject()
         (path, skipped) = (try value["path"]?.texts() ?? [], try value["skipped"]?.texts() ?? [])
         waitingAt = try value["waitingAt"]?.texts()
-        incidents = try (value["incident"]?.items ?? []).map { item in
-            guard let element = item["element"] else { return (try item.text(), "") }
-            try item.allow(["element", "message"])
-            return (try element.text(), try item["message"]?.text() ?? "")
-        }
+        incidents = try value["incident"]?.items.map(ExpectedIncident.init) ?? []
         for (_, calls) in try value["sent"]?.entries() ?? [] where calls.json.integerValue == nil {
             for call in calls.items { _ = try call.object() }
         }
@@ -51,7 +47,7 @@ struct Expectation: Sendable {
     func check(_ observed: Observation, _ workers: TestWorkers, _ bench: TestBench) throws {
         let elements = bench.processes.flatMap(\.model.elements)
         let ids = elements.map(\.id)
-        for id in path + skipped + (waitingAt ?? []) + incidents.map(\.element) {
+        for id in path + skipped + (waitingAt ?? []) + incidents.compactMap(\.element) {
             try bench.require(id, among: ids, as: "element")
         }
         var lines: [String] = []
@@ -89,14 +85,9 @@ struct Expectation: Sendable {
     }
 
     private func differences(inIncidents open: [IncidentRecord]) -> [String] {
-        func matches(_ wanted: (element: String, message: String), _ found: IncidentRecord) -> Bool {
-            found.elementID == wanted.element && (wanted.message.isEmpty || found.summary.contains(wanted.message))
-        }
-        let missing = incidents.filter { wanted in !open.contains { matches(wanted, $0) } }
-        let unexpected = open.filter { found in !incidents.contains { $0.element == found.elementID } }
-        return missing.map {
-            "there is no incident at '\($0.element)'" + ($0.message.isEmpty ? "" : " with '\($0.message)'")
-        }
+        let missing = incidents.filter { !open.contains(where: $0.matches) }
+        let unexpected = open.filter { found in !incidents.contains { $0.matches(found) } }
+        return missing.map { "there is no incident\($0.conditions)" }
             + unexpected.prefix(1).map { "there is an unexpected incident at '\($0.elementID)'" }
     }
 
@@ -150,6 +141,24 @@ struct Expectation: Sendable {
 
     private static func mismatch(_ label: String, _ wanted: String, _ actual: String) -> [String] {
         ["\(label):", "  expected: \(wanted)", "  actual:   \(actual)"]
+    }
+}
+
+private struct ExpectedIncident {
+    let element: String?
+    /// A part of its type or message.
+    let message: String?
+
+    init(_ value: YAMLValue) throws {
+        if value.json.isObject { try value.allow(["element", "message"]) }
+        element = try (value.json.isObject ? value["element"] : value)?.text()
+        message = try value["message"]?.text()
+    }
+
+    var conditions: String { (element.map { " at '\($0)'" } ?? "") + (message.map { " with '\($0)'" } ?? "") }
+
+    func matches(_ found: IncidentRecord) -> Bool {
+        found.elementID == element ?? found.elementID && message.map { found.summary.contains($0) } ?? true
     }
 }
 
