@@ -171,7 +171,9 @@ enum AlarmRoutes {
         var start = try call.health().board.now
         if let given = try body.string("startsAt") {
             guard let time = DateTime.milliseconds(given) else {
-                throw Problem.invalid("Expected a start like 2027-01-31T22:00:00Z, but got \(Problem.quoted(given))")
+                throw Problem.invalid(
+                    "The start must be a time like 2027-01-31T22:00:00Z, not \(Problem.quoted(given))"
+                )
             }
             start = GroupTime(time)
         }

@@ -70,7 +70,7 @@ package struct AlarmSettings: Sendable {
     private mutating func addChannel(_ value: JSONValue, place: String) throws {
         var object = try SettingsObject(value, place: place)
         let name = try object.require("name", Self.name) { $0.line { Finding.isName("channel-\($0)") } }
-        guard channels[name] == nil else { throw ChannelFailure("Expected one channel '\(name)', but got two") }
+        guard channels[name] == nil else { throw ChannelFailure("The channel '\(name)' is defined twice") }
         let destination = try Self.destination(&object)
         var route = AlarmRoute(channel: name, audience: destination.audience)
         if route.audience != .deadMan {
@@ -105,7 +105,7 @@ package struct AlarmSettings: Sendable {
                 requiresTLS: try object.take("tls", "true or false", { $0.boolValue }) ?? true
             )
             guard channel.requiresTLS || channel.endpoint.password == nil else {
-                throw ChannelFailure("Expected TLS for a mail server that is sent a password, but 'tls' is false")
+                throw ChannelFailure("A password is sent to a mail server only with TLS, but 'tls' is false")
             }
             return .mail(channel)
         case "alertmanager":
@@ -122,7 +122,7 @@ package struct AlarmSettings: Sendable {
         case "syslog":
             let path = try object.take("socket", "a path of at most 107 bytes") { $0.line { $0.utf8.count <= 107 } }
             return .syslog(socket: path ?? "/dev/log")
-        case let other: throw ChannelFailure("Expected a channel of type \(types), but got '\(other.prefix(64))'")
+        case let other: throw ChannelFailure("The channel type '\(other.prefix(64))' is unknown. Use \(types)")
         }
     }
 

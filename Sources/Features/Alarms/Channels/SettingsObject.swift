@@ -7,7 +7,7 @@ struct SettingsObject {
 
     init(_ value: JSONValue, place: String) throws {
         guard let object = value.objectValue else {
-            throw ChannelFailure("Expected an object as \(place), but got \(value.kindName)")
+            throw ChannelFailure("An object is required as \(place), not \(value.kindName)")
         }
         rest = object
         self.place = place
@@ -16,13 +16,13 @@ struct SettingsObject {
     /// - Parameter read: returns nil for a value that is not as expected.
     mutating func take<Value>(_ name: String, _ expected: String, _ read: (JSONValue) -> Value?) throws -> Value? {
         guard let value = rest.remove(name) else { return nil }
-        guard let result = read(value) else { throw ChannelFailure("Expected \(expected) for '\(name)' of \(place)") }
+        guard let result = read(value) else { throw ChannelFailure("'\(name)' of \(place) must be \(expected)") }
         return result
     }
 
     mutating func require<Value>(_ name: String, _ expected: String, _ read: (JSONValue) -> Value?) throws -> Value {
         if let value = try take(name, expected, read) { return value }
-        throw ChannelFailure("Expected \(expected) for '\(name)' of \(place), but it is missing")
+        throw ChannelFailure("'\(name)' of \(place) is missing, and must be \(expected)")
     }
 
     mutating func text(_ name: String) throws -> String? { try take(name, "a line of text") { $0.line() } }
@@ -36,7 +36,7 @@ struct SettingsObject {
     /// Rejects unknown settings, so that a misspelt one is noticed before an outage.
     func finish() throws {
         guard let name = rest.keys.first else { return }
-        throw ChannelFailure("Expected only known settings in \(place), but got '\(name.prefix(64))'")
+        throw ChannelFailure("The setting '\(name.prefix(64))' in \(place) is unknown")
     }
 }
 

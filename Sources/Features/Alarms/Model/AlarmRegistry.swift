@@ -86,7 +86,7 @@ package struct AlarmRegistry: Hashable, Sendable {
         case .silence(let silence): try add(silence, now)
         case .unsilence(let pattern):
             guard silences.contains(where: { $0.pattern == pattern }) else {
-                throw Rejection(.notFound, "Expected a silence for '\(pattern.prefix(130))', but there is none")
+                throw Rejection(.notFound, "There is no silence for '\(pattern.prefix(130))'")
             }
             silences.removeAll { $0.pattern == pattern }
             note("unsilenced", pattern, "", now)
@@ -144,14 +144,14 @@ package struct AlarmRegistry: Hashable, Sendable {
         }
     }
 
-    private static let malformed = Rejection(.invalidArgument, "Expected a well-formed alarm, but got another")
+    private static let malformed = Rejection(.invalidArgument, "The alarm is malformed")
 
     // MARK: What operators do
 
     private mutating func acknowledge(_ name: String, _ comment: String, _ now: GroupTime) throws {
         try Self.check(comment: comment)
         guard var alarm = self[name], alarm.isOpen else {
-            throw Rejection(.notFound, "Expected an open alarm '\(name.prefix(130))', but there is none")
+            throw Rejection(.notFound, "There is no open alarm '\(name.prefix(130))'")
         }
         guard alarm.acknowledgedAt == nil else { return }
         alarm.acknowledgedAt = now
@@ -164,16 +164,19 @@ package struct AlarmRegistry: Hashable, Sendable {
         guard Finding.isPattern(silence.pattern) else {
             throw Rejection(
                 .invalidArgument,
-                "Expected an alarm's id, kind or source, which may end in *, but got '\(silence.pattern.prefix(130))'"
+                "'\(silence.pattern.prefix(130))' is not an alarm's id, kind or source, which may end in *"
             )
         }
         guard silence.endsAt > max(now, silence.startsAt) else {
-            throw Rejection(.invalidArgument, "Expected a silence that ends in the future, but this one is over")
+            throw Rejection(.invalidArgument, "A silence must end in the future")
         }
         guard !silences.contains(silence) else { return }
         let others = silences.filter { $0.endsAt > now && $0.id != silence.id }
         guard others.count < Self.silenceLimit else {
-            throw Rejection(.invalidState, "Expected at most \(Self.silenceLimit) silences; remove one first")
+            throw Rejection(
+                .invalidState,
+                "There are already \(Self.silenceLimit) silences, which is the limit. Remove one first"
+            )
         }
         silences = (others + [silence]).sorted { $0.id.text < $1.id.text }
         note("silenced", silence.pattern, silence.comment, now)
@@ -182,7 +185,7 @@ package struct AlarmRegistry: Hashable, Sendable {
     private static func check(comment: String) throws {
         let count = comment.utf8.count
         guard count > commentBytes else { return }
-        throw Rejection(.invalidArgument, "Expected a comment of at most \(commentBytes) bytes, but got \(count)")
+        throw Rejection(.invalidArgument, "A comment must have at most \(commentBytes) bytes, not \(count)")
     }
 
     // MARK: Bounds

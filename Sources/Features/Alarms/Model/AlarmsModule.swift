@@ -41,7 +41,7 @@ package struct ChangeAlarms: CommandKind, FieldCoded {
 
     package var sizeRefusal: Rejection? {
         guard changes.count > Self.changeLimit else { return nil }
-        return Rejection(.invalidArgument, "Expected at most \(Self.changeLimit) changes, but got \(changes.count)")
+        return Rejection(.invalidArgument, "A command takes at most \(Self.changeLimit) changes, not \(changes.count)")
     }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {

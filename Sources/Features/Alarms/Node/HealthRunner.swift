@@ -40,7 +40,7 @@ final class HealthRunner: Sendable {
         var settings = AlarmSettings()
         if let path = base.configuration.options[AlarmOptions.self]?.alarms {
             guard let bytes = try DataFolder.readFile(path, limit: AlarmSettings.byteLimit) else {
-                throw NodeFailure("Expected the settings for alarms in '\(path)', but there is no such file")
+                throw NodeFailure("The settings file for alarms, '\(path)', does not exist")
             }
             do { settings = try AlarmSettings(parsing: bytes) } catch { throw NodeFailure("\(path): \(error)") }
         }

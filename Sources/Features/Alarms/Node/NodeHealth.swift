@@ -40,7 +40,7 @@ struct NodeHealth: HealthGateway {
         let board = board
         guard board.channels.contains(channel) else {
             let known = board.channels.isEmpty ? "none; see 'serve --alarms'" : board.channels.joined(separator: ", ")
-            let reason = "Expected a channel of this node (\(known)), but got '\(channel.prefix(64))'"
+            let reason = "This node has no channel '\(channel.prefix(64))' (it has \(known))"
             return .answered(.rejected(Rejection(.notFound, reason)))
         }
         let error = await runner.send(.test(channel: channel, node: picture.observer, at: board.now))

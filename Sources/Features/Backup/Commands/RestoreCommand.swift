@@ -95,7 +95,7 @@ struct RestoreCommand: AsyncParsableCommand {
         help: ArgumentHelp("The point in time to restore. Default: the latest available.", valueName: "time"),
         transform: { text in
             guard let time = DateTime.milliseconds(text), time > 0 else {
-                throw ValidationError("Expected a time with its zone, like 2027-03-01T13:05:00Z.")
+                throw ValidationError("Give a time with its zone, like 2027-03-01T13:05:00Z.")
             }
             return time
         }

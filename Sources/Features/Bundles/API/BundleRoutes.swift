@@ -130,8 +130,8 @@ package enum BundleRoutes {
             }
             if bytes > CommandSize.deploymentBytes {
                 throw .invalid(
-                    "Expected bundles that compile to at most \(CommandSize.deploymentBytes) bytes in one deployment, "
-                        + "but got more; deploy fewer files at once"
+                    "The bundles of this deployment compile to more than \(CommandSize.deploymentBytes) bytes. Deploy "
+                        + "fewer files at once"
                 )
             }
             if refusals.count == Self.refusalLimit { break }

@@ -94,7 +94,7 @@ struct BundleRunCommand: AsyncParsableCommand {
         var object = given?.objectValue ?? JSONObject()
         for assignment in assignments {
             let name = String(assignment.prefix { $0 != "=" })
-            guard name != assignment else { throw .usage("Expected name=value after --input, but got \(assignment)") }
+            guard name != assignment else { throw .usage("--input takes name=value, not \(assignment)") }
             let text = String(assignment.dropFirst(name.count + 1))
             let isText = bundle.inputs.first { $0.name == name }?.type.isText ?? true
             object.set(name, (isText ? nil : try? JSONParser.parse(Array(text.utf8))) ?? .string(text))

@@ -202,7 +202,7 @@ enum AdministrationRoutes {
         let text = try body.requiredString("address")
         guard let address = NodeAddress(text) else {
             throw Problem.invalid(
-                "Expected an address like 'host:9301' or '[::1]:9301' for 'address', but got \(Problem.quoted(text))"
+                "'address' must be like 'host:9301' or '[::1]:9301', not \(Problem.quoted(text))"
             )
         }
         return try await Self.change(.addLearner(node: node, address: address.description), call)
@@ -250,7 +250,7 @@ enum AdministrationRoutes {
         let isNumber = text.utf8.allSatisfy { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
         guard isNumber, text.utf8.count <= 10, let node = UInt64(text), Self.nodeIDs.contains(node) else {
             let bounds = "\(Self.nodeIDs.lowerBound) to \(Self.nodeIDs.upperBound)"
-            throw .invalid("Expected a node id from \(bounds) in the path, but got \(Problem.quoted(text))")
+            throw .invalid("The node id in the path must be from \(bounds), not \(Problem.quoted(text))")
         }
         return node
     }

@@ -60,7 +60,9 @@ enum ComparisonRoutes {
         if let rows = try body.integer("rows", in: Self.rows) { wish.rows = rows }
         if let seconds = try body.integer("timeoutSeconds", in: Self.seconds) { wish.timeout = .seconds(seconds) }
         guard Set(wish.nodes).count == wish.nodes.count, wish.nodes.count != 1 else {
-            throw Problem.invalid("Expected no 'nodes', or two or more different ones, but got \(wish.nodes.count)")
+            throw Problem.invalid(
+                "'nodes' must have two or more different nodes, or be left out. It has \(wish.nodes.count)"
+            )
         }
         try AdministrationRoutes.check(await call.backend.administration.beginComparison(wish))
         return .json(document(ComparisonView(id: wish.id)))
@@ -68,7 +70,7 @@ enum ComparisonRoutes {
 
     private static func node(_ text: String) throws(Problem) -> UInt64 {
         guard let node = UInt64(text), AdministrationRoutes.nodeIDs.contains(node) else {
-            throw .invalid("Expected node ids as strings of digits for 'nodes', but got \(Problem.quoted(text))")
+            throw .invalid("'nodes' must have node ids as strings of digits, not \(Problem.quoted(text))")
         }
         return node
     }
@@ -76,7 +78,7 @@ enum ComparisonRoutes {
     @Sendable
     private static func show(_ call: Call) async throws -> Response {
         guard let view = await call.backend.administration.comparison() else {
-            throw Problem.notFound("Expected a comparison that was begun at this node, but found none")
+            throw Problem.notFound("No comparison was started at this node")
         }
         return .json(document(view))
     }

@@ -59,7 +59,7 @@ enum NodeRoutes {
         try call.checkQuery(["after"])
         let given = call.queryValues("after").first ?? "0"
         guard let after = Int(given), after >= 0 else {
-            throw Problem.invalid("Expected the number of a line for 'after', but got \(Problem.quoted(given))")
+            throw Problem.invalid("'after' must be the number of a line, not \(Problem.quoted(given))")
         }
         let items = try await Self.inspect(node, call) { try await $0.log(of: node, after: after) }.map {
             JSONValue(members: ["number": .int(Int64($0.number)), "level": .string($0.level), "text": .string($0.text)])

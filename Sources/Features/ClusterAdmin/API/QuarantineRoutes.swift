@@ -67,7 +67,7 @@ enum QuarantineRoutes {
         let group = try body.integer("group", in: 0...UInt32(4_095)).map { GroupID($0) } ?? EngineGroups.instances
         guard groups.contains(group) else {
             let known = groups.map(\.description).joined(separator: ", ")
-            throw Problem.invalid("Expected a group of this cluster (\(known)) for 'group', but got \(group)")
+            throw Problem.invalid("'group' must be a group of this cluster (\(known)), not \(group)")
         }
         let command = Command.liftQuarantine(group: group, subject: try body.requiredString("subject"))
         return try await call.perform(command)

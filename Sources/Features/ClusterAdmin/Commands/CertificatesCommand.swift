@@ -51,7 +51,7 @@ struct ValidityOptions: ParsableArguments {
 
     func validate() throws {
         guard (-3_153_600_000...3_153_600_000).contains(self.notAfter ?? 0) else {
-            throw ValidationError("Expected at most a hundred years in seconds, but got \(self.notAfter ?? 0).")
+            throw ValidationError("The validity must be at most a hundred years, not \(self.notAfter ?? 0) seconds.")
         }
     }
 

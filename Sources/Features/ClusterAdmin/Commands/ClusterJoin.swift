@@ -39,7 +39,7 @@ extension CommonOptions {
     ) async throws {
         try await perform { session in
             guard let node = NodeArgument(String(wish.node)) else {
-                throw ClientFailure.usage("Expected a node id from 1 to \(Int32.max), but got \(wish.node)")
+                throw ClientFailure.usage("The node id must be from 1 to \(Int32.max), not \(wish.node)")
             }
             var view = try await session.clusterView()
             // A server that has just been opened as a cluster takes a moment to have an address.

@@ -4,7 +4,7 @@ package import Gateway
 extension NodeAddress {
     package static func argument(_ text: String, _ option: String) throws -> NodeAddress {
         guard let address = NodeAddress(text) else {
-            throw ValidationError("Expected an address like 10.0.0.1:9301 for \(option), but got '\(text.prefix(80))'.")
+            throw ValidationError("\(option) takes an address like 10.0.0.1:9301, not '\(text.prefix(80))'.")
         }
         return address
     }

@@ -20,7 +20,7 @@ struct NodeArgument: Equatable, Sendable, CustomStringConvertible {
     /// For argument-parser's `transform`.
     static func argument(_ text: String) throws -> NodeArgument {
         guard let node = NodeArgument(text) else {
-            throw ValidationError("Expected a node id from 1 to \(Int32.max), but got '\(text.prefix(32))'.")
+            throw ValidationError("A node id must be from 1 to \(Int32.max), not '\(text.prefix(32))'.")
         }
         return node
     }
@@ -37,7 +37,7 @@ struct MemberArgument: Equatable, Sendable {
             halves[1].utf8.count <= 256
         else {
             throw ValidationError(
-                "Expected a node id with its address like 4=10.0.0.4:9301, but got '\(text.prefix(80))'."
+                "'\(text.prefix(80))' is not a node id with its address, like 4=10.0.0.4:9301."
             )
         }
         return MemberArgument(node: node, address: String(halves[1]))

@@ -67,8 +67,8 @@ enum EventStreamRoutes {
         let types = try body.strings("types", limit: typeLimit) ?? []
         if let wrong = types.first(where: { $0.isEmpty || $0.dropLast().contains("*") }) {
             throw Problem.invalid(
-                "Expected a type like 'thalweg.instance.completed' or 'thalweg.instance.*' in 'types', but got "
-                    + "\(Problem.quoted(wrong)). A '*' may stand only at the end"
+                "\(Problem.quoted(wrong)) in 'types' is not a type like 'thalweg.instance.completed' or "
+                    + "'thalweg.instance.*'. A '*' may stand only at the end"
             )
         }
         return types
@@ -80,7 +80,7 @@ enum EventStreamRoutes {
         if let time = DateTime.milliseconds(text) { return try await reader.cursor(at: GroupTime(time)) }
         guard let cursor = EventCursor(text) else {
             throw Problem.invalid(
-                "Expected 'earliest', 'latest', a time or the cursor of an earlier response for 'after', but got "
+                "'after' must be 'earliest', 'latest', a time or the cursor of an earlier response, not "
                     + Problem.quoted(text)
             )
         }

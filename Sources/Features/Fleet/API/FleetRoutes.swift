@@ -144,7 +144,7 @@ enum FleetRoutes {
         let line = call.request.header(Self.requestField) ?? ""
         var request = try RelayedRequest(line: line)
         guard isAllowed(request) else {
-            throw Problem.invalid("Expected a request that only reads; send others with POST to …/relay")
+            throw Problem.invalid("This request may change something. Send it with POST to …/relay")
         }
         call.note?.set(related: line)
         request.fields = RelayedRequest.fieldNames.compactMap { name in call.request.header(name).map { (name, $0) } }

@@ -48,6 +48,6 @@ package struct FleetOptions: ParsableArguments, Sendable {
 
     package func validate() throws {
         guard let wrong = fleetAllow.first(where: { Origin.Pattern($0) == nil }) else { return }
-        throw ValidationError("Expected an address like https://thalweg.example.com:8080, but got '\(wrong)'.")
+        throw ValidationError("'\(wrong)' is not an address like https://thalweg.example.com:8080.")
     }
 }

@@ -25,7 +25,7 @@ package struct FleetMember: Sendable {
     /// - Throws: `FleetFailure.invalid`.
     package init(name: String, colour: String?, addresses: [String], token: String?, authority: String?) throws {
         func require(_ holds: Bool, _ expected: String) throws {
-            if !holds { throw FleetFailure.invalid("Expected \(expected), but got something else") }
+            if !holds { throw FleetFailure.invalid("This must be \(expected)") }
         }
         self.name = name
         self.colour = colour.flatMap(ClusterColour.init)

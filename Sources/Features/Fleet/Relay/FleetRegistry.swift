@@ -21,7 +21,7 @@ package final class FleetRegistry: Sendable {
     package init(allowed: [Origin.Pattern], stored: [UInt8]?, save: @escaping @Sendable (String) throws -> Void) throws
     {
         guard let items = try JSONParser.parse(stored ?? Array("[]".utf8)).arrayValue else {
-            throw FleetFailure.invalid("Expected a list of clusters, but got something else")
+            throw FleetFailure.invalid("The file is not a list of clusters")
         }
         self.allowed = allowed
         self.list = Mutex(try items.map(FleetMember.init(stored:)))
@@ -34,7 +34,7 @@ package final class FleetRegistry: Sendable {
     /// - Throws: `FleetFailure.unknown`.
     package func member(_ name: String) throws -> FleetMember {
         guard let member = members.first(where: { $0.name == name }) else {
-            throw FleetFailure.unknown("Expected a cluster of this node's fleet, but it has none of this name")
+            throw FleetFailure.unknown("This node's fleet has no cluster of this name")
         }
         return member
     }
@@ -48,13 +48,15 @@ package final class FleetRegistry: Sendable {
         let about = try? JSONParser.parse(await reply.body { _ in throw CancellationError() })
         guard reply.status == 200, about?.objectValue?["clusterId"] != nil else {
             throw FleetFailure.unreachable(
-                "Expected a Thalweg node at this address, but got another answer (\(reply.status)); check the port"
+                "This address is not that of a Thalweg node: it responds with \(reply.status). Check the port"
             )
         }
         try await change { members in
             members.removeAll { $0.name == member.name }
             guard members.count < Self.memberLimit else {
-                throw FleetFailure.invalid("Expected at most \(Self.memberLimit) clusters; remove one first")
+                throw FleetFailure.invalid(
+                    "The fleet already has \(Self.memberLimit) clusters, which is the limit. Remove one first"
+                )
             }
             members.append(member)
             members.sort { $0.name < $1.name }
@@ -72,8 +74,7 @@ package final class FleetRegistry: Sendable {
     func check(_ address: Origin) throws {
         guard !allowed.contains(where: { $0.matches(address) }) else { return }
         throw FleetFailure.notAllowed(
-            "Expected an address that this node may reach, but got \(address); if that is right, start the node with "
-                + "--fleet-allow \(address)"
+            "This node may not reach \(address). If the address is right, start the node with --fleet-allow \(address)"
         )
     }
 

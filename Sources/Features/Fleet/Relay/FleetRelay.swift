@@ -25,7 +25,7 @@ package struct RelayedRequest: Sendable {
                 .contains(where: match.2.hasPrefix),
             !["/..", "/./", "//", "%2e"].contains(where: { match.2.lowercased().contains($0) })
         else {
-            throw FleetFailure.invalid("Expected a request of the API like 'GET /v2/topology', but got something else")
+            throw FleetFailure.invalid("Only requests of the API, like 'GET /v2/topology', can be relayed")
         }
         (method, target) = (String(match.1), String(match.2))
     }
@@ -60,7 +60,7 @@ package struct RelayedReply: Sendable {
     /// - Throws: `FleetFailure.unreachable`, and what `spill` throws.
     package func body(spilling spill: ([UInt8]) async throws -> Void) async throws -> [UInt8] {
         let failure = FleetFailure.unreachable(
-            "Expected a whole answer of at most \(Self.bodyLimit >> 20) MiB from the other cluster; try again"
+            "The other cluster's response is incomplete or larger than \(Self.bodyLimit >> 20) MiB. Try again"
         )
         var (pieces, rest, count) = (response.body.makeAsyncIterator(), [UInt8](), 0)
         while true {

@@ -148,12 +148,12 @@ enum AuthorizationRoutes {
         let ownerType = try body.requiredString("ownerType").uppercased()
         guard let kind = Self.ownerKinds.first(where: { $0.word == ownerType }) else {
             let words = Self.ownerKinds.map(\.word).joined(separator: ", ")
-            throw Problem.invalid("Expected one of \(words) for 'ownerType', but got \(Problem.quoted(ownerType))")
+            throw Problem.invalid("'ownerType' must be one of \(words), not \(Problem.quoted(ownerType))")
         }
         let type = try body.requiredString("resourceType").uppercased()
         let isProperty = body.has("resourcePropertyName")
         guard isProperty != body.has("resourceId"), !isProperty || type == "USER_TASK" else {
-            throw Problem.invalid("Expected either 'resourceId' or, for USER_TASK, 'resourcePropertyName'")
+            throw Problem.invalid("Give either 'resourceId' or, for USER_TASK, 'resourcePropertyName'")
         }
         let owner = EntityID(kind, try body.requiredString("ownerId"))
         call.note?.set(related: owner.name)

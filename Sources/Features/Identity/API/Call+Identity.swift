@@ -67,7 +67,7 @@ extension Call {
         let schema = SearchSchema.of(view)
         let request = try SearchTranslator.request(body ?? self.jsonBody(), schema: schema)
         guard request.filter.isCheap else {
-            throw Problem.invalid("Expected a filter of at most 200 values or characters of patterns, but got more")
+            throw Problem.invalid("The filter must have at most 200 values or characters of patterns")
         }
         return try self.response(request.page(of: rows), to: request, schema, more: more)
     }

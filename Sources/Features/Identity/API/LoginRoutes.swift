@@ -109,8 +109,8 @@ enum LoginRoutes {
             let shown = Request.credentials(in: call.request.header("Authorization") ?? "").value
             guard SecretHash.areEqual(shown, token) else {
                 throw Problem.forbidden(
-                    "Expected the content of the file 'setup-token' in this node's data folder as the bearer token; "
-                        + "use 'thalweg admin init --setup-token-file'"
+                    "The bearer token must be the content of the file 'setup-token' in this node's data folder. Use "
+                        + "'thalweg admin init --setup-token-file'"
                 )
             }
         }

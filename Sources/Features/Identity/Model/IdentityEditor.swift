@@ -35,7 +35,7 @@ struct IdentityEditor {
         case .assign(let row): try assign(row)
         case .unassign(let row):
             guard let known = book.memberships(of: row.member).first(where: { $0.container == row.container }) else {
-                throw Rejection(.notFound, "Expected \(row.member) to be a member of \(row.container), but it is none")
+                throw Rejection(.notFound, "The \(row.member) is not a member of \(row.container)")
             }
             try remove([known])
         case .grant(let row): return .made(key: try grant(row), tenantID: defaultTenantID)
@@ -43,7 +43,7 @@ struct IdentityEditor {
         case .issue(let token, let passwordHash): try issue(token, passwordHash)
         case .revoke(let tokenID):
             guard let token = book.token(tokenID) else {
-                throw Rejection(.notFound, "Expected a token with the id '\(tokenID.prefix(64))', but there is none")
+                throw Rejection(.notFound, "There is no token with the id '\(tokenID.prefix(64))'")
             }
             try transaction.emit(IdentityRemoved(token.key))
         }
@@ -55,7 +55,7 @@ struct IdentityEditor {
     private func create(_ row: EntityRecord) throws {
         try Self.check(id: row.entity)
         guard book[row.entity] == nil else {
-            throw Rejection(.alreadyExists, "Expected a new id, but \(row.entity) exists already")
+            throw Rejection(.alreadyExists, "The \(row.entity) exists already. Choose another id")
         }
         try Self.checkRoom(book.entities.count, "users, groups, roles, tenants and mapping rules")
         var row = row
@@ -83,7 +83,7 @@ struct IdentityEditor {
                 && ($0.claimName, $0.claimValue) == (row.claimName, row.claimValue)
         }
         if let twin {
-            throw Rejection(.alreadyExists, "Expected a new claim and value, but \(twin.entity) has the same")
+            throw Rejection(.alreadyExists, "The \(twin.entity) has the same claim and value")
         }
         try transaction.emit(EntitySaved(row))
     }
@@ -105,7 +105,7 @@ struct IdentityEditor {
     private func changeable(_ id: EntityID) throws -> EntityRecord {
         let row = try existing(id)
         guard !ReadyRoles.isReady(row.key) else {
-            throw Rejection(.invalidArgument, "Expected something that can be changed, but \(id) is built in")
+            throw Rejection(.invalidArgument, "The \(id) is built in, and cannot be changed")
         }
         return row
     }
@@ -114,13 +114,13 @@ struct IdentityEditor {
 
     private func assign(_ row: MemberRecord) throws {
         guard row.container.kind.memberKinds.contains(row.member.kind) else {
-            throw Rejection(.invalidArgument, "Expected a possible member of \(row.container), but got \(row.member)")
+            throw Rejection(.invalidArgument, "The \(row.member) cannot be a member of \(row.container)")
         }
         _ = try existing(row.container)
         try Self.check(texts: [row.container.name, row.member.name])
         if row.member.kind == .client { try Self.check(id: row.member) } else { _ = try existing(row.member) }
         guard !book.memberships(of: row.member).contains(where: { $0.container == row.container }) else {
-            throw Rejection(.alreadyExists, "Expected a new member, but \(row.member) is in \(row.container) already")
+            throw Rejection(.alreadyExists, "The \(row.member) is in \(row.container) already")
         }
         try add(row)
     }
@@ -138,7 +138,7 @@ struct IdentityEditor {
         if let last = rows.first(where: isAdmin), book.members.count(where: isAdmin) == 1 {
             throw Rejection(
                 .invalidState,
-                "Expected another user with the role 'admin', but \(last.member) is the last; give it to somebody first"
+                "The \(last.member) is the last with the role 'admin'. Give it to another user first"
             )
         }
         for row in rows { try transaction.emit(IdentityRemoved(row.key)) }
@@ -162,10 +162,10 @@ struct IdentityEditor {
 
     private func changeable(authorization key: Key) throws -> Key {
         guard book.authorizations.contains(where: { $0.key == key }) else {
-            throw Rejection(.notFound, "Expected an authorization with key \(key), but there is none")
+            throw Rejection(.notFound, "There is no authorization with key \(key)")
         }
         guard !ReadyRoles.isReady(key) else {
-            throw Rejection(.invalidArgument, "Expected an authorization that can be changed, but \(key) is built in")
+            throw Rejection(.invalidArgument, "Authorization \(key) is built in, and cannot be changed")
         }
         return key
     }
@@ -173,7 +173,7 @@ struct IdentityEditor {
     private static func check(_ row: AuthorizationRecord) throws {
         func refusal(_ expected: [String], _ what: String, _ found: String) -> Rejection {
             let words = expected.joined(separator: ", ")
-            return Rejection(.invalidArgument, "Expected one of \(words) as \(what), but got '\(found.prefix(64))'")
+            return Rejection(.invalidArgument, "'\(found.prefix(64))' is not valid as \(what). Use one of \(words)")
         }
         try check(texts: [row.resourceID])
         guard let known = ResourceTypes.permissions(of: row.resourceType) else {
@@ -202,11 +202,11 @@ struct IdentityEditor {
         let user = EntityID(.user, token.username)
         let account = token.claims == nil ? try existing(user) : nil
         guard passwordHash.isEmpty || passwordHash == account?.passwordHash else {
-            throw Rejection(.forbidden, "Expected the user's password, but it has just been changed")
+            throw Rejection(.forbidden, "The user's password has just been changed. Log in again")
         }
         try Self.check(texts: [token.title])
         guard book.token(token.tokenID) == nil else {
-            throw Rejection(.alreadyExists, "Expected a new token id, but got one that is in use")
+            throw Rejection(.alreadyExists, "The token id is in use")
         }
         let now = token.createdAt
         let expired = book.tokens.filter { $0.hasExpired(at: now) }
@@ -214,7 +214,7 @@ struct IdentityEditor {
         if token.isSession {
             try remove(tokens: own.dropLast(Self.sessionLimit - 1))
         } else if own.count >= Self.tokenLimit {
-            throw Rejection(.invalidState, "Expected at most \(Self.tokenLimit) tokens for a user; revoke one first")
+            throw Rejection(.invalidState, "A user can have at most \(Self.tokenLimit) tokens. Revoke one first")
         }
         try Self.checkRoom(book.tokens.count - expired.count, "tokens and sessions")
         try remove(tokens: expired)
@@ -237,18 +237,18 @@ struct IdentityEditor {
         guard isPlain, (1...limit).contains(id.name.utf8.count), !["search", ".", ".."].contains(id.name) else {
             throw Rejection(
                 .invalidArgument,
-                "Expected an id of 1 to \(limit) letters, digits and \(signs) other than 'search', but got \(id)"
+                "The id \(id) is not valid. Use 1 to \(limit) letters, digits and \(signs), other than 'search'"
             )
         }
     }
 
     private static func check(texts: [String?]) throws {
         guard let count = texts.compactMap({ $0?.utf8.count }).max(), count > textBytes else { return }
-        throw Rejection(.invalidArgument, "Expected texts of at most \(textBytes) bytes, but got one of \(count)")
+        throw Rejection(.invalidArgument, "A text must have at most \(textBytes) bytes, not \(count)")
     }
 
     private static func checkRoom(_ count: Int, _ what: String) throws {
         guard count >= IdentityRegistry.rowLimit else { return }
-        throw Rejection(.invalidState, "Expected at most \(IdentityRegistry.rowLimit) \(what); remove some first")
+        throw Rejection(.invalidState, "There can be at most \(IdentityRegistry.rowLimit) \(what). Remove some first")
     }
 }

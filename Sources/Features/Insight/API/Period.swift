@@ -10,14 +10,14 @@ struct Period: Sendable {
             guard let text = call.queryText(name) else { return nil }
             guard let time = DateTime.milliseconds(text) else {
                 throw Problem.invalid(
-                    "Expected a time like 2026-03-01T12:00:00Z for '\(name)', but got \(Problem.quoted(text))"
+                    "'\(name)' must be a time like 2026-03-01T12:00:00Z, not \(Problem.quoted(text))"
                 )
             }
             return time
         }
         from = try time("from")
         to = try time("to")
-        if let from, let to, from >= to { throw Problem.invalid("Expected 'from' to be earlier than 'to'") }
+        if let from, let to, from >= to { throw Problem.invalid("'from' must be earlier than 'to'") }
     }
 
     func contains(_ time: Int64) -> Bool { time >= from ?? .min && time < to ?? .max }

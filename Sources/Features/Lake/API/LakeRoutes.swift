@@ -88,7 +88,7 @@ enum LakeRoutes {
     private static func erase(_ call: Call) async throws -> Response {
         let name = "processInstanceKeys"
         let texts = try call.object().strings(name, limit: LakeOrder.keyLimit) ?? []
-        guard !texts.isEmpty else { throw Problem.invalid("Expected at least one key in '\(name)'") }
+        guard !texts.isEmpty else { throw Problem.invalid("'\(name)' must have at least one key") }
         let keys = try texts.map { try Call.key($0, name: name).rawValue }
         call.note?.set(description: "process instances " + Problem.shortened(texts.joined(separator: ", "), to: 500))
         return .json(try await call.order(LakeOrder(.erase, keys: keys)))

@@ -28,7 +28,7 @@ package struct StoreFailure: Error, CustomStringConvertible {
 package func fileStore(at location: String) throws -> any FileStore {
     if location.hasPrefix("s3://") { return try S3Store(location) { SystemText.environment($0) } }
     guard !location.isEmpty, !location.contains("://") else {
-        throw StoreFailure("Expected a folder or s3://BUCKET/PREFIX, but got '\(location)'")
+        throw StoreFailure("The location must be a folder or s3://BUCKET/PREFIX, not '\(location)'")
     }
     return FolderStore(root: location)
 }

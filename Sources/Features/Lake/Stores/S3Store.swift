@@ -24,7 +24,7 @@ struct S3Store: FileStore {
         func variable(_ names: String...) -> String? { names.compactMap(environment).first { !$0.isEmpty } }
         let parts = location.dropFirst("s3://".count).split(separator: "/")
         guard let bucket = parts.first.map(String.init), bucket.percentEncoded == bucket else {
-            throw StoreFailure("Expected s3://BUCKET/PREFIX, but got '\(location)'")
+            throw StoreFailure("The location must be s3://BUCKET/PREFIX, not '\(location)'")
         }
         guard let keyID = variable("AWS_ACCESS_KEY_ID"), let secret = variable("AWS_SECRET_ACCESS_KEY") else {
             throw StoreFailure("'\(location)' needs credentials. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
@@ -35,7 +35,7 @@ struct S3Store: FileStore {
         if let endpoint = variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") {
             let words = endpoint.split(separator: "/").map(String.init)
             guard words.count == 2, ["http:", "https:"].contains(words[0]), !words[1].contains("@") else {
-                throw StoreFailure("Expected an address like https://s3.example.com:9000 in AWS_ENDPOINT_URL")
+                throw StoreFailure("AWS_ENDPOINT_URL must be an address like https://s3.example.com:9000")
             }
             (scheme, host, bucketPath) = (words[0], words[1], "/\(bucket)")
         } else if bucket.contains(".") {
@@ -68,7 +68,7 @@ struct S3Store: FileStore {
             let next = token.map { "continuation-token=\($0.percentEncoded)&" } ?? ""
             let body = try send(.GET, nil, query: "\(next)list-type=2&prefix=\(start.percentEncoded)").body
             guard let page = Self.document(body, root: "ListBucketResult") else {
-                throw StoreFailure("Expected a list of objects from \(host). Check that it is the address of S3's API")
+                throw StoreFailure("\(host) did not return a list of objects. Check that it is the address of S3's API")
             }
             for key in page.children(of: 0, "Contents").compactMap({ page.child(of: $0, "Key") }) {
                 names.append(String(decoding: page[key].text.utf8.dropFirst(start.utf8.count), as: UTF8.self))
@@ -116,7 +116,7 @@ struct S3Store: FileStore {
                 reason = "\(error)"
             }
         }
-        throw StoreFailure("Expected \(host) to \(method.rawValue) '\(location)/\(file ?? "")', but got: \(reason)")
+        throw StoreFailure("\(host) failed to \(method.rawValue) '\(location)/\(file ?? "")': \(reason)")
     }
 
     private static func document(_ bytes: [UInt8], root: String) -> XMLDocument? {

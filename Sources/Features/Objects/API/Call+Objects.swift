@@ -93,7 +93,7 @@ extension Call {
             ("ETag", tag), ("Thalweg-Version", "\(object.number("version"))"), ("Accept-Ranges", "bytes"),
         ]
         if let tags = self.request.header("If-Match"), !Self.lists(tag, tags) {
-            throw Problem.preconditionFailed("Expected an ETag of 'If-Match', but the object has \(tag)")
+            throw Problem.preconditionFailed("The object has the ETag \(tag), which is not in 'If-Match'")
         }
         if let tags = self.request.header("If-None-Match"), Self.lists(tag, tags.replacing("W/", with: "")) {
             response.status = 304
@@ -103,7 +103,7 @@ extension Call {
         if self.request.header("If-Range") ?? tag == tag, let part = Self.range(self.request.header("Range"), of: size)
         {
             guard !part.isEmpty else {
-                let detail = "Expected a range within the object's \(size) bytes, but got one outside of them"
+                let detail = "The range is outside the object's \(size) bytes"
                 response = Problem(status: 416, title: "RANGE_NOT_SATISFIABLE", detail: detail)
                     .response(path: String(self.request.target.path))
                 response.fields.append(("Content-Range", "bytes */\(size)"))
@@ -132,7 +132,7 @@ extension Call {
         // The blob outlives the object, and this node has both by now.
         let blob = try await self.seeingAll.queries { try await $0.row(.blob, key: object.key, consistency: $1) }
         guard let blob else {
-            throw Problem.notFound("Expected the content of the object, but it has just been deleted")
+            throw Problem.notFound("The object has just been deleted")
         }
         return ChunkName.list(BlobRecord(blob).chunks)
     }

@@ -169,7 +169,7 @@ enum DocumentRoutes {
             guard head.name == file ? files.count < limit : head.name == metadata, partCount <= 2 * limit else {
                 let found = Problem.quoted(head.name)
                 throw Problem.invalid(
-                    "Expected at most \(limit) each of the parts '\(file)' and '\(metadata)', but got \(found)"
+                    "The body takes at most \(limit) each of the parts '\(file)' and '\(metadata)', and no \(found)"
                 )
             }
             if head.name == file {
@@ -186,8 +186,8 @@ enum DocumentRoutes {
         try await parts.finish()
         guard !files.isEmpty, described.isEmpty || described.count == files.count else {
             throw Problem.invalid(
-                "Expected a part '\(file)', and '\(metadata)' for all files or none, but got \(files.count) "
-                    + "and \(described.count)"
+                "The body needs a part '\(file)', and '\(metadata)' for all files or none, but has \(files.count) and "
+                    + "\(described.count)"
             )
         }
         for (place, value) in described.enumerated() { files[place].metadata = value }
@@ -202,7 +202,7 @@ enum DocumentRoutes {
         guard bytes.count <= room * limit, let value = try? JSONParser.parse(bytes),
             case let values = value.arrayValue ?? [value],
             values.count <= room, values.allSatisfy({ $0.serialized().count <= limit })
-        else { throw Problem.invalid("Expected JSON of at most \(limit) bytes as the metadata of each file") }
+        else { throw Problem.invalid("The metadata of each file must be JSON of at most \(limit) bytes") }
         return values
     }
 
@@ -319,7 +319,7 @@ struct DocumentOrigin {
 
     init(fileName: String?, processID: String?, instance: Key?) throws(Problem) {
         guard [fileName, processID].allSatisfy({ $0?.utf8.count ?? 0 <= ObjectLimits.nameBytes }) else {
-            throw .invalid("Expected at most \(ObjectLimits.nameBytes) bytes for 'fileName' and 'processDefinitionId'")
+            throw .invalid("'fileName' and 'processDefinitionId' must have at most \(ObjectLimits.nameBytes) bytes")
         }
         (self.fileName, self.processID, self.instance) = (fileName, processID, instance)
     }
@@ -351,7 +351,7 @@ private struct UploadedFile {
         guard let text = try given.string("expiresAt") else { return command }
         guard let time = DateTime.milliseconds(text).map({ GroupTime($0) }), time > SystemClock.now else {
             throw Problem.invalid(
-                "Expected a time to come, with its offset, for 'expiresAt', but got \(Problem.quoted(text))"
+                "'expiresAt' must be a future time with its offset, not \(Problem.quoted(text))"
             )
         }
         command.draft.expiresAt = time

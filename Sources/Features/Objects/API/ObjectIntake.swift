@@ -118,7 +118,7 @@ package final class ObjectIntake {
     static func checked(contentType: String?) throws(Problem) -> String {
         guard let contentType, !contentType.isEmpty else { return "application/octet-stream" }
         guard contentType.utf8.count <= 256, contentType.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
-            throw .invalid("Expected a content type of at most 256 ASCII characters, but got another text")
+            throw .invalid("The content type must have at most 256 ASCII characters")
         }
         return contentType
     }
@@ -127,7 +127,7 @@ package final class ObjectIntake {
         guard metadata.count <= ObjectLimits.metadataBytes, let value = try? JSONParser.parse(metadata),
             value.objectValue != nil
         else {
-            throw .invalid("Expected metadata that is a JSON object of at most \(ObjectLimits.metadataBytes) bytes")
+            throw .invalid("The metadata must be a JSON object of at most \(ObjectLimits.metadataBytes) bytes")
         }
         return value.serialized()
     }

@@ -63,8 +63,8 @@ struct ObjectQuery {
             let known =
                 self.indexes.isEmpty ? "it has none" : self.indexes.map { Problem.quoted($0) }.joined(separator: ", ")
             throw .invalid(
-                "Expected a field that the collection has an index for (\(known)), but got \(Problem.quoted(path)); "
-                    + "add one with 'thalweg objects configure'"
+                "The collection has no index for \(Problem.quoted(path)) (it has \(known)). Add one with 'thalweg "
+                    + "objects configure'"
             )
         }
         return IndexTerm.columns[place]
@@ -75,7 +75,7 @@ struct ObjectQuery {
         func term(_ value: JSONValue) throws(Problem) -> String {
             guard let term = IndexTerm.of(value) else {
                 throw .invalid(
-                    "Expected a text, a number or a boolean for \(Problem.quoted(path)), but got \(value.kindName)"
+                    "\(Problem.quoted(path)) must be a text, a number or a boolean, not \(value.kindName)"
                 )
             }
             return term
@@ -88,9 +88,9 @@ struct ObjectQuery {
                 return [.compare(field: field, kind, values: try values.map { .text(try term($0)) })]
             case (nil, _), (.exists?, _), (.in?, _), (.notIn?, _):
                 throw Problem.invalid(
-                    "Expected $eq, $neq, $gt, $gte, $lt or $lte with a value, $in or $notIn with at most "
-                        + "\(Self.listLimit), or $exists with a boolean, but got \(Problem.quoted(member.key)) "
-                        + "with \(member.value.kindName)"
+                    "\(Problem.quoted(member.key)) with \(member.value.kindName) is not supported. Use $eq, $neq, $gt, "
+                        + "$gte, $lt or $lte with a value, $in or $notIn with at most \(Self.listLimit), or $exists "
+                        + "with a boolean"
                 )
             case (let kind?, let value):
                 let own = try term(value)

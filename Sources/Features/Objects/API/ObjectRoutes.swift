@@ -202,7 +202,9 @@ enum ObjectRoutes {
             return WriteCondition(key: Key(number))
         default: break
         }
-        throw .invalid("Expected 'If-None-Match: *', or 'If-Match' with * or one ETag in its quotes, but got another")
+        throw .invalid(
+            "The condition is not supported. Use 'If-None-Match: *', or 'If-Match' with * or one ETag in its quotes"
+        )
     }
 
     private static func conditionally<Value>(_ write: () async throws -> Value) async throws -> Value {

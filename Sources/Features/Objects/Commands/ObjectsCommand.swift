@@ -28,7 +28,7 @@ struct ObjectsCommand: AsyncParsableCommand {
     {
         let name = String(text.drop { $0 != "/" }.dropFirst())
         guard !name.isEmpty || !needsName, text.first ?? "/" != "/" else {
-            throw .usage("Expected COLLECTION/NAME, but got '\(text)'")
+            throw .usage("'\(text)' is not of the form COLLECTION/NAME")
         }
         return ObjectAddress(
             collection: String(text.prefix { $0 != "/" }),
@@ -147,7 +147,7 @@ struct ObjectsCommand: AsyncParsableCommand {
             let ends = range.split(separator: "-", omittingEmptySubsequences: false)
             guard ends.count == 2, let first = Int(ends[0]), first <= (ends[1].isEmpty ? .max : Int(ends[1]) ?? -1)
             else {
-                throw ValidationError("Expected a --range like 0-99 or 100-, but got '\(range)'")
+                throw ValidationError("--range must be like 0-99 or 100-, not '\(range)'")
             }
         }
 

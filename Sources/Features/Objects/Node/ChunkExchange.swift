@@ -106,9 +106,9 @@ struct ChunkExchange: Sendable {
             }
         }
         guard unsure.isEmpty, !holders.all.isEmpty else {
-            throw BlobFailure.unavailable("Expected a node with chunk \(chunk), but \(unsure.joined(separator: "; "))")
+            throw BlobFailure.unavailable("Chunk \(chunk) is not available: \(unsure.joined(separator: "; "))")
         }
-        throw BlobFailure.lost("Expected a sound copy of chunk \(chunk), but no node has one")
+        throw BlobFailure.lost("No node has an intact copy of chunk \(chunk)")
     }
 
     /// - Returns: nil if the node has no intact copy.

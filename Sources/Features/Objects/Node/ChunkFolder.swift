@@ -140,7 +140,7 @@ struct ChunkFolder: Sendable {
 
     private static func failure(_ verb: String, _ path: String) -> BlobFailure {
         let isFull = errno == ENOSPC || errno == EDQUOT
-        let text = "Expected to \(verb) '\(path)', but got: \(DataFolder.lastError())"
+        let text = "Cannot \(verb) '\(path)': \(DataFolder.lastError())"
         return isFull ? .diskFull(text) : .unavailable(text)
     }
 }

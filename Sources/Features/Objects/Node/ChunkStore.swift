@@ -156,9 +156,8 @@ final class ChunkStore: Sendable {
             available < reserve + UInt64(clamping: bytes)
         else { return }
         throw BlobFailure.diskFull(
-            "Expected room for \(bytes) more bytes on node \(data.identity.nodeID), but its disk has "
-                + "\(available >> 20) MiB left, of which \(reserve >> 20) MiB are kept for the engine; delete objects "
-                + "or add space"
+            "Node \(data.identity.nodeID) has no space for \(bytes) more bytes: its disk has \(available >> 20) MiB "
+                + "left, of which \(reserve >> 20) MiB are kept for the engine. Delete objects or add space"
         )
     }
 

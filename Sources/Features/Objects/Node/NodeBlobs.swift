@@ -20,7 +20,7 @@ struct NodeBlobs: BlobGateway {
         switch outcome {
         case .answered(.made(let key, _)): return NodeUpload(key, self)
         case .refused(let reason), .unknown(let reason, _): throw BlobFailure.unavailable(reason)
-        default: throw BlobFailure.unavailable("Expected to begin an upload, but got \(outcome)")
+        default: throw BlobFailure.unavailable("The upload cannot start: \(outcome)")
         }
     }
 
@@ -126,7 +126,7 @@ private final class NodeUpload: BlobUpload {
         for case (_, .diskFull(let reason)) in failures { return .diskFull(reason) }
         let reasons = failures.map { "node \($0.node): \($0.failure)" }.joined(separator: "; ")
         return .unavailable(
-            "Expected a majority of the nodes to store the object, but too few did (\(reasons)); nothing was stored"
+            "Nothing was stored, because the object did not reach a majority of the nodes (\(reasons))"
         )
     }
 

@@ -15,7 +15,7 @@ extension Call {
         else { throw Self.deadlineExceeded("it cannot be read now", key) }
         guard state != "TERMINATED" else {
             throw Self.rejected(
-                Rejection(.invalidState, "Expected process instance \(key) to complete, but it was terminated"),
+                Rejection(.invalidState, "Process instance \(key) was terminated before it completed"),
                 Command.CreateInstance.name
             )
         }

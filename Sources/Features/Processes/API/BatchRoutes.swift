@@ -167,7 +167,7 @@ enum BatchRoutes {
         let body = try call.filteredBody()
         let plan = try body.requiredObject("migrationPlan")
         guard let definition = try plan.key("targetProcessDefinitionKey") else {
-            throw Problem.invalid("Expected a key for 'migrationPlan.targetProcessDefinitionKey', but got none")
+            throw Problem.invalid("'migrationPlan.targetProcessDefinitionKey' is required")
         }
         let mappings = try Self.mappings(plan, "mappingInstructions", limit: Self.mappingLimit)
         return try await Self.begin(
@@ -191,7 +191,7 @@ enum BatchRoutes {
     ) throws(Problem) -> [MappingInstruction] {
         let instructions = try object.objects(name, limit: limit)
         guard let instructions else {
-            throw .invalid("Expected an array of objects for '\(name)', but got none")
+            throw .invalid("'\(name)' is required, and must be an array of objects")
         }
         var mappings: [MappingInstruction] = []
         for instruction in instructions {
@@ -218,10 +218,8 @@ enum BatchRoutes {
         try call.object(isRequired: false).checkOperationReference()
         let row = try await call.narrowed(to: .deleteInstance).existingRow(.processInstance, key)
         if case .integer(let parent) = row.values[View.processInstance.position("parentProcessInstanceKey")] {
-            let detail = """
-                Expected a root process instance, but instance \(key) was called by instance \(parent); delete the \
-                root instance, and it goes along
-                """
+            let detail =
+                "Instance \(key) was called by instance \(parent). Delete the root process instance, which includes it"
             throw Problem(status: 409, title: "INVALID_STATE", detail: detail)
         }
         return try await call.perform(.deleteInstance(key))
@@ -264,7 +262,7 @@ enum BatchRoutes {
             conditions.append(.compare(field: parent, .exists, values: [.integer(0)]))
         }
         guard let filter = body.json("filter") else {
-            throw .invalid("Expected an object for 'filter', but got none; an empty one stands for all instances")
+            throw .invalid("'filter' is required. An empty one stands for all instances")
         }
         let search = Array("{\"filter\":".utf8) + filter + [UInt8(ascii: "}")]
         // A list that a script has computed may be empty. Ignoring it would cancel or delete everything.
@@ -344,7 +342,7 @@ enum BatchRoutes {
         search.limit = 1
         guard try await Self.items(call, search).items.isEmpty else {
             throw Problem.invalid(
-                "Expected at most \(limit) items in a batch operation, but got more; choose fewer by the filter"
+                "A batch operation takes at most \(limit) items. Narrow the filter"
             )
         }
     }

@@ -20,8 +20,7 @@ extension RequestObject {
         guard let text = try self.string(name) else { return nil }
         guard (1...Self.businessIDLengthLimit).contains(text.unicodeScalars.count) else {
             throw .invalid(
-                "Expected 1 to \(Self.businessIDLengthLimit) characters for '\(name)', "
-                    + "but got \(text.unicodeScalars.count)"
+                "'\(name)' must have 1 to \(Self.businessIDLengthLimit) characters, not \(text.unicodeScalars.count)"
             )
         }
         return text

@@ -72,12 +72,13 @@ struct DeploymentRoutes {
                 tenantID = try RequestObject.checkedTenantID(String(decoding: bytes[part.content], as: UTF8.self))
             } else {
                 throw Problem.invalid(
-                    "Expected parts with a file name, 'resources' or 'tenantId', but got \(Problem.quoted(part.name))"
+                    "The part \(Problem.quoted(part.name)) is unknown. Send parts with a file name, 'resources' or "
+                        + "'tenantId'"
                 )
             }
         }
         guard !resources.isEmpty, resources.count <= Self.resourceLimit else {
-            throw Problem.invalid("Expected 1 to \(Self.resourceLimit) resources, but got \(resources.count)")
+            throw Problem.invalid("A deployment must have 1 to \(Self.resourceLimit) resources, not \(resources.count)")
         }
         try await call.checkQuota(of: tenantID, startsInstance: false)
         let warnings: [String]
@@ -118,8 +119,7 @@ struct DeploymentRoutes {
         let hasControls = name.unicodeScalars.contains { $0.value < 0x20 || $0.value == 0x7F }
         guard !hasControls, (1...Self.nameLengthLimit).contains(name.utf8.count) else {
             throw .invalid(
-                "Expected a file name of 1 to \(Self.nameLengthLimit) bytes for every resource, "
-                    + "but got \(Problem.quoted(name))"
+                "Every resource needs a file name of 1 to \(Self.nameLengthLimit) bytes, not \(Problem.quoted(name))"
             )
         }
         do {

@@ -70,7 +70,7 @@ enum ElementInstanceRoutes {
         let body = try call.object()
         let elements = try adHocElements(body, "elements")
         guard !elements.isEmpty else {
-            throw Problem.invalid("Expected an array of objects for 'elements', but got none")
+            throw Problem.invalid("'elements' is required, and must be an array of objects")
         }
         let cancels = try body.bool("cancelRemainingInstances") ?? false
         return try await call.perform(

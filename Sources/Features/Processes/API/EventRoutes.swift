@@ -62,14 +62,14 @@ enum EventRoutes {
         func values(_ name: String) throws -> [String] {
             let values = call.queryValues(name)
             guard values.count <= Self.valuesPerFilter else {
-                throw Problem.invalid("Expected at most \(Self.valuesPerFilter) values for '\(name)', but got more")
+                throw Problem.invalid("'\(name)' takes at most \(Self.valuesPerFilter) values")
             }
             return values
         }
         let kinds = try values("kind").map { name in
             guard let kind = ChangeKinds.named.first(where: { $0.name == name })?.kind else {
                 let known = ChangeKinds.all.names.joined(separator: ", ")
-                throw Problem.invalid("Expected one of \(known) for 'kind', but got \(Problem.quoted(name))")
+                throw Problem.invalid("'kind' must be one of \(known), not \(Problem.quoted(name))")
             }
             return kind
         }

@@ -101,7 +101,7 @@ enum InstanceChangeRoutes {
     private static func assignBusinessID(_ call: Call) async throws -> Response {
         let key = try call.key("processInstanceKey")
         guard let businessID = try call.object().businessID() else {
-            throw Problem.invalid("Expected a string for 'businessId', but got none")
+            throw Problem.invalid("'businessId' is required, and must be a string")
         }
         return try await call.perform(.assignBusinessID(businessID, to: key))
     }
@@ -155,7 +155,7 @@ enum InstanceChangeRoutes {
     {
         let found = try object.key(key)
         guard object.has(id) != (found != nil) else {
-            throw .invalid("Expected either '\(key)' or '\(id)', but got " + (found == nil ? "neither" : "both"))
+            throw .invalid("Give either '\(key)' or '\(id)'. The request has " + (found == nil ? "neither" : "both"))
         }
         if let found { return .instance(found) }
         return .element(try object.requiredString(id))
@@ -170,7 +170,7 @@ enum InstanceChangeRoutes {
         case "sourceParent": return .sourceParent
         case let other:
             throw .invalid(
-                "Expected 'direct', 'inferred' or 'sourceParent' for 'ancestorScopeType', but got "
+                "'ancestorScopeType' must be 'direct', 'inferred' or 'sourceParent', not "
                     + Problem.quoted(other)
             )
         }
@@ -200,11 +200,11 @@ enum InstanceChangeRoutes {
         let body = try call.object()
         try body.checkOperationReference()
         guard let definition = try body.key("targetProcessDefinitionKey") else {
-            throw Problem.invalid("Expected a key for 'targetProcessDefinitionKey', but got none")
+            throw Problem.invalid("'targetProcessDefinitionKey' is required")
         }
         let mappings = try body.objects("mappingInstructions", limit: Self.mappingLimit)
         guard let mappings else {
-            throw Problem.invalid("Expected an array of objects for 'mappingInstructions', but got none")
+            throw Problem.invalid("'mappingInstructions' is required, and must be an array of objects")
         }
         let instructions = try mappings.map {
             MappingInstruction(

@@ -253,7 +253,7 @@ enum JobRoutes {
         in body: RequestObject
     ) throws -> Command.CompleteTaskListener {
         guard try body.variables().isEmpty else {
-            throw Problem.invalid("Expected no variables from a task listener, but got some; correct the task instead")
+            throw Problem.invalid("A task listener's result takes no variables. Correct the task instead")
         }
         var command = Command.CompleteTaskListener(key: key, lease: try body.lease())
         command.isDenied = try result.bool("denied") ?? false
@@ -322,7 +322,7 @@ enum JobRoutes {
         )
         guard change != Command.JobChange() else {
             throw Problem.invalid(
-                "Expected at least one of 'retries', 'timeout' and 'priority' in 'changeset', but got none"
+                "'changeset' must have at least one of 'retries', 'timeout' and 'priority'"
             )
         }
         return try await call.perform(.updateJob(key, change, lease: try body.lease()))

@@ -91,7 +91,7 @@ enum ProcessInstanceRoutes {
         let instructions = try body.objects("runtimeInstructions", limit: Self.instructionLimit)
         return try (instructions ?? []).map { instruction in
             if let type = try instruction.string("type"), type != known {
-                throw Problem.invalid("Expected '\(known)' as runtime instruction, but got \(Problem.quoted(type))")
+                throw Problem.invalid("\(Problem.quoted(type)) is not supported as runtime instruction. Use '\(known)'")
             }
             return try instruction.requiredString("afterElementId")
         }
@@ -101,7 +101,7 @@ enum ProcessInstanceRoutes {
         let key = try body.key("processDefinitionKey")
         guard body.has("processDefinitionId") != (key != nil) else {
             throw .invalid(
-                "Expected either 'processDefinitionId' or 'processDefinitionKey', but got "
+                "Give either 'processDefinitionId' or 'processDefinitionKey'. The request has "
                     + (key == nil ? "neither" : "both")
             )
         }
@@ -109,7 +109,7 @@ enum ProcessInstanceRoutes {
         // A key names a version already; the documentation says that another one beside it is ignored.
         if let key { return .key(key) }
         guard version != 0 else {
-            throw .invalid("Expected -1 (the latest) or a version from 1 for 'processDefinitionVersion', but got 0")
+            throw .invalid("'processDefinitionVersion' must be -1 (the latest) or a version from 1, not 0")
         }
         return .processID(try body.requiredString("processDefinitionId"), version: version == -1 ? nil : version)
     }

@@ -48,7 +48,7 @@ enum ResourceRoutes {
         guard let row = found else { throw Problem.noRow(.fileContent, key) }
         guard case .text(let name) = row.values[View.fileContent.position("resourceName")],
             case .text(let hex) = row.values[View.fileContent.position("content")]
-        else { throw Problem.notFound("Expected a resource with content, but found none") }
+        else { throw Problem.notFound("The resource has no content") }
         return DeploymentResource(name: name, content: DeployedResource.bytes(ofHex: hex))
     }
 
@@ -56,7 +56,7 @@ enum ResourceRoutes {
     private static func script(_ call: Call) async throws -> Response {
         let file = try await Self.file(call)
         guard file.isScript else {
-            let detail = "Expected an RPA script, but got \(Problem.quoted(file.name)); ask for 'content/binary'"
+            let detail = "\(Problem.quoted(file.name)) is not an RPA script. Ask for 'content/binary'"
             throw Problem(status: 406, title: "NOT_ACCEPTABLE", detail: detail)
         }
         return try Response.bytes(file.content, contentType: "application/json").answering(call)

@@ -141,7 +141,7 @@ enum SettingRoutes {
     private static func putVariable(_ action: Action, _ call: Call) async throws -> Response {
         let body = try call.object()
         guard try body.word("kind", of: ["JSON", "SECRET_REFERENCE"]) != "SECRET_REFERENCE" else {
-            throw Problem.invalid("Expected the kind 'JSON': secrets are not supported by this version of Thalweg")
+            throw Problem.invalid("Secrets are not supported by this version of Thalweg. Use the kind 'JSON'")
         }
         let variable = ClusterVariableRecord(
             name: try action == .create ? checked(try body.requiredString("name")) : nameInPath(call),
@@ -165,7 +165,7 @@ enum SettingRoutes {
         let isPlain = document.entries.allSatisfy { "\"-0123456789".utf8.contains($0.value.first ?? 0) }
         guard isPlain, document.entries.count <= metadataLimit else {
             throw .invalid(
-                "Expected at most \(metadataLimit) strings and numbers in 'metadata', but got something else"
+                "'metadata' must have at most \(metadataLimit) strings and numbers, and nothing else"
             )
         }
         var writer = JSONWriter()
@@ -184,7 +184,7 @@ enum SettingRoutes {
         )
         guard listener.jobType.utf8.count <= nameLimit else {
             let count = listener.jobType.utf8.count
-            throw Problem.invalid("Expected a job type of at most \(nameLimit) bytes, but got \(count)")
+            throw Problem.invalid("A job type must have at most \(nameLimit) bytes, not \(count)")
         }
         listener.retries = try body.integer("retries", in: 1...Int32.max) ?? listener.retries
         listener.isAfterModel = try body.bool("afterNonGlobal") ?? listener.isAfterModel
@@ -204,7 +204,7 @@ enum SettingRoutes {
         let names = try body.strings("eventTypes", limit: known.count) ?? []
         guard !names.isEmpty, names.allSatisfy({ known.contains($0) }) else {
             let found = names.first { !known.contains($0) }.map { Problem.quoted($0) } ?? "none"
-            throw .invalid("Expected some of \(known.joined(separator: ", ")) in 'eventTypes', but got \(found)")
+            throw .invalid("'eventTypes' must have some of \(known.joined(separator: ", ")), but has \(found)")
         }
         return names
     }
@@ -231,7 +231,7 @@ enum SettingRoutes {
         let isValid = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "_~@.+-".contains($0)) }
         guard isValid, name.utf8.count <= nameLimit else {
             throw .invalid(
-                "Expected a name of 1 to \(nameLimit) letters, digits or '_~@.+-', but got \(Problem.quoted(name))"
+                "The name \(Problem.quoted(name)) is not valid. Use 1 to \(nameLimit) letters, digits or '_~@.+-'"
             )
         }
         return name

@@ -189,7 +189,7 @@ extension RequestObject {
     fileprivate func dateOrEmpty(_ name: String) throws(Problem) -> String? {
         guard let text = try self.string(name) else { return nil }
         guard text.isEmpty || DateTime.milliseconds(text) != nil else {
-            throw .invalid("Expected an ISO-8601 date-time or '' for '\(name)', but got \(Problem.quoted(text))")
+            throw .invalid("'\(name)' must be an ISO-8601 date-time or '', not \(Problem.quoted(text))")
         }
         return text
     }

@@ -70,7 +70,7 @@ extension ModelBuilder {
                 continue
             }
             if !rule.isRepeatable, found.contains(where: { $0.name == name }) {
-                let message = "Expected one \(quoted("thalweg:" + name)), but got another."
+                let message = "\(quoted("thalweg:" + name)) occurs more than once."
                 self.report(.duplicateExtension, at: node, message, advice: "Remove one of the two.")
             }
             let attributes = self.readAttributes(of: node, by: rule)
@@ -92,7 +92,7 @@ extension ModelBuilder {
             self.check(attribute, is: form, at: node)
         }
         for name in rule.required where values[name] == nil {
-            let message = "Expected '\(name)' on 'thalweg:\(rule.name)', but got none."
+            let message = "'thalweg:\(rule.name)' needs '\(name)'."
             self.report(.thalwegExtension, at: node, message, advice: "Add the attribute.")
         }
         return values
@@ -100,7 +100,7 @@ extension ModelBuilder {
 
     mutating func check(_ attribute: XMLAttribute, is form: ExtensionRule.Form, at node: Int) {
         guard let expected = self.expectation(of: form, unmetBy: attribute, at: node) else { return }
-        let message = "Expected \(expected) in \(quoted(attribute.name)), but got \(quoted(attribute.value))."
+        let message = "\(quoted(attribute.name)) must be \(expected), not \(quoted(attribute.value))."
         self.report(.thalwegExtension, at: node, message, advice: "Correct the attribute.")
     }
 
@@ -143,7 +143,7 @@ extension ModelBuilder {
         self.report(
             .thalwegExtension,
             at: node,
-            "Expected a known \(noun), but got \(quoted(name)).",
+            "The \(noun) \(quoted(name)) is unknown.",
             advice: known.isEmpty ? "Remove it." : "Use one of: \(known.joined(separator: ", "))."
         )
     }

@@ -9,7 +9,7 @@ extension ModelBuilder {
             self.report(
                 .adHocElements,
                 at: context.node,
-                "Expected 'Parallel' or 'Sequential' in 'ordering', but got \(quoted(ordering)).",
+                "'ordering' must be 'Parallel' or 'Sequential', not \(quoted(ordering)).",
                 advice: "Choose one of the two."
             )
         }
@@ -25,7 +25,7 @@ extension ModelBuilder {
                 self.report(
                     .adHocElements,
                     at: settings,
-                    "Expected a FEEL expression as collection of active elements, but got \(quoted(text)).",
+                    "The collection of active elements must be a FEEL expression, not \(quoted(text)).",
                     advice: "Begin the expression with '='."
                 )
             }
@@ -34,7 +34,7 @@ extension ModelBuilder {
             self.report(
                 .adHocElements,
                 at: context.node,
-                "Expected a job worker that chooses, or expressions that do, but got both.",
+                "Both a job worker and expressions choose the elements.",
                 advice: "Remove 'zeebe:taskDefinition', or the active elements and the completion condition."
             )
         }
@@ -65,7 +65,7 @@ extension ModelBuilder {
             self.report(
                 .adHocElements,
                 at: self.draft.elementNodes[scope],
-                "Expected at least one activity in the ad-hoc sub-process, but got none.",
+                "The ad-hoc sub-process has no activity.",
                 advice: "Add the activities to choose from."
             )
         }
@@ -73,8 +73,7 @@ extension ModelBuilder {
             self.report(
                 .adHocElements,
                 at: self.draft.elementNodes[child],
-                "Expected no start event and no end event in an ad-hoc sub-process, but got "
-                    + "\(self.draft.elements[child].kind.phrase).",
+                "An ad-hoc sub-process cannot contain \(self.draft.elements[child].kind.phrase).",
                 advice: "Remove it: elements are activated by their ids."
             )
         }

@@ -42,7 +42,7 @@ extension ModelBuilder {
             self.report(
                 .thalwegExtension,
                 at: node,
-                "Expected an extension that \(element.kind.phrase) can have, but got \(quoted("thalweg:" + name)).",
+                "\(quoted("thalweg:" + name)) is not allowed on \(element.kind.phrase).",
                 advice: "Move it to an element that it applies to, or remove it."
             )
         }
@@ -106,7 +106,7 @@ extension ModelBuilder {
         self.report(
             .thalwegExtension,
             at: node,
-            "Expected \(expected) in '\(name)', but got \(text.map(quoted) ?? "none").",
+            "'\(name)' must be \(expected), but is \(text.map(quoted) ?? "none").",
             advice: "Correct the attribute."
         )
         return nil

@@ -45,14 +45,14 @@ extension ModelBuilder {
             return self.report(
                 .startEventNotInterrupting,
                 at: context.node,
-                "Expected an error start event that interrupts, but got isInterrupting=\"false\".",
+                "An error start event must interrupt, but this one has isInterrupting=\"false\".",
                 advice: "Remove the attribute: a caught error always ends what is around the event sub-process."
             )
         }
         self.report(
             .boundaryEventNotInterrupting,
             at: context.node,
-            "Expected an error boundary event that interrupts, but got cancelActivity=\"false\".",
+            "An error boundary event must interrupt, but this one has cancelActivity=\"false\".",
             advice: "Remove the attribute: a caught error always ends the activity."
         )
     }
@@ -66,7 +66,7 @@ extension ModelBuilder {
             self.report(
                 kind.missing,
                 at: node,
-                "Expected a reference to \(kind.phrase), but got none.",
+                "The reference to \(kind.phrase) is missing.",
                 advice: "Choose the \(kind.name) to throw."
             )
             return nil
@@ -99,7 +99,7 @@ extension ModelBuilder {
         self.report(
             kind.code,
             at: node,
-            "Expected \(expected), but got \(got).",
+            "This needs \(expected), but has \(got).",
             advice: "Set '\(kind.attribute)' of the \(kind.name)."
         )
     }
@@ -123,7 +123,7 @@ extension ModelBuilder {
             self.report(
                 rule,
                 at: self.draft.elementNodes[event],
-                "Expected each \(kind.name) to be caught once on \(place), but got \(got) again.",
+                "The same \(kind.name) is caught twice on \(place): \(got).",
                 advice: "Keep one of the \(kinds)."
             )
         }
@@ -142,7 +142,7 @@ extension ModelBuilder {
             self.report(
                 .boundaryEventAttachment,
                 at: self.draft.elementNodes[event],
-                "Expected an escalation to be caught on a sub-process or a call activity, but got \(kind.phrase).",
+                "An escalation can be caught on a sub-process or a call activity, but not on \(kind.phrase).",
                 advice: "Attach the event to what throws the escalation, or throw an error."
             )
         }

@@ -11,7 +11,7 @@ extension ModelBuilder {
                 self.report(
                     .compensationWait,
                     at: node,
-                    "Expected a compensation event that waits for its handlers, but got waitForCompletion=\"false\".",
+                    "A compensation event must wait for its handlers, but this one has waitForCompletion=\"false\".",
                     advice: "Remove the attribute."
                 )
             }
@@ -62,8 +62,8 @@ extension ModelBuilder {
         self.report(
             .compensationHandler,
             at: self.draft.elementNodes[event],
-            "Expected one compensation event on an activity, with an association to one activity of the same scope "
-                + "that is for compensation, but got \(got).",
+            "An activity takes one compensation event, with an association to one activity of the same scope that is "
+                + "for compensation. This has \(got).",
             advice: "Connect the event with the activity that undoes the work."
         )
     }
@@ -75,8 +75,8 @@ extension ModelBuilder {
         self.report(
             .compensationHandler,
             at: self.draft.elementNodes[index],
-            "Expected an activity without sequence flows as compensation handler, but got \(element.kind.phrase) with "
-                + "\(element.incoming.count + element.outgoing.count).",
+            "A compensation handler must be an activity without sequence flows, but this is \(element.kind.phrase) "
+                + "with \(element.incoming.count + element.outgoing.count).",
             advice: "Connect it with the compensation event by an association only."
         )
     }
@@ -94,7 +94,7 @@ extension ModelBuilder {
         self.report(
             .compensationActivity,
             at: self.draft.elementNodes[event],
-            "Expected an activity of the same scope with a compensation event in 'activityRef', but got \(quoted(id)).",
+            "'activityRef' names \(quoted(id)), which is not an activity of the same scope with a compensation event.",
             advice: "Choose such an activity, or none to undo everything in the scope."
         )
     }
@@ -125,7 +125,7 @@ extension ModelBuilder {
         self.report(
             .compensationHandler,
             at: self.draft.elementNodes[index],
-            "Expected one event sub-process for compensation inside of a sub-process, but got \(got).",
+            "An event sub-process for compensation must be the only one, and inside a sub-process. This is \(got).",
             advice: "Undo activities one by one, with a compensation event on each."
         )
     }
@@ -137,7 +137,7 @@ extension ModelBuilder {
         self.report(
             .cancelOutsideTransaction,
             at: self.draft.elementNodes[index],
-            "Expected an interrupting cancel event on a transaction, but got one on "
+            "A cancel boundary event must interrupt and be on a transaction, but this one is on "
                 + "\(self.draft.elements[host].kind.phrase) with cancelActivity=\"\(element.isInterrupting)\".",
             advice: "Attach it to a transaction sub-process, or choose another kind of event."
         )
@@ -149,7 +149,7 @@ extension ModelBuilder {
             return self.report(
                 .cancelOutsideTransaction,
                 at: self.draft.elementNodes[index],
-                "Expected a cancel end event directly inside a transaction, but got one in "
+                "A cancel end event must be directly inside a transaction, but this one is in "
                     + "\(self.draft.elements[scope].kind.phrase).",
                 advice: "Make the sub-process a transaction, or choose another kind of end event."
             )
@@ -159,8 +159,8 @@ extension ModelBuilder {
         self.report(
             .cancelNotCaught,
             at: self.draft.elementNodes[index],
-            "Expected one cancel boundary event on the transaction \(quoted(self.draft.elements[scope].id)), "
-                + "but got \(events.filter { self.draft.elements[$0].event == .cancel }.count).",
+            "The transaction \(quoted(self.draft.elements[scope].id)) needs one cancel boundary event, but has "
+                + "\(events.filter { self.draft.elements[$0].event == .cancel }.count).",
             advice: "Attach a cancel event to the transaction: there the process goes on when it is undone."
         )
     }

@@ -22,7 +22,7 @@ extension ModelBuilder {
         self.report(
             .conditionMissing,
             at: node,
-            "Expected an activation condition on a complex gateway that joins \(count) flows, but got none.",
+            "The complex gateway joins \(count) flows, but has no activation condition.",
             advice: "Set the condition, for example '=activationCount >= 2'."
         )
     }
@@ -37,7 +37,7 @@ extension ModelBuilder {
             self.report(
                 .conditionMissing,
                 at: node,
-                "Expected a condition to wait for, but got none.",
+                "The event has no condition to wait for.",
                 advice: "Set the condition, for example '\(example)'."
             )
             return nil
@@ -48,7 +48,7 @@ extension ModelBuilder {
         self.report(
             .conditionNotFEEL,
             at: condition,
-            "Expected a FEEL expression as condition, but got \(quoted(text)).",
+            "The condition \(quoted(text)) is not a FEEL expression.",
             advice: "Begin the condition with '='."
         )
         return nil
@@ -82,7 +82,7 @@ extension ModelBuilder {
             self.report(
                 .conditionalFilter,
                 at: filter,
-                "Expected 'create', 'update' or both in 'variableEvents', but got \(got).",
+                "'variableEvents' must have 'create', 'update' or both, but has \(got).",
                 advice: "Correct the list, or leave it out for both."
             )
         }
@@ -99,8 +99,7 @@ extension ModelBuilder {
             self.report(
                 .conditionDuplicate,
                 at: self.draft.elementNodes[start],
-                "Expected different conditions on the start events of a process, but got "
-                    + "\(quoted(definition.condition.text)) again.",
+                "Two start events of the process have the condition \(quoted(definition.condition.text)).",
                 advice: "Use another condition or keep one of the start events."
             )
         }

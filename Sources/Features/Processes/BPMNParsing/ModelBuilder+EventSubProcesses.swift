@@ -9,7 +9,7 @@ extension ModelBuilder {
             self.report(
                 .startEventDuplicate,
                 at: self.draft.elementNodes[start],
-                "Expected one start event in an event sub-process, but got another.",
+                "The event sub-process has more than one start event.",
                 advice: "Keep one of them, or make an event sub-process of its own for each."
             )
         }

@@ -125,8 +125,8 @@ extension ModelBuilder {
                 self.report(
                     .eventDefinitionNotAllowed,
                     at: node,
-                    "Expected signals and at most one other event, but no link, where several are thrown, but got "
-                        + "\(quoted(name)).",
+                    "\(quoted(name)) cannot be thrown here: an event with several definitions takes signals and at "
+                        + "most one other event, but no link.",
                     advice: "Throw it with an event of its own."
                 )
                 continue
@@ -161,8 +161,7 @@ extension ModelBuilder {
                 self.report(
                     .eventDefinitionNotAllowed,
                     at: node,
-                    "Expected only \(allowed.joined(separator: ", ")) among the definitions of this event, "
-                        + "but got \(quoted(name)).",
+                    "This event takes only the definitions \(allowed.joined(separator: ", ")), not \(quoted(name)).",
                     advice: "Catch it with an event of its own."
                 )
                 continue
@@ -185,7 +184,7 @@ extension ModelBuilder {
             self.report(
                 .eventDefinitionNotAllowed,
                 at: context.node,
-                "Expected at most one condition in a parallel or non-interrupting event, but got \(conditions).",
+                "A parallel or non-interrupting event takes at most one condition, not \(conditions).",
                 advice: "Combine the conditions with '\(isParallel ? "and" : "or")'."
             )
         }
@@ -194,7 +193,7 @@ extension ModelBuilder {
             self.report(
                 .eventDefinitionNotAllowed,
                 at: context.node,
-                "Expected at most one timer in a parallel event that does not interrupt, but got \(timers).",
+                "A parallel event that does not interrupt takes at most one timer, not \(timers).",
                 advice: "Keep the later one."
             )
         }
@@ -214,8 +213,8 @@ extension ModelBuilder {
             return self.report(
                 .eventDefinitionNotAllowed,
                 at: node,
-                "Expected one of \(allowed.joined(separator: ", ")) on \(context.place.phrase), "
-                    + "but got \(quoted(name)).",
+                "\(quoted(name)) is not allowed on \(context.place.phrase), which takes one of "
+                    + "\(allowed.joined(separator: ", ")).",
                 advice: "Choose another kind of event."
             )
         }
@@ -227,7 +226,7 @@ extension ModelBuilder {
         self.report(
             .eventDefinitionMissing,
             at: context.node,
-            "Expected an event definition on the \(context.element.kind.words), but got none.",
+            "The \(context.element.kind.words) has no event definition.",
             advice: "Choose what the event waits for."
         )
     }
@@ -237,7 +236,7 @@ extension ModelBuilder {
             self.report(
                 .mappingNotAllowed,
                 at: context.node,
-                "Expected no output mapping on an event that ends its scope or compensates, but got one.",
+                "An event that ends its scope or compensates cannot have an output mapping.",
                 advice: "Use an input mapping, or map on the event that catches the error."
             )
         }

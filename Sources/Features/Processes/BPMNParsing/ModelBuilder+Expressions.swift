@@ -79,7 +79,7 @@ extension ModelBuilder {
         self.report(
             .startEventVariables,
             at: node,
-            "Expected an expression without variables on a start event, but got \(quoted(name)).",
+            "An expression on a start event cannot use variables, but this one uses \(quoted(name)).",
             advice: "Write the value out: nothing has a value before an instance starts."
         )
     }
@@ -124,7 +124,7 @@ extension ModelBuilder {
         self.report(
             .mappingNotAllowed,
             at: node,
-            "Expected no \(self.tree[node].name) mapping on \(context.element.kind.phrase), but got one.",
+            "An \(self.tree[node].name) mapping is not allowed on \(context.element.kind.phrase).",
             advice: "Move the mapping to another element."
         )
     }
@@ -136,7 +136,7 @@ extension ModelBuilder {
             self.report(
                 .mappingTarget,
                 at: node,
-                "Expected a variable name or a path such as 'order.total' as target, but got \(quoted(target)).",
+                "The target must be a variable name or a path such as 'order.total', not \(quoted(target)).",
                 advice: "Use letters, digits and '_', and at most \(self.limits.pathParts) parts."
             )
             return nil

@@ -40,8 +40,8 @@ extension ModelBuilder {
             self.report(
                 .flowCrossesScope,
                 at: node,
-                "Expected a flow inside one scope, but got one from \(quoted(self.draft.elements[source].id)) to "
-                    + "\(quoted(self.draft.elements[target].id)) across the border of a sub-process.",
+                "The flow from \(quoted(self.draft.elements[source].id)) to \(quoted(self.draft.elements[target].id)) "
+                    + "crosses the border of a sub-process.",
                 advice: "Leave a sub-process by its end or a boundary event."
             )
         }
@@ -64,7 +64,7 @@ extension ModelBuilder {
             self.report(
                 .conditionNotFEEL,
                 at: child,
-                "Expected a FEEL expression as condition, but got \(quoted(text)).",
+                "The condition \(quoted(text)) is not a FEEL expression.",
                 advice: "Begin the condition with '='."
             )
         }
@@ -82,7 +82,7 @@ extension ModelBuilder {
                 self.report(
                     .defaultFlow,
                     at: node,
-                    "Expected an outgoing flow of this gateway or activity as default, but got \(quoted(reference)).",
+                    "The default flow \(quoted(reference)) is not an outgoing flow of this gateway or activity.",
                     advice: "Choose one of its own outgoing flows."
                 )
             }
@@ -101,7 +101,7 @@ extension ModelBuilder {
         self.report(
             .conditionNotAllowed,
             at: node,
-            "Expected no condition on a flow from \(kind.phrase), but got one.",
+            "A flow from \(kind.phrase) cannot have a condition.",
             advice: "Decide with an exclusive or inclusive gateway."
         )
     }
@@ -113,8 +113,8 @@ extension ModelBuilder {
             self.report(
                 .conditionMissing,
                 at: self.draft.flowNodes[flow],
-                "Expected a condition on each flow from the \(gateway.kind.words) \(quoted(gateway.id)) but its "
-                    + "default, but got none.",
+                "This flow from the \(gateway.kind.words) \(quoted(gateway.id)) has no condition, and is not its "
+                    + "default.",
                 advice: "Set a condition or make it the default flow."
             )
         }
@@ -134,7 +134,7 @@ extension ModelBuilder {
                 self.report(
                     .boundaryEventAttachment,
                     at: node,
-                    "Expected an activity of the same scope in 'attachedToRef', but got \(quoted(reference)), "
+                    "'attachedToRef' must name an activity of the same scope, but \(quoted(reference)) is "
                         + "\(self.draft.elements[host].kind.phrase).",
                     advice: "Attach the event to a task, a sub-process or a call activity beside it."
                 )

@@ -11,7 +11,7 @@ extension ModelBuilder {
             self.report(
                 .instantiation,
                 at: context.node,
-                "Expected a parallel event-based gateway to begin instances, but got one without instantiate=\"true\".",
+                "A parallel event-based gateway must start instances, but this one lacks instantiate=\"true\".",
                 advice: "Wait for several events in one catch event with 'parallelMultiple'."
             )
         }
@@ -26,8 +26,8 @@ extension ModelBuilder {
             self.report(
                 .instantiation,
                 at: self.draft.elementNodes[index],
-                "Expected \(element.kind.phrase) that begins instances directly inside a process and without incoming "
-                    + "flows, but got \(got).",
+                "To start instances, \(element.kind.phrase) must be directly inside a process and have no incoming "
+                    + "flows. This is \(got).",
                 advice: "Remove instantiate=\"true\", or what leads to the element."
             )
         }
@@ -35,7 +35,7 @@ extension ModelBuilder {
             self.report(
                 .instantiation,
                 at: self.draft.elementNodes[index],
-                "Expected a receive task that is done by its message alone to begin instances, but got \(hindrance).",
+                "A receive task that starts instances must be completed by its message alone, but here is \(hindrance).",
                 advice: "Remove it, or put a start event before the task."
             )
         }
@@ -55,8 +55,7 @@ extension ModelBuilder {
             self.report(
                 .instantiation,
                 at: self.draft.elementNodes[target],
-                "Expected messages and signals behind \(quoted(gateway.id)), which begins instances, but got another "
-                    + "event.",
+                "\(quoted(gateway.id)) starts instances, so only messages and signals may follow it.",
                 advice: "Use a start event for it."
             )
         }

@@ -7,7 +7,7 @@ extension ModelBuilder {
             return self.report(
                 .linkName,
                 at: node,
-                "Expected a link with a name, but got none.",
+                "The link has no name.",
                 advice: "Give both ends of the link the same name."
             )
         }
@@ -32,7 +32,7 @@ extension ModelBuilder {
                 self.report(
                     .linkDuplicate,
                     at: self.draft.elementNodes[index],
-                    "Expected each link to be caught once in a scope, but got \(quoted(link.name)) again.",
+                    "The link \(quoted(link.name)) is caught twice in one scope.",
                     advice: "Give the link another name, or keep one of the catch events."
                 )
             }
@@ -46,7 +46,7 @@ extension ModelBuilder {
                 self.report(
                     .linkTarget,
                     at: self.draft.elementNodes[index],
-                    "Expected a catch event for the link \(quoted(link.name)) in the same scope, but got none.",
+                    "The link \(quoted(link.name)) has no catch event in the same scope.",
                     advice: "Add an intermediate catch event with this link, or correct the name."
                 )
             }
@@ -58,7 +58,7 @@ extension ModelBuilder {
         self.report(
             .linkFlow,
             at: self.draft.elementNodes[index],
-            "Expected no \(direction) flow on this end of a link, but got \(quoted(self.draft.flows[flow].id)).",
+            "This end of a link cannot have an \(direction) flow, but has \(quoted(self.draft.flows[flow].id)).",
             advice: "Remove the flow: the link is there in its place."
         )
     }

@@ -22,8 +22,7 @@ extension ModelBuilder {
             self.report(
                 .listenerEvent,
                 at: node,
-                "Expected listeners that differ in event or type, but got another for '\(event.rawValue)' with type "
-                    + "\(quoted(job.type.text)).",
+                "Two listeners for '\(event.rawValue)' have the type \(quoted(job.type.text)).",
                 advice: "Remove it, or give it another type."
             )
             return
@@ -39,8 +38,8 @@ extension ModelBuilder {
             self.report(
                 .listenerEvent,
                 at: node,
-                "Expected \(isOfTask ? "a task" : "an execution") listener for one of \(words), but got "
-                    + "\(quoted(text)).",
+                "The event \(quoted(text)) is unknown: \(isOfTask ? "a task" : "an execution") listener takes one of "
+                    + "\(words).",
                 advice: "Set 'eventType' to one of them."
             )
             return nil
@@ -49,7 +48,7 @@ extension ModelBuilder {
             self.report(
                 .listenerEvent,
                 at: node,
-                "Expected no listener for '\(event.rawValue)' on \(element.kind.phrase), but got one.",
+                "A listener for '\(event.rawValue)' is not allowed on \(element.kind.phrase).",
                 advice: advice
             )
             return nil

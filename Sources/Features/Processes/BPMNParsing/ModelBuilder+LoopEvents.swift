@@ -63,7 +63,7 @@ extension ModelBuilder {
         self.report(
             .loopEvent,
             at: node,
-            "Expected \(expected) of the multi-instance marker, but got \(got).",
+            "This needs \(expected) of the multi-instance marker, but has \(got).",
             advice: "Say what is thrown when an instance completes, or remove 'behavior'."
         )
     }

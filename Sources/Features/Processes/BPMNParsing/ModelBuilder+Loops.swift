@@ -67,7 +67,7 @@ extension ModelBuilder {
         self.report(
             .straightThroughLoop,
             at: self.draft.elementNodes[first],
-            "Expected a loop to wait somewhere, but got one that never does: \(ids).",
+            "This loop never waits: \(ids).",
             advice: "Put a service task, a user task or an event into the loop."
         )
     }

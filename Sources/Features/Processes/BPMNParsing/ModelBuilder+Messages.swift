@@ -20,7 +20,7 @@ extension ModelBuilder {
             self.report(
                 .messageMissing,
                 at: node,
-                "Expected a reference to a message, but got none.",
+                "The reference to a message is missing.",
                 advice: "Choose the message to wait for."
             )
             return nil
@@ -34,7 +34,7 @@ extension ModelBuilder {
             self.report(
                 .correlationKey,
                 at: node,
-                "Expected a message with a correlation key, but got \(quoted(reference)) without one.",
+                "The message \(quoted(reference)) has no correlation key.",
                 advice: "Set the correlation key of the subscription, for example '=orderId'."
             )
             return nil
@@ -52,7 +52,7 @@ extension ModelBuilder {
             self.report(
                 .messageName,
                 at: node,
-                "Expected a message with a name, but got none.",
+                "The message has no name.",
                 advice: "Set the name under which the message is published."
             )
         }
@@ -66,7 +66,7 @@ extension ModelBuilder {
             self.report(
                 .correlationKey,
                 at: node,
-                "Expected a FEEL expression as correlation key, but got \(quoted(text)).",
+                "The correlation key \(quoted(text)) is not a FEEL expression.",
                 advice: "Begin the correlation key with '='."
             )
         }
@@ -77,7 +77,7 @@ extension ModelBuilder {
         self.report(
             .danglingReference,
             at: node,
-            "Expected \(kind) in '\(attribute)', but got \(quoted(reference)), which does not exist.",
+            "'\(attribute)' must name \(kind), but \(quoted(reference)) does not exist.",
             advice: "Correct the reference or remove the element."
         )
     }

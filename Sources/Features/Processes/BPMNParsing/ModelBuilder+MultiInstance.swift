@@ -13,7 +13,8 @@ extension ModelBuilder {
             return self.report(
                 .loopMarker,
                 at: marker,
-                "Expected one loop marker, on an activity, but got \(markers.count) on \(context.element.kind.phrase).",
+                "Only an activity can have a loop marker, and only one. There are \(markers.count) on "
+                    + "\(context.element.kind.phrase).",
                 advice: "Keep one, on a task, a sub-process or a call activity."
             )
         }
@@ -34,14 +35,14 @@ extension ModelBuilder {
             self.report(
                 .loopCondition,
                 at: node,
-                "Expected a whole number from 1 to \(Int32.max) as 'loopMaximum', but got \(quoted(text)).",
+                "'loopMaximum' must be a whole number from 1 to \(Int32.max), not \(quoted(text)).",
                 advice: "Correct the number or remove it."
             )
         } else if condition == nil, maximum == nil {
             self.report(
                 .loopCondition,
                 at: node,
-                "Expected a condition or a maximum for the loop, but got neither.",
+                "The loop has neither a condition nor a maximum.",
                 advice: "Say how long the activity is repeated, for example '=loopCounter < 3'."
             )
         }
@@ -91,7 +92,7 @@ extension ModelBuilder {
         self.report(
             .loopInput,
             at: node,
-            "Expected a FEEL expression as input collection of the multi-instance marker, but got \(got).",
+            "The input collection of the multi-instance marker must be a FEEL expression, but is \(got).",
             advice: "Set 'inputCollection' to the list to go through, for example '=items'."
         )
     }
@@ -103,7 +104,7 @@ extension ModelBuilder {
             self.report(
                 .loopInput,
                 at: node,
-                "Expected a whole number or a FEEL expression as loop cardinality, but got \(quoted(text)).",
+                "The loop cardinality must be a whole number or a FEEL expression, not \(quoted(text)).",
                 advice: "Write a number, or an expression after '='."
             )
             return nil
@@ -120,7 +121,7 @@ extension ModelBuilder {
             self.report(
                 .loopCondition,
                 at: child,
-                "Expected a FEEL expression in '\(name)', but got \(quoted(text)).",
+                "'\(name)' must be a FEEL expression, not \(quoted(text)).",
                 advice: "Begin the condition with '='."
             )
         }
@@ -133,7 +134,7 @@ extension ModelBuilder {
             self.report(
                 rule,
                 at: node,
-                "Expected the name of a variable in '\(name)', but got \(quoted(text)).",
+                "'\(name)' must be the name of a variable, not \(quoted(text)).",
                 advice: "Use letters, digits and '_'."
             )
         }
@@ -148,8 +149,8 @@ extension ModelBuilder {
             self.report(
                 .loopOutput,
                 at: node,
-                "Expected both 'outputCollection' and a FEEL expression in 'outputElement', or neither, "
-                    + "but got \(quoted(collection ?? "")) and \(quoted(element?.text ?? "")).",
+                "'outputCollection' and a FEEL expression in 'outputElement' must be given together, but they are "
+                    + "\(quoted(collection ?? "")) and \(quoted(element?.text ?? "")).",
                 advice: "Name the list of results, and say what each instance adds to it, for example '=result'."
             )
             return nil

@@ -8,7 +8,7 @@ extension ModelBuilder {
             self.report(
                 .missingID,
                 at: node,
-                "Expected an id on \(quoted(self.tree[node].name)), but got none.",
+                "\(quoted(self.tree[node].name)) has no id.",
                 advice: "Give the element an id that is unique in the file."
             )
             return nil
@@ -17,15 +17,14 @@ extension ModelBuilder {
             self.report(
                 .invalidID,
                 at: node,
-                "Expected an id of at most \(self.limits.idBytes) bytes, but got \(id.utf8.count).",
+                "An id must have at most \(self.limits.idBytes) bytes, not \(id.utf8.count).",
                 advice: "Shorten the id."
             )
         } else if !Self.isNCName(id) {
             self.report(
                 .invalidID,
                 at: node,
-                "Expected an id of letters, digits, '_', '-' and '.' that begins with a letter or '_', "
-                    + "but got \(quoted(id)).",
+                "The id \(quoted(id)) must begin with a letter or '_', and have only letters, digits, '_', '-' and '.'.",
                 advice: "Rename the id."
             )
         }
@@ -38,7 +37,7 @@ extension ModelBuilder {
             self.report(
                 .nameTooLong,
                 at: node,
-                "Expected a name of at most \(self.limits.nameBytes) bytes, but got \(name.utf8.count).",
+                "A name must have at most \(self.limits.nameBytes) bytes, not \(name.utf8.count).",
                 advice: "Shorten the name; long text belongs into the documentation."
             )
         }
@@ -64,7 +63,7 @@ extension ModelBuilder {
                     self.report(
                         .duplicateExtension,
                         at: child,
-                        "Expected one extension \(quoted("zeebe:" + name.rawValue)), but got another.",
+                        "The extension \(quoted("zeebe:" + name.rawValue)) occurs more than once.",
                         advice: "Remove one of the two."
                     )
                 }

@@ -17,7 +17,7 @@ extension ModelBuilder {
         self.report(
             .quantity,
             at: self.draft.elementNodes[index],
-            "Expected an element that takes up to \(Self.greatestQuantity) flows at once, but got \(count).",
+            "An element can take up to \(Self.greatestQuantity) flows at once, not \(count).",
             advice: "Lower 'completionQuantity'."
         )
     }
@@ -28,7 +28,7 @@ extension ModelBuilder {
         self.report(
             .quantity,
             at: node,
-            "Expected a whole number from 1 to \(Self.greatestQuantity) as '\(name)', but got \(quoted(text)).",
+            "'\(name)' must be a whole number from 1 to \(Self.greatestQuantity), not \(quoted(text)).",
             advice: "Correct the number or remove it."
         )
         return 1

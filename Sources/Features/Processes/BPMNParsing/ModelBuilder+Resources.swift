@@ -16,10 +16,10 @@ extension ModelBuilder {
         }
         let link = self.readLink("decisionId", of: node, .decision)
         if link == nil {
-            self.report(.decision, at: node, "Expected a decision id, but got none.", advice: "Set 'decisionId'.")
+            self.report(.decision, at: node, "The decision id is missing.", advice: "Set 'decisionId'.")
         }
         guard let variable = self.tree.attribute("resultVariable", of: node), !variable.isEmpty else {
-            let message = "Expected a result variable for the decision, but got none."
+            let message = "The decision has no result variable."
             return self.report(.resultVariable, at: node, message, advice: "Set 'resultVariable'.")
         }
         let path = self.variablePath(variable) ?? [variable]
@@ -59,7 +59,7 @@ extension ModelBuilder {
             .first { tree.attribute("id", of: $0) == id }
         guard let holder else {
             if self.isDeployed { return nil }
-            let message = "Expected the embedded form \(quoted(id)) in the process, but got none with that id."
+            let message = "The process has no embedded form \(quoted(id))."
             self.report(.form, at: node, message, advice: "Add it, or link a deployed form with 'formId'.")
             return FormDefinition(link: link)
         }

@@ -144,7 +144,7 @@ extension ModelBuilder {
         self.report(
             .modelTooLarge,
             at: node,
-            "Expected sub-processes nested at most \(self.limits.scopeDepth) deep, but got more.",
+            "Sub-processes are nested more than \(self.limits.scopeDepth) deep.",
             advice: "Use a call activity."
         )
     }
@@ -154,7 +154,7 @@ extension ModelBuilder {
             self.report(
                 .versionTag,
                 at: node,
-                "Expected a version tag with a value, but got none.",
+                "The version tag has no value.",
                 advice: "Fill in the value or remove the tag."
             )
             return nil

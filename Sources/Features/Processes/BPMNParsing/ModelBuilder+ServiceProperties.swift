@@ -30,7 +30,7 @@ extension ModelBuilder {
         // A template sets the handling of a deadline even where there is none.
         root.change(["serviceNode"]) { $0.children.removeAll { $0.name == "deadline" && $0["due"] == nil } }
         if let generic = root.child("genericNode"), generic["pool"] == nil || generic["selectionVar"] == nil {
-            let message = "Expected both 'thalweg:pool' and 'thalweg:selectionVar' on a generic node."
+            let message = "A generic node needs both 'thalweg:pool' and 'thalweg:selectionVar'."
             self.report(.thalwegExtension, at: context.node, message, advice: "Fill in the missing property.")
         }
         context.element.extensionElements = root.children

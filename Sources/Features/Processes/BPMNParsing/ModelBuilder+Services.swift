@@ -106,7 +106,7 @@ extension ModelBuilder {
                 !TimerDateSyntax.hasOffset(text)
             {
                 self.reportService(
-                    "Expected a duration, or a date and time with an offset, as deadline, but got \(quoted(text)).",
+                    "The deadline must be a duration, or a date and time with an offset, not \(quoted(text)).",
                     "Write it like 'PT30M' or '2027-01-31T12:00:00Z', or begin an expression with '='.",
                     context
                 )
@@ -121,7 +121,8 @@ extension ModelBuilder {
         let count = [isFixed, isGeneric, node["description"] != nil].count { $0 }
         if count != 1 {
             self.reportService(
-                "Expected one of 'description', 'thalweg:genericNode' and 'zeebe:taskDefinition', but got \(count).",
+                "A service node needs exactly one of 'description', 'thalweg:genericNode' and 'zeebe:taskDefinition', "
+                    + "but has \(count).",
                 "Name the service to discover, the pool to choose from, or a fixed job type.",
                 context
             )
@@ -131,7 +132,7 @@ extension ModelBuilder {
         let selects = hasBroker || selection?.child("rule") != nil || selection?["decision"] != nil
         if isFixed && (selects || selection?["failover"] != nil || isByProviders) || isGeneric && isByProviders {
             self.reportService(
-                "Expected a service to discover for this selection or activation, but got none.",
+                "This selection or activation has no service to discover.",
                 "Name the service in 'description', in place of the job type or pool.",
                 context
             )
@@ -143,7 +144,7 @@ extension ModelBuilder {
         let rule = selection.child("rule")?.text ?? ""
         if selection["decision"] != nil, hasBroker || !rule.isEmpty {
             return self.reportService(
-                "Expected a decision, or else a rule or broker, but got both.",
+                "A decision cannot be combined with a rule or broker.",
                 "Remove one of the two.",
                 context
             )
@@ -152,7 +153,7 @@ extension ModelBuilder {
         guard !hasBroker else { return }
         if let language = selection["language"], language != (selection["decision"] == nil ? "feel" : "dmn") {
             self.reportService(
-                "Expected a rule in 'feel' or a decision in 'dmn', but got the language \(quoted(language)).",
+                "The language \(quoted(language)) is not supported. Use a rule in 'feel' or a decision in 'dmn'.",
                 "Name the worker that knows this language in 'broker', or the decision in 'decision'.",
                 context
             )
@@ -165,7 +166,7 @@ extension ModelBuilder {
         guard let collection = context.element.suppliedCollection else {
             guard context.element[extension: "activation"] != nil, context.element.loop == nil else { return }
             return self.reportService(
-                "Expected a multi-instance marker for the activation 'by_variable', but got none.",
+                "The activation 'by_variable' needs a multi-instance marker.",
                 "Add one whose input collection is the variable.",
                 context
             )
@@ -173,7 +174,7 @@ extension ModelBuilder {
         var loop = context.element.loop ?? LoopDefinition(.collection(collection))
         if loop.repetition != .collection(collection) {
             self.reportService(
-                "Expected no collection, cardinality or loop condition, because the node supplies its own items.",
+                "The node supplies its own items, so it takes no collection, cardinality or loop condition.",
                 "Remove it from the loop marker.",
                 context
             )

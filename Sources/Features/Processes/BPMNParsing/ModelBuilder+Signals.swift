@@ -6,7 +6,7 @@ extension ModelBuilder {
             return self.report(
                 .signalMissing,
                 at: node,
-                "Expected a reference to a signal, but got none.",
+                "The reference to a signal is missing.",
                 advice: "Choose the signal."
             )
         }
@@ -17,7 +17,7 @@ extension ModelBuilder {
             return self.report(
                 .signalName,
                 at: signal,
-                "Expected a signal with a name, but got none.",
+                "The signal has no name.",
                 advice: "Set the name under which the signal is broadcast."
             )
         }

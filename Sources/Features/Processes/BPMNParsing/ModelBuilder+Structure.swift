@@ -45,7 +45,7 @@ extension ModelBuilder {
         self.report(
             rule,
             at: node,
-            "Expected no \(direction) flow on \(element.kind.phrase), but got \(ids).",
+            "No \(direction) flow is allowed on \(element.kind.phrase), but it has \(ids).",
             advice: "Remove the flow."
         )
     }
@@ -62,7 +62,7 @@ extension ModelBuilder {
             self.report(
                 .startEventDuplicate,
                 at: self.draft.elementNodes[start],
-                "Expected at most one none start event in a scope, but got another.",
+                "The scope has more than one none start event.",
                 advice: "Keep one of them."
             )
         }
@@ -71,7 +71,7 @@ extension ModelBuilder {
                 self.report(
                     .startEventKind,
                     at: self.draft.elementNodes[start],
-                    "Expected a none start event in a sub-process, but got one with a definition.",
+                    "The start event of a sub-process cannot have an event definition.",
                     advice: "Remove the definition; wait in an intermediate catch event."
                 )
             }
@@ -106,7 +106,7 @@ extension ModelBuilder {
         self.report(
             .startEventMissing,
             at: self.draft.elementNodes[scope],
-            "Expected a start event in the \(self.draft.elements[scope].kind.words), but got none.",
+            "The \(self.draft.elements[scope].kind.words) has no start event.",
             advice: "Add a start event."
         )
     }
@@ -130,7 +130,7 @@ extension ModelBuilder {
                 self.report(
                     rule,
                     at: self.draft.elementNodes[index],
-                    "Expected different \(kind)s on the \(words), but got \(quoted(name.text)) again.",
+                    "The \(kind) \(quoted(name.text)) occurs twice on the \(words).",
                     advice: "Use another \(kind) or join the two."
                 )
             }
@@ -144,7 +144,7 @@ extension ModelBuilder {
             self.report(
                 .eventGatewayOutgoing,
                 at: self.draft.elementNodes[index],
-                "Expected at least two outgoing flows on an event-based gateway, but got \(gateway.outgoing.count).",
+                "An event-based gateway needs at least two outgoing flows, but this one has \(gateway.outgoing.count).",
                 advice: "Add a flow to another catch event."
             )
         }
@@ -171,7 +171,7 @@ extension ModelBuilder {
         self.report(
             .eventGatewayTarget,
             at: self.draft.flowNodes[flow],
-            "Expected \(expected) behind an event-based gateway, but got \(got).",
+            "An event-based gateway must be followed by \(expected), but here it is \(got).",
             advice: "Lead each flow to a catch event of its own."
         )
     }

@@ -13,7 +13,7 @@ extension ModelBuilder {
             self.report(
                 .taskImplementation,
                 at: context.node,
-                "Expected 'zeebe:taskDefinition' on the \(context.element.kind.words), but got none.",
+                "The \(context.element.kind.words) has no 'zeebe:taskDefinition'.",
                 advice: "Set the job type of the element."
             )
             return
@@ -28,7 +28,7 @@ extension ModelBuilder {
             self.report(
                 .taskType,
                 at: node,
-                "Expected a job type, but got none.",
+                "The job type is missing.",
                 advice: "Set 'type' to the name that workers ask for."
             )
         }
@@ -43,7 +43,7 @@ extension ModelBuilder {
             self.report(
                 .taskRetries,
                 at: node,
-                "Expected a whole number of retries from 0 to \(Int32.max), but got \(quoted(text)).",
+                "The retries must be a whole number from 0 to \(Int32.max), not \(quoted(text)).",
                 advice: "Write a number, or an expression after '='."
             )
             return nil
@@ -60,7 +60,7 @@ extension ModelBuilder {
         self.report(
             .jobPriority,
             at: node,
-            "Expected a whole number from \(Int32.min) to \(Int32.max) as job priority, but got \(quoted(text)).",
+            "The job priority must be a whole number from \(Int32.min) to \(Int32.max), not \(quoted(text)).",
             advice: "Write a number, or an expression after '='."
         )
         return nil
@@ -80,7 +80,7 @@ extension ModelBuilder {
                 self.report(
                     .taskHeader,
                     at: child,
-                    "Expected header keys that are unique and not empty, but got \(quoted(key)).",
+                    "The header key \(quoted(key)) is empty or occurs twice.",
                     advice: "Rename or remove the header."
                 )
                 continue
@@ -99,7 +99,7 @@ extension ModelBuilder {
             self.report(
                 .taskImplementation,
                 at: other,
-                "Expected one implementation of the script task, but got 'zeebe:script' and 'zeebe:taskDefinition'.",
+                "The script task has both 'zeebe:script' and 'zeebe:taskDefinition'.",
                 advice: "Remove one of the two."
             )
         }
@@ -109,7 +109,7 @@ extension ModelBuilder {
             self.report(
                 .scriptExpression,
                 at: node,
-                "Expected a FEEL expression after '=', but got "
+                "The script must be a FEEL expression after '=', not "
                     + "\(quoted(self.tree.attribute("expression", of: node) ?? "")).",
                 advice: "Begin the script with '='."
             )
@@ -119,8 +119,7 @@ extension ModelBuilder {
             self.report(
                 .resultVariable,
                 at: node,
-                "Expected a variable name or a path such as 'order.total' as result variable, "
-                    + "but got \(quoted(variable)).",
+                "The result variable must be a variable name or a path such as 'order.total', not \(quoted(variable)).",
                 advice: "Use letters, digits and '_', and at most \(self.limits.pathParts) parts."
             )
             return
@@ -143,7 +142,7 @@ extension ModelBuilder {
             self.report(
                 .calledElement,
                 at: context.extensions[.calledElement] ?? context.node,
-                "Expected 'zeebe:calledElement' with a process id, but got none.",
+                "The call activity has no 'zeebe:calledElement' with a process id.",
                 advice: "Set the id of the process to call."
             )
             return
@@ -166,7 +165,7 @@ extension ModelBuilder {
                 self.report(
                     .linkedResource,
                     at: node,
-                    "Expected '\(name)' on a linked resource, but got none.",
+                    "The linked resource has no '\(name)'.",
                     advice: "Fill it in, or remove the link."
                 )
             }
@@ -193,7 +192,7 @@ extension ModelBuilder {
             self.report(
                 rule,
                 at: node,
-                "Expected the binding 'latest', 'deployment' or 'versionTag', but got \(quoted(binding)).",
+                "The binding must be 'latest', 'deployment' or 'versionTag', not \(quoted(binding)).",
                 advice: "Choose one of the three."
             )
             return .latest
@@ -202,7 +201,7 @@ extension ModelBuilder {
             self.report(
                 rule,
                 at: node,
-                "Expected a version tag for the binding 'versionTag', but got none.",
+                "The binding 'versionTag' needs a version tag.",
                 advice: "Set 'versionTag' or choose another binding."
             )
         }

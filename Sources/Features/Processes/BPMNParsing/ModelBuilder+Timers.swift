@@ -45,7 +45,8 @@ extension ModelBuilder {
             self.report(
                 .timerDefinition,
                 at: node,
-                "Expected one of 'timeDate', 'timeDuration' and 'timeCycle', but got \(parts.count).",
+                "A timer needs exactly one of 'timeDate', 'timeDuration' and 'timeCycle', but this one has "
+                    + "\(parts.count).",
                 advice: "Choose one kind of timer."
             )
             return nil
@@ -55,7 +56,7 @@ extension ModelBuilder {
             self.report(
                 .timerNotAllowed,
                 at: part,
-                "Expected a timer of kind \(allowed) on \(place.rawValue), but got '\(kind.rawValue)'.",
+                "A timer on \(place.rawValue) must be of kind \(allowed), not '\(kind.rawValue)'.",
                 advice: "Choose another kind of timer."
             )
             return nil
@@ -66,7 +67,7 @@ extension ModelBuilder {
             self.report(
                 .timerLiteral,
                 at: part,
-                "Expected \(expected), but got \(quoted(text)).",
+                "\(quoted(text)) is not \(expected).",
                 advice: kind == .cycle
                     ? "Write a repetition in ISO 8601, a cron expression with six fields, or an expression after '='."
                     : "Write the timer in ISO 8601, or as an expression after '='."

@@ -158,6 +158,6 @@ extension ModelBuilder {
     }
 
     private mutating func reportSetting(at node: Int, expected: String, got: String, advice: String) {
-        self.report(.userTaskSetting, at: node, "Expected \(expected), but got \(got).", advice: advice)
+        self.report(.userTaskSetting, at: node, "This needs \(expected), but has \(got).", advice: advice)
     }
 }

@@ -42,7 +42,7 @@ struct ModelBuilder {
             self.report(
                 .noExecutableProcess,
                 at: 0,
-                "Expected at least one executable process, but got none.",
+                "The file has no executable process.",
                 advice: "Set isExecutable=\"true\" on the process."
             )
         }
@@ -97,7 +97,7 @@ struct ModelBuilder {
         self.report(
             .unsupportedElement,
             at: node,
-            "Expected only supported elements, but got \(what)\(id), which is not supported yet by this version.",
+            "The model has \(what)\(id), which is not supported yet by this version.",
             advice: "Remove it or model it in another way."
         )
     }
@@ -112,7 +112,7 @@ struct ModelBuilder {
             self.report(
                 .invalidBoolean,
                 at: node,
-                "Expected 'true' or 'false' in '\(name)', but got \(quoted(text)).",
+                "'\(name)' must be 'true' or 'false', not \(quoted(text)).",
                 advice: "Correct the attribute."
             )
             return fallback
@@ -126,7 +126,7 @@ struct ModelBuilder {
             self.report(
                 .modelTooLarge,
                 at: node,
-                "Expected at most \(self.limits.elementCount) flow nodes in a file, but got more.",
+                "The file has more than \(self.limits.elementCount) flow nodes.",
                 advice: "Split the model into several files."
             )
         }
@@ -140,7 +140,7 @@ struct ModelBuilder {
             self.report(
                 .modelTooLarge,
                 at: node,
-                "Expected at most \(self.limits.flowCount) sequence flows in a file, but got more.",
+                "The file has more than \(self.limits.flowCount) sequence flows.",
                 advice: "Split the model into several files."
             )
         }
@@ -155,7 +155,7 @@ struct ModelBuilder {
                 self.report(
                     .duplicateID,
                     at: node,
-                    "Expected an id that is used once, but got \(quoted(id)) again (first in line \(line)).",
+                    "The id \(quoted(id)) is used twice (first in line \(line)).",
                     advice: "Give one of the two elements another id."
                 )
             } else {

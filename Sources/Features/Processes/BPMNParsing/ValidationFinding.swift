@@ -171,7 +171,7 @@ package struct BPMNError: Error, Hashable, CustomStringConvertible {
         let name = self.findings.first?.resourceName ?? ""
         let noun = total == 1 ? "finding" : "findings"
         let kind = BundleFile.isNamed(name) ? "bundle" : "BPMN model"
-        var lines = ["Expected a valid \(kind) in \(quoted(name)), but got \(total) \(noun):"]
+        var lines = ["\(quoted(name)) is not a valid \(kind). It has \(total) \(noun):"]
         for finding in self.findings.prefix(Self.describedCount) {
             lines.append("- \(finding.description)")
         }

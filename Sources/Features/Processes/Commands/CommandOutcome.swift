@@ -123,7 +123,7 @@ struct OutcomeRules: Equatable, Sendable {
             throw .usage("printed something that is no JSON object: \(error.message)")
         }
         guard value.isObject else {
-            throw .usage("printed something that is no JSON object: Expected an object, but got \(value.kindName)")
+            throw .usage("printed \(value.kindName) instead of a JSON object")
         }
         return value
     }

@@ -106,7 +106,7 @@ struct ElementMapping: Equatable, Sendable {
     static func argument(_ text: String) throws -> ElementMapping {
         let parts = text.split(separator: ":", omittingEmptySubsequences: false)
         guard parts.count <= 2, !parts.contains(where: \.isEmpty) else {
-            throw ValidationError("Expected the id of an element, or two with a colon, as in charge-card:pay")
+            throw ValidationError("Give the id of an element, or two with a colon, as in charge-card:pay")
         }
         return ElementMapping(source: String(parts[0]), target: String(parts[parts.count - 1]))
     }

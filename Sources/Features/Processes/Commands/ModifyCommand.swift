@@ -118,7 +118,7 @@ struct ElementMove: Equatable, Sendable {
     static func argument(_ text: String) throws -> ElementMove {
         let parts = text.split(separator: ":", omittingEmptySubsequences: false)
         guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty else {
-            throw ValidationError("Expected an element or a key, a colon and an element, as in charge-card:ship")
+            throw ValidationError("Give an element or a key, a colon and an element, as in charge-card:ship")
         }
         return ElementMove(source: String(parts[0]), target: String(parts[1]))
     }

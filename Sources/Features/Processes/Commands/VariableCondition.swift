@@ -12,7 +12,7 @@ struct VariableCondition: Equatable, Sendable {
     init(argument: String) throws {
         let parts = argument.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
         guard parts.count == 2, !parts[0].isEmpty else {
-            throw ValidationError("Expected a variable such as orderId=31, but got '\(argument)'")
+            throw ValidationError("'\(argument)' is not a variable such as orderId=31")
         }
         self.name = String(parts[0])
         if (try? JSONParser.parse(Array(parts[1].utf8))) != nil {

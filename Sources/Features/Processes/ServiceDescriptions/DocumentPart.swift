@@ -29,7 +29,9 @@ struct DocumentPart {
     func fault(_ expected: String, got: String? = nil, advice: String? = nil) -> ServiceFault {
         let place = path.isEmpty ? "at the top" : "in '\(path.prefix(200))'"
         let found = got ?? String(decoding: value.serialized().prefix(100), as: UTF8.self)
-        return ServiceFault("Expected \(expected) \(place), but got \(found)" + (advice.map { ". \($0)" } ?? ""))
+        return ServiceFault(
+            "There must be \(expected) \(place), but there is \(found)" + (advice.map { ". \($0)" } ?? "")
+        )
     }
 
     func required(_ key: String) throws -> DocumentPart {

@@ -42,7 +42,7 @@ package struct ServiceDescription: Sendable {
     /// - Throws: `ServiceFault`.
     package init(id: String, version: Int32?, document: JSONValue) throws {
         guard (1...256).contains(id.utf8.count) else {
-            throw ServiceFault("Expected a name of 1 to 256 bytes before '\(Self.suffix)'. Rename the file")
+            throw ServiceFault("The file needs a name of 1 to 256 bytes before '\(Self.suffix)'. Rename it")
         }
         let root = DocumentPart(document)
         try root.allow(["service", "description", "pools", "inputs", "outputs", "providers", "mappings", "health"])

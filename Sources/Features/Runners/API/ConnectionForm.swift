@@ -43,16 +43,16 @@ struct ConnectionForm {
         guard body.has(name) else { return JSONObject() }
         guard let object = body.json(name).flatMap({ try? JSONParser.parse($0) })?.objectValue,
             object.count <= Self.memberLimit
-        else { throw .invalid("Expected an object with at most \(Self.memberLimit) texts for '\(name)'") }
+        else { throw .invalid("'\(name)' must be an object with at most \(Self.memberLimit) texts") }
         for member in object.members {
             let isName = member.key.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
             guard isName, (1...64).contains(member.key.utf8.count) else {
-                throw .invalid("Expected names of 1 to 64 letters, digits and '_' in '\(name)', but got another")
+                throw .invalid("The names in '\(name)' must have 1 to 64 letters, digits and '_'")
             }
             guard let text = member.value.stringValue?.utf8, (shortest...Self.valueBytes).contains(text.count),
                 !text.contains(0)
             else {
-                throw .invalid("Expected a text of \(shortest) to \(Self.valueBytes) bytes for '\(name).\(member.key)'")
+                throw .invalid("'\(name).\(member.key)' must be a text of \(shortest) to \(Self.valueBytes) bytes")
             }
         }
         return object

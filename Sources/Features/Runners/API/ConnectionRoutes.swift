@@ -70,7 +70,7 @@ enum ConnectionRoutes {
     private static func name(_ call: Call) throws(Problem) -> String {
         guard ConnectionRecord.isName(String(call.parameter)) else {
             let found = Problem.quoted(call.parameter)
-            throw .invalid("Expected a name of 1 to 64 letters, digits, '.', '-' and '_', but got \(found)")
+            throw .invalid("The name \(found) is not valid. Use 1 to 64 letters, digits, '.', '-' and '_'")
         }
         return String(call.parameter)
     }
@@ -86,7 +86,7 @@ enum ConnectionRoutes {
         row.secretNames = form.secrets.keys
         row.processes = try body.strings("processes", limit: processLimit) ?? []
         guard row.processes.allSatisfy({ (1...256).contains($0.utf8.count) }) else {
-            throw Problem.invalid("Expected ids of 1 to 256 bytes in 'processes', but got another")
+            throw Problem.invalid("The ids in 'processes' must have 1 to 256 bytes")
         }
         if !form.secrets.isEmpty {
             row.sealed = try call.secretBox().seal(
@@ -124,7 +124,7 @@ enum ConnectionRoutes {
         let claim = try await call.claim(in: body)
         let named = [claim.connection, claim.sourceConnection, claim.targetConnection]
         guard let name = try body.string("name") ?? claim.connection, named.contains(name) else {
-            throw Problem.invalid("Expected the name of a connection at 'connection' in the job's variable 'with'")
+            throw Problem.invalid("The job's variable 'with' names no 'connection'")
         }
         let user = "\(claim.processID)/\(claim.elementID)"
         return .json(try await reveal(name, tenantID: claim.tenantID, processID: claim.processID, user: user, call))

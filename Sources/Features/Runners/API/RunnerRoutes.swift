@@ -116,7 +116,7 @@ enum RunnerRoutes {
         (lock.name, lock.holder) = (try body.requiredString("name"), try body.string("holder") ?? "")
         (lock.tenantID, lock.instanceKey) = (claim.tenantID, claim.processInstanceKey)
         guard max(lock.name.utf8.count, lock.holder.utf8.count) <= lockNameBytes else {
-            throw Problem.invalid("Expected at most \(lockNameBytes) bytes for 'name' and 'holder', but got more")
+            throw Problem.invalid("'name' and 'holder' must have at most \(lockNameBytes) bytes")
         }
         var token: Key?
         if try body.word("action", of: ["acquire", "release"]) == "release" {
@@ -173,7 +173,7 @@ enum RunnerRoutes {
         // Without a dot in names, no tenant's alarm can be taken for another's.
         guard Finding.isName(name), !name.contains(".") else {
             let found = Problem.quoted(name)
-            throw Problem.invalid("Expected up to 64 letters, digits, '-' and '_' for 'name', but got \(found)")
+            throw Problem.invalid("'name' must have up to 64 letters, digits, '-' and '_', but is \(found)")
         }
         let severity = try body.word("severity", of: Severity.allCases.map(\.name))
         let finding = AlarmKind.process.finding(
@@ -199,10 +199,12 @@ enum RunnerRoutes {
         func tenant(of source: String) -> Substring { source[..<(source.lastIndex(of: ".") ?? source.startIndex)] }
         let (own, limit) = (others.filter { tenant(of: $0) == tenant(of: source) }, openAlarmLimit)
         guard own.count < limit.tenant else {
-            throw .invalid("Expected at most \(limit.tenant) open alarms of a tenant's processes; clear one first")
+            throw .invalid("A tenant's processes can have at most \(limit.tenant) open alarms. Clear one first")
         }
         guard others.count < limit.all else {
-            throw .invalid("Expected at most \(limit.all) open alarms of all processes; ask an operator to clear some")
+            throw .invalid(
+                "All processes together can have at most \(limit.all) open alarms. Ask an operator to clear some"
+            )
         }
     }
 }
@@ -221,7 +223,7 @@ extension Call {
         else { throw Self.unexpectedAnswer(ShowClaim.name) }
         self.note?.set(tenantID: claim.tenantID)
         if let kind, !claim.isKind(kind) {
-            throw Problem.invalid("Expected a job of type 'thalweg:\(kind)', but got \(Problem.quoted(claim.type))")
+            throw Problem.invalid("The job must have the type 'thalweg:\(kind)', not \(Problem.quoted(claim.type))")
         }
         return claim
     }

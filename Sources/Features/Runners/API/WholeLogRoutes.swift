@@ -87,7 +87,7 @@ enum WholeLogRoutes {
         place.offset = try body.requiredInteger("offset", in: positions)
         let length = try body.requiredInteger("length", in: positions)
         guard let frames = Data(base64Encoded: try body.requiredString("frames")) else {
-            throw Problem.invalid("Expected Base64 for 'frames', but got something else")
+            throw Problem.invalid("'frames' is not valid Base64")
         }
         do {
             try await gateway(call).append(Array(frames), at: place, length: length)
@@ -126,7 +126,7 @@ enum WholeLogRoutes {
         try call.checkQuery(["from"])
         let given = call.queryValues("from").first ?? "0"
         guard let start = Int64(given), positions.contains(start) else {
-            throw Problem.invalid("Expected a number of bytes for 'from', but got \(Problem.quoted(given))")
+            throw Problem.invalid("'from' must be a number of bytes, not \(Problem.quoted(given))")
         }
         return .bytes(try await bytes(from: start, call), contentType: "application/zstd")
     }
@@ -155,7 +155,7 @@ enum WholeLogRoutes {
     /// The next bytes of the part in the path; none at its end.
     private static func bytes(from start: Int64, _ call: Call) async throws -> [UInt8] {
         let name = String(call.parameter)
-        let missing = Problem.notFound("Expected a part \(Problem.quoted(name)) of a log, but there is none")
+        let missing = Problem.notFound("The log has no part \(Problem.quoted(name))")
         guard let node = UInt64(name.prefix { $0 != "-" }) else { throw missing }
         let logs = try gateway(call)
         let found = try await Call.asking(node) { try await logs.read(name, of: node, from: start) }

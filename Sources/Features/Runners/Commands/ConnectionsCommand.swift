@@ -122,7 +122,7 @@ struct ConnectionsCommand: AsyncParsableCommand {
 
         func validate() throws {
             guard (self.setting + self.secretFile).allSatisfy({ $0.contains("=") }) else {
-                throw ValidationError("Expected NAME=VALUE with --setting, and NAME=FILE with --secret-file")
+                throw ValidationError("--setting takes NAME=VALUE, and --secret-file takes NAME=FILE")
             }
             guard !self.secret.contains(where: { $0.contains("=") }) else {
                 throw ValidationError(

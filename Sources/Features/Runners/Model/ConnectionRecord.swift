@@ -132,7 +132,10 @@ package struct SaveConnection: CommandKind, FieldCoded {
             let rows = transaction.state.rows(ConnectionRecord.self)
             let others = try rows.scan(ConnectionRecord.byName, [.text(row.tenantID)], limit: Self.tenantLimit)
             guard others.count < Self.tenantLimit else {
-                throw Rejection(.invalidState, "Expected at most \(Self.tenantLimit) connections; remove one first")
+                throw Rejection(
+                    .invalidState,
+                    "A tenant can have at most \(Self.tenantLimit) connections. Remove one first"
+                )
             }
             row.key = transaction.newKey()
         }
@@ -171,7 +174,7 @@ package struct RemoveConnection: CommandKind, FieldCoded {
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         guard let row = try transaction.state.connection(connection, tenantID: tenantID) else {
-            throw Rejection(.notFound, "Expected a connection '\(connection)', but there is none")
+            throw Rejection(.notFound, "There is no connection '\(connection)'")
         }
         try transaction.emit(ConnectionRemoved(row.key))
         return .done

@@ -68,13 +68,13 @@ package struct JobLeaseReference: Hashable, Sendable, FieldCoded {
     /// The job, and which of its activations this is.
     package func resolve(in state: any GroupState, mayBeOver: Bool = true) throws -> (job: JobRecord, attempt: Int32) {
         guard let job = try state.job(key) else {
-            throw Rejection(.notFound, "Expected a job with key \(key), but there is none")
+            throw Rejection(.notFound, "There is no job with key \(key)")
         }
         guard let attempt = try state.attempt(ofLease: token, of: job) else {
-            throw Rejection(.invalidState, "Expected a lease of job \(key), but got another text")
+            throw Rejection(.invalidState, "The token is not a lease of job \(key)")
         }
         guard mayBeOver || job.state == .activated && attempt == job.activations else {
-            throw Rejection(.invalidState, "Expected the present lease of job \(job.key), but got one that is over")
+            throw Rejection(.invalidState, "This lease of job \(job.key) is over")
         }
         return (job, attempt)
     }
@@ -85,7 +85,7 @@ extension GroupState {
     package func origin(of job: JobRecord) throws -> (instance: ProcessInstanceRecord, processID: String) {
         guard let instance = try processInstance(job.processInstanceKey),
             let definition = try definition(instance.definitionKey)
-        else { throw Rejection(.notFound, "Expected the process instance of job \(job.key), but it is gone") }
+        else { throw Rejection(.notFound, "The process instance of job \(job.key) is gone") }
         return (instance, definition.processID)
     }
 }

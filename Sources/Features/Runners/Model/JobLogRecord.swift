@@ -171,8 +171,8 @@ package struct AppendJobLog: CommandKind, FieldCoded {
         guard isLong || pieces.count > Self.pieceLimit || byteCount > Self.commandBytes else { return nil }
         return Rejection(
             .invalidArgument,
-            "Expected at most \(Self.pieceLimit) entries of \(Self.pieceBytes) bytes each and \(Self.commandBytes) in "
-                + "all, but got more"
+            "A request takes at most \(Self.pieceLimit) log entries, of \(Self.pieceBytes) bytes each and "
+                + "\(Self.commandBytes) in all"
         )
     }
 
@@ -194,7 +194,7 @@ package struct AppendJobLog: CommandKind, FieldCoded {
             row.attemptBytes += row.size
             row.groupBytes += row.size
             guard row.attemptBytes <= Self.attemptBytes else {
-                throw Rejection(.invalidState, "Expected at most \(Self.attemptBytes) bytes of log from one attempt")
+                throw Rejection(.invalidState, "One attempt can log at most \(Self.attemptBytes) bytes")
             }
             try transaction.emit(JobLogAdded(row))
         }

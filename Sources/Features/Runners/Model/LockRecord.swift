@@ -104,7 +104,7 @@ package struct AcquireLock: CommandKind, FieldCoded {
         if let own = holders.first(where: { $0.instanceKey == lock.instanceKey && $0.holder == lock.holder }) {
             row = own
         } else if holders.count >= permits {
-            throw Rejection(.invalidState, "Expected a free lock, but '\(lock.name)' is taken")
+            throw Rejection(.invalidState, "The lock '\(lock.name)' is taken")
         } else {
             (row.key, row.acquiredAt) = (transaction.newKey(), transaction.now)
         }

@@ -216,7 +216,7 @@ enum ScheduleRoutes {
     private static func save(_ command: some ScheduleCommand, _ keyName: String, _ call: Call) async throws -> Response
     {
         guard command.target.name != "search" else {
-            throw Problem.invalid("Expected another name than 'search', which is the path of the search")
+            throw Problem.invalid("The name 'search' is the path of the search. Choose another one")
         }
         try await call.checkQuota(of: command.tenantID, startsInstance: false)
         let answer = try await answer(to: command, call)

@@ -66,7 +66,7 @@ enum WatchRoutes {
     private static func poll(_ call: Call) async throws -> Response {
         let body = try call.object()
         let (name, limit) = (try body.requiredString("runner"), PollWatches.watchLimit)
-        guard name.utf8.count <= 512 else { throw Problem.invalid("Expected at most 512 bytes for 'runner'") }
+        guard name.utf8.count <= 512 else { throw Problem.invalid("'runner' must have at most 512 bytes") }
         var command = PollWatches(runner: name, lease: try body.requiredInteger("lease", in: leases))
         command.onlyTenant = call.queryText("tenantId") == nil ? nil : try call.queriedTenantID()
         command.types = try body.strings("types", limit: 2 * limit) ?? []

@@ -35,7 +35,7 @@ enum WebhookRoutes {
         else { return (body, []) }
         guard let text = given.stringValue, text.hasPrefix(secretPrefix),
             let secret = Base64.decode(String(text.dropFirst(secretPrefix.count))), (24...64).contains(secret.count)
-        else { throw .invalid("Expected '\(secretPrefix)' followed by 24 to 64 bytes in Base64 for 'webhook.secret'") }
+        else { throw .invalid("'webhook.secret' must be '\(secretPrefix)' followed by 24 to 64 bytes in Base64") }
         definition.set("webhook", .object(webhook))
         // The same request must make the same command, to be found unchanged or to match its receipt.
         let context = context(of: try ScheduleRoutes.address(call))
@@ -69,7 +69,7 @@ enum WebhookRoutes {
             let field = call.request.header("webhook-signature")
         else {
             throw Problem.forbidden(
-                "Expected the header fields 'webhook-id', 'webhook-timestamp' and 'webhook-signature'"
+                "The headers 'webhook-id', 'webhook-timestamp' and 'webhook-signature' are required"
             )
         }
         var command = DeliverWebhook(

@@ -63,7 +63,7 @@ package final class Scheduler: ModuleRuntime {
     func timetable(_ timing: Timing, tenantID: String, in state: any GroupState) throws -> Timetable {
         guard let name = timing.calendar else { return try Timetable(timing, calendar: nil, rules: rules) }
         guard let row = try state.calendar(name, tenantID: tenantID) else {
-            throw Rejection(.notFound, "Expected a calendar '\(name)' in tenant '\(tenantID)'; create it first")
+            throw Rejection(.notFound, "There is no calendar '\(name)' in tenant '\(tenantID)'. Create it first")
         }
         if calendars[row.key]?.definition != row.definition {
             if calendars.count >= Self.cachedCalendars { calendars.removeAll() }

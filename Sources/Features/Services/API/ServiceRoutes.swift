@@ -69,10 +69,10 @@ enum ServiceRoutes {
         command.elementID = try body.string("elementId")
         command.variables = try body.variables()
         guard command.rule == nil || command.decision == nil else {
-            throw Problem.invalid("Expected 'rule' or 'decisionId', but got both")
+            throw Problem.invalid("Give either 'rule' or 'decisionId', not both")
         }
         guard (command.processID == nil) == (command.elementID == nil) else {
-            throw Problem.invalid("Expected both 'processDefinitionId' and 'elementId', or neither")
+            throw Problem.invalid("Give both 'processDefinitionId' and 'elementId', or neither")
         }
         return try await respond(to: Command(command), call)
     }

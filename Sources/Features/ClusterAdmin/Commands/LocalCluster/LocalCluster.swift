@@ -91,7 +91,7 @@ struct LocalCluster: Sendable {
 
     private static func absolute(_ path: String) throws(LocalClusterError) -> String {
         if path.hasPrefix("/") { return path }
-        guard let current = getcwd(nil, 0) else { throw LocalClusterError("Expected a current folder, but got none") }
+        guard let current = getcwd(nil, 0) else { throw LocalClusterError("The current folder no longer exists") }
         defer { free(current) }
         let relative = path.hasPrefix("./") ? String(path.dropFirst(2)) : path
         return "\(String(cString: current))/\(relative)"

@@ -56,14 +56,14 @@ struct LocalClusterDefinition: Equatable, Sendable {
         do {
             document = try JSONParser.parse(bytes, limits: JSONLimits(bytes: Self.bytesLimit, depth: 4))
         } catch {
-            throw LocalClusterError("Expected a local cluster's JSON in '\(source)', but got: \(error.description)")
+            throw LocalClusterError("'\(source)' is not valid JSON: \(error.description)")
         }
         try Self.check(document, has: ["version", "nodes", "serveOptions"], source)
         guard document.member("version")?.integerValue == Int(Self.version) else {
-            throw LocalClusterError("Expected \"version\": \(Self.version) in '\(source)'")
+            throw LocalClusterError("\"version\" in '\(source)' must be \(Self.version)")
         }
         guard let items = document.member("nodes")?.arrayValue, (1...Self.nodeLimit).contains(items.count) else {
-            throw LocalClusterError("Expected 1 to \(Self.nodeLimit) \"nodes\" in '\(source)'")
+            throw LocalClusterError("\"nodes\" in '\(source)' must have 1 to \(Self.nodeLimit) nodes")
         }
         nodes = []
         for item in items {
@@ -79,7 +79,7 @@ struct LocalClusterDefinition: Equatable, Sendable {
         }
         for option in document.member("serveOptions")?.arrayValue ?? [] {
             guard let text = option.stringValue else {
-                throw LocalClusterError("Expected strings as \"serveOptions\" in '\(source)'")
+                throw LocalClusterError("\"serveOptions\" in '\(source)' must be strings")
             }
             serveOptions.append(text)
         }
@@ -88,11 +88,11 @@ struct LocalClusterDefinition: Equatable, Sendable {
 
     private static func check(_ value: JSONValue, has keys: [String], _ source: String) throws(LocalClusterError) {
         guard let object = value.objectValue else {
-            throw LocalClusterError("Expected an object in '\(source)', but got \(value.kindName)")
+            throw LocalClusterError("'\(source)' has \(value.kindName) where an object is required")
         }
         if let key = object.keys.first(where: { !keys.contains($0) }) {
             let names = keys.map { "\"\($0)\"" }.joined(separator: ", ")
-            throw LocalClusterError("Expected \(names) in '\(source)', but got \"\(key.prefix(32))\"")
+            throw LocalClusterError("The key \"\(key.prefix(32))\" in '\(source)' is unknown. Use \(names)")
         }
     }
 
@@ -104,8 +104,8 @@ struct LocalClusterDefinition: Equatable, Sendable {
     ) throws(LocalClusterError) -> Int {
         guard let number = value.member(key)?.integerValue, bounds.contains(number) else {
             throw LocalClusterError(
-                "Expected a number from \(bounds.lowerBound) to \(bounds.upperBound) as \"\(key)\" of every node in "
-                    + "'\(source)'"
+                "\"\(key)\" of every node in '\(source)' must be a number from \(bounds.lowerBound) to "
+                    + "\(bounds.upperBound)"
             )
         }
         return number
@@ -114,7 +114,7 @@ struct LocalClusterDefinition: Equatable, Sendable {
     private func checkUnique(_ source: String) throws(LocalClusterError) {
         let ports = nodes.flatMap { [$0.httpPort, $0.clusterPort] }.filter { $0 != 0 }
         guard Set(ports).count == ports.count, Set(nodes.map(\.nodeID)).count == nodes.count else {
-            throw LocalClusterError("Expected every node id and every port once in '\(source)'")
+            throw LocalClusterError("A node id or a port occurs twice in '\(source)'")
         }
     }
 

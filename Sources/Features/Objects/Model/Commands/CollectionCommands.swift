@@ -54,12 +54,12 @@ package struct SaveCollection: CommandKind, FieldCoded {
         guard arePaths, paths.count <= ObjectLimits.indexes, Set(paths).count == paths.count else {
             throw Rejection(
                 .invalidArgument,
-                "Expected at most \(ObjectLimits.indexes) different paths like 'customer.id' in 'indexes'"
+                "'indexes' must have at most \(ObjectLimits.indexes) different paths like 'customer.id'"
             )
         }
         guard ObjectLimits.versions.contains(wanted.keepVersions),
             ObjectLimits.timeToLive.contains(wanted.timeToLive ?? 1)
-        else { throw Rejection(.invalidArgument, "Expected 'keepVersions' and 'timeToLive' within their bounds") }
+        else { throw Rejection(.invalidArgument, "'keepVersions' or 'timeToLive' is out of range") }
     }
 }
 
@@ -91,12 +91,12 @@ package struct DeleteCollection: CommandKind, FieldCoded {
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         guard let row = try transaction.state.collection(collection, tenantID: tenantID) else {
-            throw Rejection(.notFound, "Expected a collection '\(collection)', but there is none")
+            throw Rejection(.notFound, "There is no collection '\(collection)'")
         }
         guard row.objectCount == 0 else {
             throw Rejection(
                 .invalidState,
-                "Expected an empty collection, but '\(collection)' has objects (\(row.objectCount)); delete them first"
+                "The collection '\(collection)' still has objects (\(row.objectCount)). Delete them first"
             )
         }
         let limit = ObjectLimits.foldersDeletedAtOnce

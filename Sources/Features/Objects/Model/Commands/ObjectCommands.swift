@@ -161,7 +161,7 @@ package struct StoreObject: CommandKind, FieldCoded {
         guard (0...ObjectLimits.objectBytes).contains(draft.size), ChunkName.list(blob.chunks).count == count,
             ObjectLimits.timeToLive.contains(timeToLive ?? 1),
             (0...ObjectLimits.timeToLive.upperBound).contains(blob.grace)
-        else { throw Rejection(.invalidArgument, "Expected a size, chunks and times within their bounds") }
+        else { throw Rejection(.invalidArgument, "The object's size, chunks or times are out of range") }
     }
 
     private func earlierWrite(in state: any GroupState) throws -> ObjectRecord? {
@@ -172,7 +172,7 @@ package struct StoreObject: CommandKind, FieldCoded {
         guard let row, row.contentHash != draft.contentHash else { return row }
         throw Rejection(
             .invalidState,
-            "Expected the content of version \(row.version), which has the same 'Idempotency-Key', but got another"
+            "Version \(row.version) has the same 'Idempotency-Key', but other content"
         )
     }
 }
@@ -214,7 +214,10 @@ package struct DeleteObject: CommandKind, FieldCoded {
         }
         try condition.check(all.last, object)
         guard version == nil || !last.isLatest else {
-            throw Rejection(.invalidState, "Expected an older version, but that is the latest; delete the whole object")
+            throw Rejection(
+                .invalidState,
+                "This is the latest version, which cannot be deleted alone. Delete the whole object"
+            )
         }
         if version == nil { try transaction.removeObject(object) } else { try transaction.remove(last) }
         return .done

@@ -5,7 +5,7 @@ package import StateMachine
 extension UploadRecord {
     static let over = Rejection(
         .invalidState,
-        "Expected an upload that is under way, but its node was out of touch for too long; send the object again"
+        "The upload has expired, because its node was out of contact for too long. Send the object again"
     )
 }
 

@@ -25,7 +25,7 @@ package struct FileSelection: Hashable, Sendable {
 
     fileprivate func check(in state: any GroupState) throws {
         guard root.isFolder ? members.count <= Self.limit : members == [""] else {
-            throw Rejection(.invalidArgument, "Expected one file, or at most \(Self.limit) members of a folder")
+            throw Rejection(.invalidArgument, "This takes one file, or at most \(Self.limit) members of a folder")
         }
         guard !root.isFolder else { return }
         guard let latest = try state.latest(root) else { throw root.missing }
@@ -130,7 +130,10 @@ package struct TransferFiles: FileCommand {
         try files.check(in: state)
         try target.checkPath()
         guard source.isFolder == target.isFolder, !source.contains(target), !target.contains(source) else {
-            throw Rejection(.invalidArgument, "Expected a destination of the same kind outside of \(source.quoted)")
+            throw Rejection(
+                .invalidArgument,
+                "The destination must be of the same kind, and outside of \(source.quoted)"
+            )
         }
         if !replaces { try WriteCondition(exists: false).check(state.latest(target), target) }
         try transaction.checkLocks(on: target, isWhole: true, tokens: files.lockTokens)

@@ -29,8 +29,8 @@ package struct CollectionRecord: Hashable, Sendable {
         guard isPlain, (1...64).contains(name.utf8.count), name.first != ".", name != "search" else {
             throw Rejection(
                 .invalidArgument,
-                "Expected a collection's name of 1 to 64 letters, digits, '.', '-' and '_', other than 'search' and "
-                    + "with no dot first, but got '\(name.prefix(64))'"
+                "'\(name.prefix(64))' is not a collection's name. Use 1 to 64 letters, digits, '.', '-' and '_', other "
+                    + "than 'search' and with no dot first"
             )
         }
     }
@@ -43,8 +43,8 @@ package struct CollectionRecord: Hashable, Sendable {
         guard object.value == nil, !indexes.isEmpty || type != nil else { return }
         throw Rejection(
             .invalidArgument,
-            "Expected JSON of at most \(ObjectLimits.valueBytes >> 10) KiB, because '\(name)' has "
-                + "\(type == nil ? "indexes" : "a type"); send it as application/json, or use another collection"
+            "The object must be JSON of at most \(ObjectLimits.valueBytes >> 10) KiB, because '\(name)' has "
+                + "\(type == nil ? "indexes" : "a type"). Send it as application/json, or use another collection"
         )
     }
 }
@@ -111,7 +111,7 @@ extension Transaction {
         guard
             try state.rows(CollectionRecord.self).scan(CollectionRecord.byName, [.text(tenantID)], limit: limit).count
                 < limit
-        else { throw Rejection(.invalidState, "Expected at most \(limit) collections in a tenant; delete one first") }
+        else { throw Rejection(.invalidState, "A tenant can have at most \(limit) collections. Delete one first") }
         return (CollectionRecord(key: newKey(), tenantID: tenantID, name: name), true)
     }
 }

@@ -21,8 +21,8 @@ package struct ObjectName: Hashable, Sendable {
         else {
             throw Rejection(
                 .invalidArgument,
-                "Expected an object's name of 1 to \(ObjectLimits.nameBytes) bytes without control characters, other "
-                    + "than '.' and '..'"
+                "An object's name must have 1 to \(ObjectLimits.nameBytes) bytes without control characters, and must "
+                    + "not be '.' or '..'"
             )
         }
     }

@@ -200,10 +200,10 @@ extension Compiler {
     private mutating func attachUndo(of step: Step, to activity: inout Block) {
         guard let undo = step["undo"], let host = activity.figures.first else { return }
         if let handler = self.handler {
-            let message = "Expected no 'undo' inside '\(handler)', but got one."
+            let message = "'undo' is not allowed inside '\(handler)'."
             self.findings.add(.bundleFlow, at: undo, message, advice: "Call a bundle that has these steps.")
         } else if host.isUndoable {
-            let message = "Expected 'undo' on a group or on steps inside of it, but got both."
+            let message = "'undo' is set both on a group and on steps inside of it."
             self.findings.add(.bundleFlow, at: undo, message, advice: "Keep one of them.")
         }
         // Its results are not visible to later steps.

@@ -51,7 +51,7 @@ extension Compiler {
             } else if options.contains(entry.name) {
                 arguments.append((entry.name, self.value(entry.value)))
             } else if node[path] != nil, (rowOptions + ["filesIn", "pattern"]).contains(entry.name) {
-                let message = "Expected a key that goes with '\(path)', but got '\(entry.name)'."
+                let message = "The key '\(entry.name)' does not go with '\(path)'."
                 self.findings.add(.bundleKey, at: entry.key, message, advice: "Remove it.")
             }
         }

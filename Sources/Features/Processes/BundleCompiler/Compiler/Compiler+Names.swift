@@ -30,11 +30,11 @@ extension Compiler {
     mutating func declare(_ node: YAMLNode, as kind: Names.Kind) {
         guard let name = node.scalar else { return }
         if Names.reserved.contains(name) || name == "item" && kind != .item {
-            let message = "Expected a name of your own, but got \(quoted(name)), which bundles use themselves."
+            let message = "The name \(quoted(name)) is reserved by bundles."
             self.findings.add(.bundleName, at: node, message, advice: "Choose another one.")
         } else if let known = self.names.declared[name], known.kind != .item || kind != .item {
             let message =
-                "Expected a name that is used once, but got \(quoted(name)) again (also in line \(known.line))."
+                "The name \(quoted(name)) is used twice (also in line \(known.line))."
             self.findings.add(.duplicateID, at: node, message, advice: "Inputs, items and steps share their names.")
         } else {
             self.names.declared[name] = (kind, node.line)
@@ -103,7 +103,7 @@ extension Compiler {
                     ?? "Declare it under 'inputs', or put it in double quotes if it is a text."
             }
             self.findings.stepID = stepID
-            let message = "Expected a name that has a value here, but got \(quoted(name))."
+            let message = "The name \(quoted(name)) has no value here."
             self.findings.add(.bundleName, at: node, message, advice: advice)
         }
     }

@@ -6,7 +6,7 @@ import PluginManifest
 extension Compiler {
     mutating func pluginJob(_ node: YAMLNode, _ step: Step) -> Block {
         if node.entries == nil, node.value != .null, node.scalar?.hasPrefix("=") != true {
-            let message = "Expected the arguments of \(quoted(step.action)), but got \(node.phrase)."
+            let message = "\(quoted(step.action)) takes a mapping of arguments, not \(node.phrase)."
             self.findings.add(.bundleValue, at: node, message, advice: "Write keys with values, like {name: Ada}.")
         } else {
             self.check(node, of: step)

@@ -25,7 +25,7 @@ extension Compiler {
         var block = Block()
         for item in node?.items ?? [] {
             if block.isDeadEnd {
-                let message = "Expected a step that can be reached, but got one behind 'fail'."
+                let message = "This step comes after 'fail', so it cannot be reached."
                 self.findings.add(.bundleFlow, at: item, message, advice: "Remove it, or give 'fail' an 'if'.")
                 block = Block()
             }
@@ -48,7 +48,7 @@ extension Compiler {
         self.steps[step.id] = node
         guard let test = node["if"] else {
             if let other = node["else"] {
-                self.findings.add(.bundleFlow, at: other, "Expected 'if' with 'else', but got none.", advice: "Add it.")
+                self.findings.add(.bundleFlow, at: other, "'else' needs an 'if'.", advice: "Add it.")
             }
             return self.guarded(step)
         }
@@ -58,7 +58,7 @@ extension Compiler {
     private mutating func admitsStep(at node: YAMLNode) -> Bool {
         self.stepCount += 1
         if self.stepCount == BundleLimits.steps + 1 {
-            let message = "Expected at most \(BundleLimits.steps) steps, but got more."
+            let message = "The bundle has more than \(BundleLimits.steps) steps."
             self.findings.add(
                 .bundleTooLarge,
                 at: node,
@@ -133,7 +133,7 @@ extension Compiler {
 
     mutating func requireID(of step: Step, _ what: String) {
         guard step.variable == nil else { return }
-        let message = "Expected an 'id' on \(what), but got none."
+        let message = "An 'id' is required on \(what)."
         self.findings.add(.bundleKey, at: step.node, message, advice: "Add one: the result is kept under it.")
     }
 

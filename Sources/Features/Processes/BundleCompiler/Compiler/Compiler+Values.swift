@@ -148,7 +148,7 @@ extension Compiler {
         var template = Escaping.Template()
         while let open = rest.firstRange(of: "${{") {
             guard let close = rest[open.upperBound...].firstRange(of: "}}") else {
-                let message = "Expected '}}' behind '${{', but got none."
+                let message = "A '${{' is not closed by '}}'."
                 self.findings.add(.bundleValue, at: node, message, advice: "Close the expression.")
                 break
             }

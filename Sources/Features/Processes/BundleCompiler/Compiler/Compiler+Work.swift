@@ -76,7 +76,7 @@ extension Compiler {
             self.findings.add(
                 .bundleValue,
                 at: node,
-                "Expected a script without '${{', which would let a value run as a command, but got one.",
+                "A script must not contain '${{', which would let a value run as a command.",
                 advice: "Pass the value in 'arguments' and read \"$1\", or write the command as a list."
             )
         case .sql where node.isComputed, .list(.sql) where node.isComputed, .object where Self.computesQuery(node):
@@ -126,12 +126,12 @@ extension Compiler {
     private mutating func job(_ node: YAMLNode, _ step: Step) -> Block {
         if let type = node.scalar, type.hasPrefix(JobDeclaration.typePrefix) {
             let kind = type.dropFirst(JobDeclaration.typePrefix.count).prefix { $0 != "@" }
-            let message = "Expected the type of a worker of your own, but got \(quoted(type))."
+            let message = "\(quoted(type)) is not a type for a worker of your own."
             self.findings.add(.bundleValue, at: node, message, advice: "Write the key \(quoted(String(kind))) instead.")
         }
         let headers = (step["headers"]?.entries ?? []).map { ($0.name, $0.value.scalar ?? "") }
         for entry in step["headers"]?.entries ?? [] where entry.value.isComputed {
-            let message = "Expected a fixed text as a header, but got an expression."
+            let message = "A header must be a fixed text, not an expression."
             self.findings.add(.bundleValue, at: entry.value, message, advice: "Hand it over in 'with'.")
         }
         var task = Figure("serviceTask", .activity, id: step.id, name: step.title ?? Self.label(node))
@@ -243,7 +243,7 @@ extension Compiler {
             self.findings.add(
                 .bundleKey,
                 at: node,
-                "Expected either 'until', or 'message' with 'correlationKey', but got other keys.",
+                "This takes either 'until', or 'message' with 'correlationKey'.",
                 advice: "To wait for a message for some time at most, give the step a 'timeout'."
             )
         }

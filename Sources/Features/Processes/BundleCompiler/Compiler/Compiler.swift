@@ -92,7 +92,7 @@ struct Compiler {
     private mutating func inputs(_ node: YAMLNode?, of bundle: inout CompiledBundle) -> [XMLElement] {
         guard let node, let entries = node.entries else { return [] }
         if entries.count > BundleLimits.inputs {
-            let message = "Expected at most \(BundleLimits.inputs) inputs, but got \(entries.count)."
+            let message = "A bundle has at most \(BundleLimits.inputs) inputs, not \(entries.count)."
             self.findings.add(.bundleTooLarge, at: node, message, advice: "Put some into one object.")
         }
         var elements: [XMLElement] = []
@@ -112,7 +112,7 @@ struct Compiler {
         if let values = node["values"], let items = values.items {
             let formula = self.value(values)
             if !formula.isLiteral {
-                let message = "Expected values that are written out, but got an expression."
+                let message = "The values must be written out, not computed by an expression."
                 self.findings.add(.bundleValue, at: values, message, advice: "List the values.")
             }
             condition = (condition.map { $0 + " and " } ?? "") + "list contains(\(formula.source), value)"
@@ -122,7 +122,7 @@ struct Compiler {
         if let given = node["default"], given.value != .null, let fallback, fallback.isLiteral, let condition,
             Self.isFalse("{value: \(fallback.source), holds: \(condition)}.holds")
         {
-            let message = "Expected \(phrase) as the default of \(quoted(name)), but got \(given.phrase)."
+            let message = "The default of \(quoted(name)) must be \(phrase), not \(given.phrase)."
             let advice = type.isText && given.value?.stringValue == nil ? "Put it in quotes." : "Correct the default."
             self.findings.add(.bundleValue, at: given, message, advice: advice)
         }

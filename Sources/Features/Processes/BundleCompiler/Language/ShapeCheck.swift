@@ -50,7 +50,12 @@ extension Findings {
             if let word = strange.first, let hint = self.hint(forKey: word, among: names) { advice = hint }
         }
         let got = actions.isEmpty ? "none" : actions.map { "'\($0.name)'" }.joined(separator: " and ")
-        self.add(.bundleKey, at: step, "Expected one key that says what the step does, but got \(got).", advice: advice)
+        self.add(
+            .bundleKey,
+            at: step,
+            "A step needs one key that says what it does, but this one has \(got).",
+            advice: advice
+        )
     }
 
     private mutating func check(_ node: YAMLNode, has fields: [Field], _ place: String) {
@@ -66,7 +71,7 @@ extension Findings {
             self.add(
                 .bundleKey,
                 at: entry.key,
-                "Expected a key that is allowed \(place), but got \(quoted(entry.name)).",
+                "The key \(quoted(entry.name)) is not allowed \(place).",
                 advice: hint ?? "Use one of \(names.joined(separator: ", "))."
             )
         }
@@ -74,7 +79,7 @@ extension Findings {
             let keys = group.map { "'\($0)'" }
             // A mistyped key is one fault, not two.
             if keys.contains(where: { hints.contains("Did you mean \($0)?") }) { continue }
-            let message = "Expected the key \(keys.joined(separator: " or ")) \(place), but got none."
+            let message = "The key \(keys.joined(separator: " or ")) is missing \(place)."
             self.add(.bundleKey, at: node, message, advice: "Add it.")
         }
     }
@@ -94,9 +99,9 @@ extension Findings {
                     entry.name.isEmpty
                     ? "Put a value that contains braces in quotes."
                     : "Mappings cannot be merged: use 'defaults', or an alias for the whole value."
-                self.add(.bundleKey, at: entry.key, "Expected a key, but got \(entry.key.phrase).", advice: advice)
+                self.add(.bundleKey, at: entry.key, "A key must be a text, not \(entry.key.phrase).", advice: advice)
             } else if let line = lines.updateValue(entry.key.line, forKey: entry.name) {
-                let message = "Expected each key once, but got \(quoted(entry.name)) again (before in line \(line))."
+                let message = "The key \(quoted(entry.name)) occurs twice (before in line \(line))."
                 self.add(.bundleKey, at: entry.key, message, advice: "Remove one, or begin a new step with '-'.")
             } else {
                 kept.append(entry)
@@ -107,7 +112,7 @@ extension Findings {
 
     private mutating func refuse(_ node: YAMLNode, _ shape: Shape, _ place: String) {
         let advice = self.advice(for: node, as: shape) ?? "Correct the value."
-        self.add(.bundleValue, at: node, "Expected \(shape.phrase) \(place), but got \(node.phrase).", advice: advice)
+        self.add(.bundleValue, at: node, "There must be \(shape.phrase) \(place), not \(node.phrase).", advice: advice)
     }
 
     private mutating func advice(for node: YAMLNode, as shape: Shape) -> String? {

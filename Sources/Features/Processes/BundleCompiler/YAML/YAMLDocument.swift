@@ -26,7 +26,7 @@ package enum YAMLDocument {
         var (object, names) = (JSONObject(), Set<String>())
         for entry in node.entries ?? [] {
             guard entry.key.scalar != nil, names.insert(entry.name).inserted else {
-                throw Fault(line: entry.key.line, message: "Expected plain keys, each of them once.")
+                throw Fault(line: entry.key.line, message: "Keys must be plain, and occur only once.")
             }
             object.set(entry.name, try json(entry.value))
         }

@@ -86,7 +86,7 @@ struct YAMLReader {
         var failure = YAMLFailure(
             line: parser.problem_mark.line + 1,
             column: parser.problem_mark.column + 1,
-            message: "Expected YAML, but got: \(problem).",
+            message: "The file is not valid YAML: \(problem).",
             advice: "Check the indentation. Put a value in single quotes if it contains ': ' or ' #', or stands "
                 + "between braces or brackets."
         )
@@ -103,13 +103,13 @@ struct YAMLReader {
         self.place = (event.start_mark.line + 1, event.start_mark.column + 1)
         switch event.type {
         case YAML_DOCUMENT_START_EVENT where self.root != nil:
-            throw self.failure("Expected one document, but got another.", "Give each bundle a file of its own.")
+            throw self.failure("The file has more than one document.", "Give each bundle a file of its own.")
         case YAML_SCALAR_EVENT:
             let scalar = event.data.scalar
             try self.refuse(tag: text(scalar.tag))
             let value = String(decoding: UnsafeBufferPointer(start: scalar.value, count: scalar.length), as: UTF8.self)
             guard value.unicodeScalars.allSatisfy(XMLText.canHold) else {
-                throw self.failure("Expected text, but got a control character.", "Remove its escape sequence.")
+                throw self.failure("The text has a control character.", "Remove its escape sequence.")
             }
             let node = self.node(.scalar(value, isPlain: scalar.style == YAML_PLAIN_SCALAR_STYLE))
             let weighed = Weighed(node: node, bytes: scalar.length)
@@ -118,7 +118,7 @@ struct YAMLReader {
         case YAML_ALIAS_EVENT:
             let name = text(event.data.alias.anchor) ?? ""
             guard let known = self.anchors[name] else {
-                let message = "Expected an anchor \(quoted("&" + name)) before its alias, but got none."
+                let message = "The anchor \(quoted("&" + name)) is not defined before its alias."
                 throw self.failure(message, "Put a value that begins with '*' in quotes.")
             }
             try self.count(known)
@@ -179,7 +179,7 @@ struct YAMLReader {
 
     private func refuse(tag: String?) throws(YAMLFailure) {
         guard let tag else { return }
-        let message = "Expected a value without a tag, but got \(quoted(tag))."
+        let message = "Tags such as \(quoted(tag)) are not supported."
         throw self.failure(message, "Remove it. Put a value that begins with '!' in quotes.")
     }
 
@@ -193,7 +193,7 @@ struct YAMLReader {
 
     private func excess(_ limit: String) -> YAMLFailure {
         var failure = self.failure(
-            "Expected \(limit), but got more.",
+            "The file exceeds a limit: it may have \(limit).",
             "Move data into files and steps into bundles that this one calls. An alias counts as what it stands for."
         )
         failure.rule = .bundleTooLarge

@@ -145,7 +145,7 @@ struct Variables: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, UsesRe
             guard !entry.name.isEmpty, entry.name.utf8.count <= limit else {
                 throw Rejection(
                     .invalidArgument,
-                    "Expected variable names of 1 to \(limit) bytes, but got one of \(entry.name.utf8.count) bytes"
+                    "A variable name must have 1 to \(limit) bytes, not \(entry.name.utf8.count)"
                 )
             }
             guard names.insert(Array(entry.name.utf8)).inserted else {

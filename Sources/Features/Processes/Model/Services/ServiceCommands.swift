@@ -181,7 +181,7 @@ package struct SelectService: EngineCommand, FieldCoded {
             }
         }
         guard !query.service.isEmpty else {
-            throw Rejection(.invalidArgument, "Expected a service, or a node that names one, but got neither")
+            throw Rejection(.invalidArgument, "Give a service, or a node that names one")
         }
         for entry in given.entries { query.variables[TextID(entry.key)] = entry.value }
         return query

@@ -92,7 +92,7 @@ package struct SaveSchedule: ScheduleCommand {
         }
         guard others.count < Triggers.fanOut else {
             throw Rejection.invalid(
-                "Expected at most \(Triggers.fanOut) schedules with '\(trigger.source)', but got more"
+                "There can be at most \(Triggers.fanOut) schedules with '\(trigger.source)'"
             )
         }
     }
@@ -105,19 +105,19 @@ package struct SaveSchedule: ScheduleCommand {
     {
         let (scheduler, state) = (try transaction.runtime(Scheduler.self), transaction.state)
         guard let processID = wanted.processID else {
-            throw Rejection.invalid("Expected the id of a process for 'processDefinitionId', but got none")
+            throw Rejection.invalid("'processDefinitionId' is required")
         }
         guard try scheduler.engine.isDeployed(processID, version: wanted.version, tenantID: tenantID, in: state) else {
             let version = wanted.version.map { "version \($0) of " } ?? ""
             throw Rejection(
                 .notFound,
-                "Expected \(version)process '\(processID)' in tenant '\(tenantID)'; deploy it first"
+                "There is no \(version)process '\(processID)' in tenant '\(tenantID)'. Deploy it first"
             )
         }
         guard let timing = wanted.timing else { return processID }
         let timetable = try scheduler.timetable(timing, tenantID: tenantID, in: state)
         if isNewTime, case .once = timing.rule, timetable.next(after: transaction.now.seconds) == nil {
-            throw Rejection.invalid("Expected a time for 'at' that is still to come; to start a run now, use 'run'")
+            throw Rejection.invalid("'at' must be in the future. To start a run now, use 'run'")
         }
         return processID
     }
@@ -148,7 +148,7 @@ package struct DeleteSchedule: ScheduleCommand {
         if let next = try transaction.state.schedules(waitingFor: following, tenantID: tenantID).first {
             throw Rejection(
                 .invalidState,
-                "Expected a schedule that none runs after, but '\(next.name)' does; change or delete that first"
+                "'\(next.name)' runs after this schedule. Change or delete that first"
             )
         }
         for run in try transaction.state.runs(RunRecord.identified, of: key) {
@@ -217,12 +217,12 @@ package struct ChangeCalendar: ScheduleCommand {
     private func remove(_ calendar: CalendarRecord?, in transaction: Transaction) throws -> Answer {
         guard let calendar else {
             let name = target.name.prefix(80)
-            throw Rejection(.notFound, "Expected a calendar '\(name)' in tenant '\(tenantID)', but there is none")
+            throw Rejection(.notFound, "There is no calendar '\(name)' in tenant '\(tenantID)'")
         }
         if let user = try transaction.state.schedules(following: calendar, after: nil, limit: 1).first {
             throw Rejection(
                 .invalidState,
-                "Expected a calendar that no schedule follows, but '\(user.name)' does; change or delete that first"
+                "The schedule '\(user.name)' follows this calendar. Change or delete that first"
             )
         }
         try transaction.emit(CalendarRemoved(calendar.key))

@@ -87,13 +87,13 @@ package struct RunSchedule: ScheduleCommand {
         guard try schedule.hasFewerRunning(than: ignoresOverlap ? RunLimits.most : schedule.row.limits.running) else {
             throw Rejection(
                 .invalidState,
-                "Expected room for another run of '\(target.name)', but \(running) of them did not end yet; wait, "
-                    + "or say that the overlap is to be ignored"
+                "'\(target.name)' cannot start another run, because \(running) of them did not end yet. Wait, or "
+                    + "ignore the overlap"
             )
         }
         if !variables.isEmpty {
             guard let own = (try? JSONParser.parse(variables))?.objectValue else {
-                throw Rejection.invalid("Expected an object for 'variables', but got something else")
+                throw Rejection.invalid("'variables' must be an object")
             }
             try ScheduleDefinition.check(own)
         }
@@ -140,7 +140,7 @@ package struct BackfillSchedule: ScheduleCommand {
         try schedule.authorizeLaterRuns()
         let first = try timetable.instant(from, named: "from")
         let last = min(try timetable.instant(until, named: "until"), transaction.now.seconds)
-        guard first <= last else { throw Rejection.invalid("Expected 'from' in the past and before 'until'") }
+        guard first <= last else { throw Rejection.invalid("'from' must be in the past and before 'until'") }
         let (found, hasMore) = timetable.occurrences(after: first - 1, through: last, limit: LiveSchedule.walkLimit)
         transaction.work += found.count / 2
         let all = found.filter { $0.skipReason == nil }.map { schedule.run(at: $0, cause: .backfill) }
@@ -148,7 +148,7 @@ package struct BackfillSchedule: ScheduleCommand {
         let room = max(0, RunLimits.most - schedule.progress.queued)
         guard !hasMore, wanted.count <= room else {
             throw Rejection.invalid(
-                "Expected at most \(room) runs, for which the queue has room, but the span has more; take a shorter one"
+                "The span has more than \(room) runs, which is all that the queue can take. Choose a shorter one"
             )
         }
         for run in wanted { try schedule.enqueue(run) }
@@ -162,7 +162,7 @@ extension Timetable {
     /// Reads a time that a command brings.
     func instant(_ text: String, named name: String) throws(Rejection) -> Int64 {
         guard let moment = Moment(text) else {
-            throw .invalid("Expected \(Moment.expectation) for '\(name)', but got '\(text.prefix(80))'")
+            throw .invalid("'\(name)' must be \(Moment.expectation), not '\(text.prefix(80))'")
         }
         return moment.instant(in: zone)
     }
@@ -171,6 +171,6 @@ extension Timetable {
 extension Rejection {
     static let needsTimes = Rejection(
         .invalidState,
-        "Expected a schedule with 'cron', 'every' or 'at', but it has none"
+        "This needs a schedule with 'cron', 'every' or 'at'"
     )
 }

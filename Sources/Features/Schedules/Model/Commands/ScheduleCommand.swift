@@ -44,7 +44,7 @@ extension ScheduleCommand {
     }
 
     func refusal(of bytes: [UInt8], over limit: Int, _ what: String) -> Rejection? {
-        bytes.count <= limit ? nil : .invalid("Expected \(what) of at most \(limit) bytes, but got \(bytes.count)")
+        bytes.count <= limit ? nil : .invalid("The limit for \(what) is \(limit) bytes, but this has \(bytes.count)")
     }
 }
 

@@ -52,7 +52,7 @@ package struct DeliverWebhook: ScheduleCommand {
     /// All that a stranger is told.
     package static let unsigned = Rejection(
         .forbidden,
-        "Expected a request that is signed with the secret of a webhook of this name"
+        "The request is not signed with the secret of a webhook of this name"
     )
 
     package var target: ScheduleAddress
@@ -88,7 +88,10 @@ package struct DeliverWebhook: ScheduleCommand {
         else { throw Self.unsigned }
         let now = transaction.now.seconds
         guard (now - Self.tolerance...now + Self.tolerance).contains(timestamp) else {
-            throw Rejection(.forbidden, "Expected a 'webhook-timestamp' within five minutes of \(now); sign it anew")
+            throw Rejection(
+                .forbidden,
+                "The 'webhook-timestamp' must be within five minutes of \(now). Sign the request again"
+            )
         }
         let schedule = LiveSchedule(row, in: transaction)
         let details = JSONValue(members: ["id": .string(id), "body": try content()])
@@ -121,7 +124,7 @@ package struct DeliverWebhook: ScheduleCommand {
     /// The body as JSON, or else as a text.
     private func content() throws(Rejection) -> JSONValue {
         if let value = try? JSONParser.parse(body, limits: JSONLimits(depth: 100)) { return value }
-        guard let text = String(validating: body, as: UTF8.self) else { throw .invalid("Expected a body in UTF-8") }
+        guard let text = String(validating: body, as: UTF8.self) else { throw .invalid("The body must be UTF-8") }
         return .string(text)
     }
 }
@@ -169,7 +172,7 @@ package struct OfferFile: ScheduleCommand {
             return .content(try verdict(on: known, in: transaction.state))
         }
         guard schedule.row.source == FileTrigger.source else {
-            throw Rejection(.invalidState, "Expected a schedule that takes files, but '\(target.name)' takes none")
+            throw Rejection(.invalidState, "The schedule '\(target.name)' takes no files")
         }
         let details = JSONValue(members: [
             "name": .string(fileName), "path": .string(path), "size": .int(size), "sha256": .string(sha256),

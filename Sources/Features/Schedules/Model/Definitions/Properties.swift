@@ -12,10 +12,10 @@ struct Properties {
     init(_ value: JSONValue, allowed: [String], path: String = "") throws(Rejection) {
         guard let object = value.objectValue else {
             let place = path.isEmpty ? "" : " for '\(path.dropLast())'"
-            throw .invalid("Expected an object\(place), but got \(value.kindName)")
+            throw .invalid("An object is required\(place), not \(value.kindName)")
         }
         if let unknown = object.keys.first(where: { !allowed.contains($0) }) {
-            throw .invalid("Expected one of the properties \(allowed.quoted), but got '\(path)\(unknown.prefix(64))'")
+            throw .invalid("The property '\(path)\(unknown.prefix(64))' is unknown. Use one of \(allowed.quoted)")
         }
         self.object = object
         self.path = path
@@ -26,7 +26,7 @@ struct Properties {
         do {
             value = try JSONParser.parse(bytes)
         } catch {
-            throw .invalid("Expected a definition in JSON, but got: \(error)")
+            throw .invalid("The definition is not valid JSON: \(error)")
         }
         try self.init(value, allowed: allowed)
     }
@@ -38,7 +38,7 @@ struct Properties {
         let found = self[name].map {
             $0.stringValue.map { "'\($0.prefix(80))'" } ?? $0.numberValue?.text ?? $0.kindName
         }
-        return .invalid("Expected \(expected) for '\(path)\(name)', but got \(found?.prefix(100) ?? "none")")
+        return .invalid("'\(path)\(name)' must be \(expected), but is \(found?.prefix(100) ?? "none")")
     }
 
     /// A string, parsed by `read`.
@@ -96,7 +96,7 @@ struct Properties {
         guard let items = try list(name, limit: limit) else { return nil }
         let values = items.compactMap { $0.stringValue.flatMap(read) }
         guard values.count == items.count else {
-            throw .invalid("Expected only \(expected) in '\(path)\(name)', but got something else")
+            throw .invalid("'\(path)\(name)' must have only \(expected)")
         }
         return values
     }
@@ -106,7 +106,7 @@ struct Properties {
         let given = names.filter { self[$0] != nil }
         guard given.count == 1 else {
             let found = given.isEmpty ? "none" : given.map { path + $0 }.quoted
-            throw .invalid("Expected exactly one of \(names.map { path + $0 }.quoted), but got \(found)")
+            throw .invalid("Give exactly one of \(names.map { path + $0 }.quoted). The definition has \(found)")
         }
         return given[0]
     }
@@ -114,7 +114,7 @@ struct Properties {
     /// Rejects properties that would have no effect, because a user who writes one relies on it.
     func refuse(_ names: [String], unless isOfUse: Bool, needing condition: String) throws(Rejection) {
         guard !isOfUse, let name = names.first(where: { self[$0] != nil }) else { return }
-        throw .invalid("Expected '\(path)\(name)' only with \(condition); leave it out")
+        throw .invalid("'\(path)\(name)' applies only with \(condition). Leave it out")
     }
 }
 
@@ -129,7 +129,7 @@ enum ScheduleName {
     }
 
     static func check(_ name: String) throws(Rejection) {
-        guard isValid(name) else { throw .invalid("Expected \(expectation), but got '\(name.prefix(80))'") }
+        guard isValid(name) else { throw .invalid("'\(name.prefix(80))' is not \(expectation)") }
     }
 }
 

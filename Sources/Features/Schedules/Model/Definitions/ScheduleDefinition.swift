@@ -65,7 +65,7 @@ struct ScheduleDefinition {
 
     static func check(_ variables: JSONObject) throws(Rejection) {
         guard variables[runVariable] != nil || variables[""] != nil else { return }
-        throw .invalid("Expected variables with names other than '\(runVariable)', which every run gets by itself")
+        throw .invalid("The variable name '\(runVariable)' is reserved: every run gets it by itself")
     }
 
     /// By how many seconds the runs of a schedule follow their instants. It comes from the name alone: schedules are

@@ -139,7 +139,7 @@ extension RecordStore {
         if let found = try schedule(name, tenantID: tenantID) { return found }
         throw Rejection(
             .notFound,
-            "Expected a schedule '\(name.prefix(80))' in tenant '\(tenantID)', but there is none"
+            "There is no schedule '\(name.prefix(80))' in tenant '\(tenantID)'"
         )
     }
 

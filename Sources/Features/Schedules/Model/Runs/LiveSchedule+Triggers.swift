@@ -61,7 +61,7 @@ extension LiveSchedule {
 
     /// For senders that can try again.
     var queueIsFull: Rejection {
-        Rejection(.invalidState, "Expected room for another run of '\(row.name)', but there is none; try again later")
+        Rejection(.invalidState, "'\(row.name)' cannot take another run now; try again later")
     }
 
     /// Reports the end of a run to the claim of its file, and to the schedules that follow this one.

@@ -22,7 +22,7 @@ enum ICalendar {
         let lines = unfolded(text)
         guard lines.first?.uppercased().hasSuffix("BEGIN:VCALENDAR") == true,
             lines.last?.uppercased() == "END:VCALENDAR"
-        else { throw .invalid("Expected iCalendar text from BEGIN:VCALENDAR to END:VCALENDAR, but got something else") }
+        else { throw .invalid("The text is not iCalendar, which goes from BEGIN:VCALENDAR to END:VCALENDAR") }
         var (holidays, open, event) = ([JSONValue](), [String](), [String: String]())
         for line in lines.dropFirst().dropLast() {
             let (name, value) = parts(of: line)
@@ -30,7 +30,7 @@ enum ICalendar {
                 open.append(value.uppercased())
             } else if name == "END" {
                 guard open.popLast() == value.uppercased() else {
-                    throw .invalid("Expected a BEGIN for 'END:\(value.prefix(40))' in the iCalendar text, but got none")
+                    throw .invalid("'END:\(value.prefix(40))' in the iCalendar text has no BEGIN")
                 }
                 guard open.isEmpty, value.uppercased() == "VEVENT" else { continue }
                 if event["STATUS"]?.uppercased() != "CANCELLED" { holidays.append(try holiday(event)) }
@@ -39,7 +39,7 @@ enum ICalendar {
                 event[name] = value
             }
         }
-        guard open.isEmpty else { throw .invalid("Expected an END for every BEGIN in the iCalendar text") }
+        guard open.isEmpty else { throw .invalid("A BEGIN in the iCalendar text has no END") }
         return holidays
     }
 
@@ -72,8 +72,8 @@ enum ICalendar {
         let summary = (event["SUMMARY"] ?? "").replacing("\\n", with: " ").replacing("\\", with: "")
         let name = summary.isEmpty ? "no name" : String(decoding: summary.utf8.prefix(96), as: UTF8.self)
         let refusal = Rejection.invalid(
-            "Expected events of whole days that happen once, or on one day of every year, but '\(name)' is another "
-                + "kind; take it out of the file, and write it under 'holidays'"
+            "Only events of whole days that happen once, or on one day of every year, are supported, but '\(name)' is "
+                + "another kind. Take it out of the file, and write it under 'holidays'"
         )
         guard let first = event["DTSTART"].flatMap(date), let days = length(of: event, from: first),
             ["RDATE", "EXDATE", "EXRULE", "RECURRENCE-ID"].allSatisfy({ event[$0] == nil })

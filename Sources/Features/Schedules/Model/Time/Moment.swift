@@ -34,8 +34,8 @@ struct Zone {
         // That file is the zone of whichever machine is the leader.
         guard name != "localtime", rules.offsetSeconds(zone: name, utcEpochSeconds: 0) != nil else {
             throw .invalid(
-                "Expected a time zone like 'Europe/Berlin' or 'UTC', but the leader does not know '\(name)'; check "
-                    + "the spelling, and that every node has the package tzdata"
+                "The leader does not know the time zone '\(name)'. Use one like 'Europe/Berlin' or 'UTC', and check "
+                    + "that every node has the package tzdata"
             )
         }
         self.name = name

@@ -35,7 +35,7 @@ struct Timetable {
         self.calendar = calendar
         start = timing.startsAt?.instant(in: zone)
         end = timing.endsAt?.instant(in: zone)
-        if let start, let end, end < start { throw .invalid("Expected 'endsAt' after 'startsAt', but it is before") }
+        if let start, let end, end < start { throw .invalid("'endsAt' must be after 'startsAt'") }
     }
 
     /// Nil when there is no other.

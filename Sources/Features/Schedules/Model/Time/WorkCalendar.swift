@@ -28,8 +28,8 @@ struct WorkCalendar {
             try add(Properties(item, allowed: YearlyHoliday.properties, path: "holidays[\(place)]."))
             guard yearly.count <= Self.yearlyLimit, dated.count <= Self.datedDayLimit else {
                 throw .invalid(
-                    "Expected at most \(Self.yearlyLimit) yearly holidays and \(Self.datedDayLimit) dated days, but "
-                        + "got more"
+                    "A calendar can have at most \(Self.yearlyLimit) yearly holidays and \(Self.datedDayLimit) dated "
+                        + "days"
                 )
             }
         }

@@ -36,7 +36,7 @@ struct AfterTrigger: Trigger {
             (name, steps) = (next.schedule, steps + 1)
         }
         guard name != own, steps < Self.chainLimit else {
-            throw Rejection.invalid("Expected a chain of at most 100 schedules that does not come back to this one")
+            throw Rejection.invalid("A chain must have at most 100 schedules, and must not come back to this one")
         }
     }
 }

@@ -120,7 +120,7 @@ package struct DeliverWatchedEvent: HolderCommand {
 
     private func checked(_ json: [UInt8]) throws(Rejection) -> [UInt8] {
         guard (try? JSONParser.parse(json, limits: JSONLimits(depth: 50))) != nil else {
-            throw .invalid("Expected JSON that is nested at most 50 deep for 'trigger' and 'cursor'")
+            throw .invalid("'trigger' and 'cursor' must be nested at most 50 deep")
         }
         return json
     }
@@ -128,7 +128,7 @@ package struct DeliverWatchedEvent: HolderCommand {
     private func deliver(_ id: String, to schedule: LiveSchedule) throws -> ScheduleAnswer.Outcome {
         let definition = try ScheduleDefinition(schedule.row.definition)
         guard let trigger = definition.trigger as? any WatchedTrigger else {
-            throw ExecutionFault("Expected a watched trigger in the schedule '\(target.name)'")
+            throw ExecutionFault("The schedule '\(target.name)' has no watched trigger")
         }
         // The same id in another table or folder is another event.
         func stored(_ id: String) -> String { Digest.hexadecimal(Digest.of(Array("\(trigger.source)\n\(id)".utf8))) }
