@@ -126,7 +126,7 @@ class HistoryTests(unittest.TestCase):
 
     def test_bad_requests(self):
         for query, words in [
-            ("from=yesterday", "Expected a time like"),
+            ("from=yesterday", "must be a time like"),
             ("from=2026-02-01T00:00:00Z&to=2026-01-01T00:00:00Z", "earlier than"),
             ("since=2026-02-01T00:00:00Z", "since"),
         ]:

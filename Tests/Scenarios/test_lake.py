@@ -191,7 +191,7 @@ class Lake(unittest.TestCase):
         for options, message in [
             (["--lake-every", "5s"], "need --lake"),
             (["--lake", "x", "--lake-every", "soon"], "between 1s and 1h"),
-            (["--lake", "gs://bucket"], "Expected a folder or s3://"),
+            (["--lake", "gs://bucket"], "must be a folder or s3://"),
         ]:
             self.assertIn(message, self.thalweg.cli("serve", *options, check=False).stderr)
         for keys in [[], ["seven"], ["1"] * 1001]:

@@ -95,7 +95,7 @@ class Parts(unittest.TestCase):
             "lab.hello: {name: 1}": "/name must be a string",
             "lab.hello: {word: =x}": "must have the property 'name'",
             "lab.hello: {name: a, nmae: =x}": "/nmae",
-            "lab.hello: Ada": "Expected the arguments",
+            "lab.hello: Ada": "takes a mapping of arguments",
             "lab.helo: {name: a}": "Did you mean 'lab.hello'?",
             "other.hello: {}": "thalweg plugins enable other",
             "shel: ls": "Did you mean 'shell'?",

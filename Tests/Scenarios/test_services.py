@@ -117,7 +117,7 @@ class RepositoryTests(ServiceCase):
             ("providers: [{name: a, job: a, priority: high}]", "a whole number in 'providers[1].priority'"),
             ("providers: [{name: a, job: 'thalweg:shell'}]", "job type of a worker"),
             ("providers: [{name: a, http: 'ftp://a'}]", "http://"),
-            ("providers: [{name: a, job: a, attributes: {price: 1}}]", "a name of your own"),
+            ("providers: [{name: a, job: a, attributes: {price: 1}}]", "reserved by bundles"),
             ("providers: [{name: a, job: a}]\nmappings: [{inputs: {b: c}}]", "an input of the service"),
         ]:
             with self.subTest(content):
@@ -134,7 +134,7 @@ class RepositoryTests(ServiceCase):
             (node("n", rule("//a", language="xql"), description="a"), "Name the worker"),
             (node("n"), "Name the service"),
             (node("n", own("access", read="a b-c"), description="a"), "names of variables"),
-            (node("n", own("deadline", due="soon"), description="a"), "as deadline"),
+            (node("n", own("deadline", due="soon"), description="a"), "The deadline must be"),
             (node("n", own("deadline", due="1m", onExpire="error:"), description="a"), "'error:CODE'"),
             (node("n", own("acess"), description="a"), "Use one of: access"),
             (node("n", beside=own("genericNode", pool="p")), "'selectionVar'"),

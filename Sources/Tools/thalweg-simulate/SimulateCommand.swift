@@ -48,16 +48,18 @@ struct SimulateCommand: ParsableCommand {
 
     func validate() throws {
         guard (1...256).contains(self.jobs) else {
-            throw ValidationError("Expected --jobs from 1 to 256, but got \(self.jobs).")
+            throw ValidationError("--jobs must be from 1 to 256, not \(self.jobs).")
         }
         guard self.seeds >= 1, self.first <= UInt64.max - self.seeds else {
-            throw ValidationError("Expected at least one seed below 2^64, but got \(self.seeds) from \(self.first).")
+            throw ValidationError(
+                "There must be at least one seed, all below 2^64, not \(self.seeds) from \(self.first)."
+            )
         }
         if let groups = self.groups, !(1...8).contains(groups) {
-            throw ValidationError("Expected --groups from 1 to 8, but got \(groups).")
+            throw ValidationError("--groups must be from 1 to 8, not \(groups).")
         }
         if let added = self.addedGroups, !(0..<(self.groups ?? 0)).contains(added) {
-            throw ValidationError("Expected --added-groups from 0 to one less than --groups, but got \(added).")
+            throw ValidationError("--added-groups must be from 0 to one less than --groups, not \(added).")
         }
         _ = try self.options()
     }
@@ -66,7 +68,7 @@ struct SimulateCommand: ParsableCommand {
         var options = ScenarioOptions()
         for name in self.defect {
             guard let defect = Defect(rawValue: name) else {
-                throw ValidationError("Expected a defect of --list, but got '\(name)'.")
+                throw ValidationError("The defect '\(name)' is unknown. See --list.")
             }
             options.defects.insert(defect)
         }
@@ -86,7 +88,7 @@ struct SimulateCommand: ParsableCommand {
         }
         guard let scenario = Self.scenarios.first(where: { $0.name == self.scenario }) else {
             let names = Self.scenarios.map(\.name).joined(separator: ", ")
-            throw ValidationError("Expected a scenario of \(names), but got '\(self.scenario)'.")
+            throw ValidationError("The scenario '\(self.scenario)' is unknown. Use one of \(names).")
         }
         if self.prove {
             try self.proveDefects(scenario)

@@ -73,7 +73,7 @@ import Testing
     func `a wrong definition is refused with its file`(_ text: String) {
         let text = refusal { _ = try LocalClusterDefinition(json: Array(text.utf8), source: "some.json") }
 
-        #expect(text.hasPrefix("Expected") && text.contains("'some.json'"), "\(text)")
+        #expect(text.contains("'some.json'"), "\(text)")
     }
 
     @Test(arguments: [(0, 8_080), (10, 8_080), (3, -1), (3, 65_534)])

@@ -205,7 +205,7 @@ import Testing
 
         raw.write(Array(text.utf8))
 
-        await first.recorder.waitForLog("warning Connection refused", "127.0.0.1", "Expected a node of the cluster")
+        await first.recorder.waitForLog("warning Connection refused", "127.0.0.1", "did not complete TLS 1.3")
         try await raw.readToEnd()
         let second = try TestNode(2, authority)
         await TestNode.connect(first, second)

@@ -20,7 +20,7 @@ import Testing
         for command in [many, large] {
             let rejection = try #require(harness.rejection(try harness.submit(command)))
             #expect(rejection.code == .invalidArgument)
-            #expect(rejection.reason.contains("in one request"))
+            #expect(rejection.reason.contains("A request takes"))
         }
         #expect(harness.storage.lastIndex == index)
     }
@@ -55,7 +55,7 @@ import Testing
         let id = try harness.submit(.deploy(resources: [resource], tenantID: defaultTenantID))
 
         let rejection = try #require(harness.rejection(id))
-        #expect(rejection.reason.contains("Expected files of at most \(CommandSize.deploymentBytes) bytes"))
+        #expect(rejection.reason.contains("A deployment takes files of at most \(CommandSize.deploymentBytes) bytes"))
     }
 
     @Test func `what was executed before is not called unexecuted when its batch is refused`() throws {

@@ -294,7 +294,7 @@ private let manyWildcards = ViewValue.text(String(repeating: "*a", count: 33))
             Issue.record("Expected a request to be invalid, but got \(String(describing: error))")
             return
         }
-        #expect(reason.hasPrefix("Expected "))
+        #expect(!reason.isEmpty)
     }
 
     @Test func `the largest allowed filter is answered on a small stack`() throws {

@@ -101,6 +101,6 @@ import Testing
 
         #expect(found.map(\.rule) == [rule], "\(found.map(\.description))")
         #expect(found.first?.elementID == "x")
-        #expect(found.allSatisfy { $0.message.hasPrefix("Expected ") && $0.message.contains("but got") })
+        #expect(found.allSatisfy { $0.message.hasSuffix(".") })
     }
 }

@@ -39,7 +39,7 @@ import Testing
                 for finding in findings(for: Array(text.utf8)) {
                     #expect(finding.line >= 1 && finding.column >= 1)
                     #expect(![.xmlNotWellFormed, .notBPMN].contains(finding.rule), "\(file.lastPathComponent)")
-                    #expect(finding.message.hasPrefix("Expected "))
+                    #expect(finding.message.hasSuffix("."))
                 }
             }
         }

@@ -61,7 +61,7 @@ import Testing
 
         #expect(found.map(\.rule) == [rule], "\(found.map(\.description))")
         #expect(found.first?.elementID == "x")
-        #expect(found.allSatisfy { $0.message.hasPrefix("Expected ") && $0.message.contains("but got") })
+        #expect(found.allSatisfy { $0.message.hasSuffix(".") })
     }
 
     @Test func `an event refers to a definition beside the processes`() throws {

@@ -104,6 +104,6 @@ import Testing
 
         #expect(found.map(\.rule) == [rule], "\(found.map(\.description))")
         #expect(found.first?.elementID == "x")
-        #expect(found.allSatisfy { $0.message.contains("but got") })
+        #expect(found.allSatisfy { $0.message.hasSuffix(".") })
     }
 }

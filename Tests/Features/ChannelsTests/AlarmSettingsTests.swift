@@ -15,16 +15,19 @@ import Testing
     }
 
     @Test(arguments: [
-        (#""type":"pigeon""#, "but got 'pigeon'"),
-        (#""type":"syslog","minSeverity":"info""#, "but got 'minSeverity'"),
+        (#""type":"pigeon""#, "type 'pigeon' is unknown"),
+        (#""type":"syslog","minSeverity":"info""#, "The setting 'minSeverity'"),
         (#""type":"syslog","repeatSeconds":0"#, "from 1 to"),
-        (#""type":"syslog"},{"name":"a","type":"syslog""#, "but got two"),
-        (#""type":"webhook","url":"https://a""#, "'secret' of channel 1, but it is missing"),
+        (#""type":"syslog"},{"name":"a","type":"syslog""#, "defined twice"),
+        (#""type":"webhook","url":"https://a""#, "'secret' of channel 1 is missing"),
         (#""type":"webhook","url":"https://a","secret":"hunter2""#, "Base64"),
         (#""type":"dead-man","url":"file:///hunter2""#, "starts with http://"),
         (#""type":"command","command":["page"]"#, "absolute path"),
         (#""type":"mail","url":"smtp://a","from":"a@b\r\nBcc:c","to":["a@b"]"#, "an e-mail address"),
-        (#""type":"mail","url":"smtp://a","from":"a@b","to":["a@b"],"tls":false,"password":"hunter2""#, "Expected TLS"),
+        (
+            #""type":"mail","url":"smtp://a","from":"a@b","to":["a@b"],"tls":false,"password":"hunter2""#,
+            "only with TLS"
+        ),
     ])
     func `a mistake is named, and no secret with it`(members: String, complaint: String) throws {
         let bytes = Array(#"{"channels":[{"name":"a",\#(members)}]}"#.utf8)

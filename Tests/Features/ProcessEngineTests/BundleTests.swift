@@ -114,8 +114,8 @@ import Testing
             let lines = try engine.refusal(of: .createInstance(command)).reason.split(separator: "\n")
 
             #expect(lines.count == 10)
-            #expect(lines.first == "Expected a text as the input 'text' of 'typed', but got none")
-            #expect(lines.last == #"Expected one of 'S', 'M' as the input 'size' of 'typed', but got "XL""#)
+            #expect(lines.first == "The input 'text' of 'typed' must be a text, but is missing")
+            #expect(lines.last == #"The input 'size' of 'typed' must be one of 'S', 'M', but is "XL""#)
         }
     }
 
@@ -217,7 +217,7 @@ import Testing
             try engine.work("think")
 
             #expect(try engine.variables(of: run) == ["first": #"{"n":8}"#])
-            #expect(try engine.incident(run).message == #"Expected a number as the input 'n' of 'double', but got "8""#)
+            #expect(try engine.incident(run).message == #"The input 'n' of 'double' must be a number, but is "8""#)
         }
     }
 

@@ -82,7 +82,7 @@ import Testing
         try upgradedScenario { engine in
             let model = rule("bound", #"decisionId="discount" bindingType="deployment""#)
             let refusal = try engine.refusal(of: .deploy(resources: [model], tenantID: defaultTenantID))
-            #expect(refusal.reason.contains("decision 'discount' in the same deployment"))
+            #expect(refusal.reason.contains("decision 'discount' is not in the same deployment"))
 
             let versions = try [1, 1, 2].flatMap { try engine.deploy([model, table($0)]).processes.map(\.version) }
 
@@ -170,7 +170,11 @@ import Testing
 
             let refusal = try engine.refusal(of: .deploy(resources: [table(), copy], tenantID: defaultTenantID))
 
-            #expect(refusal.reason.contains("'discount' is that of 'discount.dmn' and of 'copy.dmn'"))
+            #expect(
+                refusal.reason.contains(
+                    "'discount' occurs twice in the deployment, in 'discount.dmn' and in 'copy.dmn'"
+                )
+            )
         }
     }
 

@@ -38,7 +38,7 @@ import Testing
             let instance = try engine.start("exclusive")
             let incident = try engine.incident(instance)
             #expect(incident.type == .extractValue)
-            #expect(incident.message.contains("but got Null from 'amount "), "\(incident.message)")
+            #expect(incident.message.contains("but is Null from 'amount "), "\(incident.message)")
             #expect(incident.message.hasSuffix("No variable found with name 'amount'"), "\(incident.message)")
             try engine.send(.setVariables(scope: instance, variables: engine.document(["amount": "1"]), isLocal: false))
             try engine.resolve(incident.key)

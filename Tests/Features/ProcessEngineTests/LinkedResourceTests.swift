@@ -44,7 +44,7 @@ import Testing
         try scenario { engine in
             let model = try EngineHarness.resource("linked-deployment")
             let refusal = try engine.refusal(of: .deploy(resources: [model], tenantID: defaultTenantID))
-            #expect(refusal.reason.contains("'robot' in the same deployment"))
+            #expect(refusal.reason.contains("'robot' is not in the same deployment"))
             let first = try #require(try engine.deploy([model, script("one")]).files.first)
             let second = try #require(try engine.deploy([script("two")]).files.first)
             try expectLink("bound", to: first, engine)

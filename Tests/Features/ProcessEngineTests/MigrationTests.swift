@@ -195,7 +195,7 @@ import Testing
                 (canceled, watched, [:], "watched-process"),
             ] {
                 let reason = try engine.refusalToMigrate(instance, to: target, mappings).reason
-                let advice = "'\(id)' to have ended, but it waits for a listener; complete its job first"
+                let advice = "'\(id)' has not ended yet: it waits for a listener; complete its job first"
                 #expect(reason.contains(advice) && !reason.contains("try again"))
             }
         }
@@ -226,10 +226,10 @@ import Testing
             )
             #expect(
                 try engine.refusalToMigrate(instance, to: target, ["b": "b"]).reason
-                    == "Expected a mapping for gateway 'join', at which flows wait, but there is none"
+                    == "Flows wait at gateway 'join', which has no mapping"
             )
             let unmapped = try engine.refusalToMigrate(instance, to: target, ["b": "b", "join": "meet"])
-            #expect(unmapped.reason.contains("sequence flow 'a.join'"))
+            #expect(unmapped.reason.contains("Sequence flow 'a.join'"))
             let wrong = try engine.refusalToMigrate(
                 instance,
                 to: target,
@@ -254,7 +254,7 @@ import Testing
             var mappings = [
                 "each": "each", "slow": "slow", "join": "meet", "quick.join": "quick.meet", "other": "meet",
             ]
-            #expect(try engine.refusalToMigrate(instance, to: target, mappings).reason.contains("one join"))
+            #expect(try engine.refusalToMigrate(instance, to: target, mappings).reason.contains("Two joins"))
 
             mappings["other"] = nil
             try engine.migrate(instance, to: target, mappings)
@@ -285,7 +285,7 @@ import Testing
             let lines = refusal.reason.split(separator: "\n")
             #expect(lines.count == 5)
             for (line, part) in zip(lines, ["'first'", "'nothing'", "'none'", "'start.first'", "'two-tasks'"]) {
-                #expect(line.hasPrefix("Expected ") && line.contains(part))
+                #expect(line.contains(part))
             }
             for (who, to) in [(instance, Key(1)), (Key(1), target)] {
                 #expect(try engine.refusalToMigrate(who, to: to, ["first": "first"]).code == .notFound)
@@ -307,16 +307,16 @@ import Testing
                 )
             )
             let cases: [(Key, Key, [String: String], String)] = [
-                (task, message, [:], "a mapping for element 'task'"),
+                (task, message, [:], "element 'task' has no mapping"),
                 (task, nested, ["task": "outer"], "'outer' is a sub-process, not a service task"),
                 (person, try engine.latest("job-user-task"), ["task": "task"], "done in another way"),
-                (deep, nested, ["outer": "outer", "middle": "first"], "'middle' to stay in its scope"),
-                (deep, nested, ["outer": "inner", "middle": "deep"], "'outer' to stay in its scope"),
+                (deep, nested, ["outer": "outer", "middle": "first"], "'middle' must stay in its scope"),
+                (deep, nested, ["outer": "inner", "middle": "deep"], "'outer' must stay in its scope"),
                 (deep, message, ["outer": "task", "middle": "task"], "'task' is a service task, not a sub-process"),
-                (task, nested, ["task": "first", "cancel": "late"], "'late' is none of 'first'"),
+                (task, nested, ["task": "first", "cancel": "late"], "'late' is not on 'first'"),
                 (
                     task, message, ["task": "task", "cancel": "info", "info": "info"],
-                    "one event to be mapped to 'info'"
+                    "Two events are mapped to 'info'"
                 ),
             ]
             for (instance, target, mappings, reason) in cases {

@@ -92,7 +92,7 @@ import Testing
             #expect(scopes.count == 2)
 
             let refusal = try engine.refusalToModify(instance, activate: [.init("middle")])
-            #expect(refusal.reason.contains("'outer'") && refusal.reason.contains("there are 2"))
+            #expect(refusal.reason.contains("'outer'") && refusal.reason.contains("has 2 active instances"))
             try engine.modify(instance, activate: [.init("middle", ancestorKey: scopes[1].key)])
 
             let middles = try engine.elements(instance).filter { $0.elementID == "middle" }

@@ -206,7 +206,7 @@ import Testing
 
         #expect(world.started.count == 60 && world.started.allSatisfy { $0.hasSuffix("2026-01-06T08:00:00Z") })
         let removal = ChangeCalendar(ScheduleAddress("c", tenantID: defaultTenantID), definition: nil)
-        #expect(refusal(.invalidState) { try world.send(removal) }.contains("'s0' does"))
+        #expect(refusal(.invalidState) { try world.send(removal) }.contains("The schedule 's0' follows"))
     }
 
     @Test func `a holiday is one skipped row, and one that is called off at noon has an afternoon`() throws {
@@ -248,7 +248,7 @@ import Testing
         try world.pass(seconds: 60)
 
         #expect(try world.story == ["12:01 failed", "12:02 running"] && world.runs[0].reason == "it was deleted")
-        #expect(refusal(.notFound) { try world.save(Self.minutely, of: "missing") }.contains("deploy it first"))
+        #expect(refusal(.notFound) { try world.save(Self.minutely, of: "missing") }.contains("Deploy it first"))
     }
 
     @Test func `a fault of ours pauses the schedule until it is resumed`() throws {

@@ -146,14 +146,15 @@ import Testing
     // MARK: Wrong definitions
 
     @Test(arguments: [
-        (#""cron":"0 8 * * *""#, "'timeZone', but got none"), (#""cron":"0 8 * * *","timeZone":"Mars""#, "know 'Mars'"),
+        (#""cron":"0 8 * * *""#, "'timeZone' must be"), (#""cron":"0 8 * * *","timeZone":"Mars""#, "time zone 'Mars'"),
         (#""cron":"0 8 30 2 *","timeZone":"UTC""#, "fits some day"),
         (#""cron":"8 * * *","timeZone":"UTC""#, "five or six"),
-        (#""every":"P1M","timeZone":"UTC""#, "for 'every'"), (#""every":"PT0.5S","timeZone":"UTC""#, "for 'every'"),
-        (#""every":"PT1S","cron":"@daily""#, "exactly one"), (#""crom":"@daily""#, "but got 'crom'"),
-        (#""at":"2020-01-01T00:00","timeZone":"UTC""#, "still to come"),
+        (#""every":"P1M","timeZone":"UTC""#, "'every' must be"),
+        (#""every":"PT0.5S","timeZone":"UTC""#, "'every' must be"),
+        (#""every":"PT1S","cron":"@daily""#, "exactly one"), (#""crom":"@daily""#, "'crom' is unknown"),
+        (#""at":"2020-01-01T00:00","timeZone":"UTC""#, "in the future"),
         (#""every":"PT1S","timeZone":"UTC","maxRunning":2"#, "only with the overlap policy"),
-        (#""every":"PT1S","timeZone":"UTC","variables":{"schedule":1}"#, "other than 'schedule'"),
+        (#""every":"PT1S","timeZone":"UTC","variables":{"schedule":1}"#, "'schedule' is reserved"),
         (#""every":"PT1S","timeZone":"UTC","startsAt":"2027-01-02","endsAt":"2027-01-01""#, "after 'startsAt'"),
     ])
     func `a wrong definition is refused with what is wrong`(properties: String, words: String) {

@@ -136,7 +136,7 @@ import Testing
             #expect(refusal { try world.save(#""after":{"schedule":"\#(name)"}"#) }.contains("come back"))
         }
         #expect(refusal(.notFound) { try world.save(#""after":{"schedule":"none"}"#) }.contains("'none'"))
-        #expect(refusal(.invalidState) { try world.send(DeleteSchedule(address)) }.contains("'next' does"))
+        #expect(refusal(.invalidState) { try world.send(DeleteSchedule(address)) }.contains("'next' runs after"))
     }
 
     // MARK: Messages

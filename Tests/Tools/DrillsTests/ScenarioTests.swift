@@ -65,7 +65,7 @@ import Testing
 
     @Test(arguments: [
         ("name: kill-leader", "nome: kill-leader", 1, "nome"),
-        ("duration: 60s", "duration: 60s\nsites: [{name: north, nodes: 2}]", 5, "the 3 nodes"),
+        ("duration: 60s", "duration: 60s\nsites: [{name: north, nodes: 2}]", 5, "but the cluster has 3"),
         ("target: leader", "target: site north", 9, "'sites'"),
         ("fault: kill", "fault: restore", 9, "no registers"),
         ("name: kill-leader", "name: Kill Leader", 1, "lower-case"),

@@ -80,15 +80,15 @@ import Testing
 
     @Test(arguments: [
         ("", "its boundary"),
-        ("--XX--\r\n", "Expected 1 to 500 resources, but got 0"),
+        ("--XX--\r\n", "1 to 500 resources, not 0"),
         ("--XX\r\n\r\nabc\r\n--XX--", "Content-Disposition"),
-        ("--XX\r\nContent-Disposition: form-data; name=\"f\"; filename=\"a\"\r\n\r\nabc", "but got the end"),
+        ("--XX\r\nContent-Disposition: form-data; name=\"f\"; filename=\"a\"\r\n\r\nabc", "ends without a boundary"),
         ("--XX\r\nContent-Disposition: form-data; name=\"f\"; filename=\"a\"", "an empty line"),
         ("--XXX\r\n", "the end of the line"),
         (part(#"form-data; name="f"; filename="""#, "a") + "--XX--", "a file name of 1 to"),
         (part(#"form-data; name="resources""#, "a") + "--XX--", "a file name of 1 to"),
-        (part(#"form-data; name="x""#, "a") + "--XX--", "but got 'x'"),
-        (part(#"form-data; name="tenantId""#, "a b") + "--XX--", "Expected a tenant id"),
+        (part(#"form-data; name="x""#, "a") + "--XX--", "The part 'x' is unknown"),
+        (part(#"form-data; name="tenantId""#, "a b") + "--XX--", "is not a tenant id"),
         (
             part(#"form-data; name="f"; filename="a""#, "", more: "X: \(String(repeating: "y", count: 9000))\r\n"),
             "8192"

@@ -342,50 +342,50 @@ private let filters: [FilterCase] = [
 
     @Test(arguments: [
         (#"{"fliter":{}}"#, "field 'fliter'. Use one of 'filter', 'sort', 'page'"),
-        (#"{"filter":[]}"#, "Expected an object for 'filter', but got an array"),
+        (#"{"filter":[]}"#, "An object is required for 'filter', not an array"),
         (#"{"filter":{"stat":"ACTIVE"}}"#, "Unknown field 'filter.stat'"),
-        (#"{"filter":{"state":"RUNNING"}}"#, "but got 'RUNNING'"),
-        (#"{"filter":{"state":{"$in":"ACTIVE"}}}"#, "an array for 'filter.state.$in', but got a string"),
-        (#"{"filter":{"state":{"$gt":"ACTIVE"}}}"#, "but got '$gt'"),
-        (#"{"filter":{"state":{"$exists":"yes"}}}"#, "a boolean for 'filter.state.$exists'"),
-        (#"{"filter":{"processInstanceKey":7}}"#, "a key (a string of digits) for 'filter.processInstanceKey'"),
-        (#"{"filter":{"processInstanceKey":"seven"}}"#, "but got 'seven'"),
-        (#"{"filter":{"processInstanceKey":{"$like":"7"}}}"#, "but got '$like'"),
-        (#"{"filter":{"processDefinitionVersion":"1"}}"#, "an integer for 'filter.processDefinitionVersion'"),
+        (#"{"filter":{"state":"RUNNING"}}"#, "not 'RUNNING'"),
+        (#"{"filter":{"state":{"$in":"ACTIVE"}}}"#, "'filter.state.$in' must be an array, not a string"),
+        (#"{"filter":{"state":{"$gt":"ACTIVE"}}}"#, "the operator '$gt'"),
+        (#"{"filter":{"state":{"$exists":"yes"}}}"#, "'filter.state.$exists' must be a boolean"),
+        (#"{"filter":{"processInstanceKey":7}}"#, "'filter.processInstanceKey' must be a key"),
+        (#"{"filter":{"processInstanceKey":"seven"}}"#, "not 'seven'"),
+        (#"{"filter":{"processInstanceKey":{"$like":"7"}}}"#, "the operator '$like'"),
+        (#"{"filter":{"processDefinitionVersion":"1"}}"#, "'filter.processDefinitionVersion' must be an integer"),
         (
             #"{"filter":{"processDefinitionVersion":1.5}}"#,
-            "an integer from -2147483648 to 2147483647 for 'filter.processDefinitionVersion'"
+            "'filter.processDefinitionVersion' must be an integer from -2147483648 to 2147483647"
         ),
-        (#"{"filter":{"hasIncident":"true"}}"#, "a boolean for 'filter.hasIncident', but got a string"),
-        (#"{"filter":{"startDate":"2026-02-29T00:00:00Z"}}"#, "but got '2026-02-29T00:00:00Z'"),
-        (#"{"filter":{"startDate":1}}"#, "an ISO-8601 date-time for 'filter.startDate', but got a number"),
-        (#"{"filter":{"tenantId":null}}"#, "a string for 'filter.tenantId', but got null"),
-        (#"{"filter":{"variables":{"name":"a"}}}"#, "an array of objects for 'filter.variables'"),
-        (#"{"filter":{"variables":[{"value":"1"}]}}"#, "'filter.variables[0].name', but got none"),
-        (#"{"filter":{"variables":[{"name":"a","value":1}]}}"#, "a string for 'filter.variables[0].value'"),
-        (#"{"filter":{"tags":["ä"]}}"#, "Expected a tag"),
+        (#"{"filter":{"hasIncident":"true"}}"#, "'filter.hasIncident' must be a boolean, not a string"),
+        (#"{"filter":{"startDate":"2026-02-29T00:00:00Z"}}"#, "not '2026-02-29T00:00:00Z'"),
+        (#"{"filter":{"startDate":1}}"#, "'filter.startDate' must be an ISO-8601 date-time, not a number"),
+        (#"{"filter":{"tenantId":null}}"#, "'filter.tenantId' must be a string, not null"),
+        (#"{"filter":{"variables":{"name":"a"}}}"#, "'filter.variables' must be an array of objects"),
+        (#"{"filter":{"variables":[{"value":"1"}]}}"#, "'filter.variables[0].name' must be a string, not nothing"),
+        (#"{"filter":{"variables":[{"name":"a","value":1}]}}"#, "'filter.variables[0].value' must be a string"),
+        (#"{"filter":{"tags":["ä"]}}"#, "is not a tag"),
         (#"{"filter":{"incidentErrorHashCode":1}}"#, "is not supported"),
-        (#"{"filter":{"$or":{}}}"#, "an array of filters for 'filter.$or', but got an object"),
+        (#"{"filter":{"$or":{}}}"#, "'filter.$or' must be an array of filters, not an object"),
         (
             #"{"filter":{"processDefinitionVersion":2147483648}}"#,
-            "from -2147483648 to 2147483647 for 'filter.processDefinitionVersion', but got '2147483648'"
+            "must be an integer from -2147483648 to 2147483647, not '2147483648'"
         ),
-        (#"{"filter":{"processDefinitionVersion":{"$gt":-2147483649}}}"#, "but got '-2147483649'"),
-        (#"{"filter":{"processDefinitionVersion":{"$in":[1,3000000000]}}}"#, "but got '3000000000'"),
-        (#"{"page":{"from":2147483648}}"#, "'page.from', but got '2147483648'"),
+        (#"{"filter":{"processDefinitionVersion":{"$gt":-2147483649}}}"#, "not '-2147483649'"),
+        (#"{"filter":{"processDefinitionVersion":{"$in":[1,3000000000]}}}"#, "not '3000000000'"),
+        (#"{"page":{"from":2147483648}}"#, "'page.from' must be an integer from 0 to 2147483647, not '2147483648'"),
         (#"{"filter":{"$or":[{"$or":[{}]}]}}"#, "Unknown field 'filter.$or[0].$or'"),
-        (#"{"filter":{"$or":[7]}}"#, "an object for 'filter.$or[0]'"),
-        (#"{"sort":{}}"#, "for 'sort', but got an object"),
-        (#"{"sort":[{"field":"tags"}]}"#, "but got 'tags'"),
-        (#"{"sort":[{"order":"ASC"}]}"#, "'sort[0].field', but got none"),
-        (#"{"sort":[{"field":"state","order":"UP"}]}"#, "'ASC' or 'DESC' for 'sort[0].order', but got 'UP'"),
-        (#"{"page":{"limit":0}}"#, "an integer from 1 to 10000 for 'page.limit', but got '0'"),
-        (#"{"page":{"limit":10001}}"#, "but got '10001'"),
-        (#"{"page":{"limit":"5"}}"#, "but got a string"),
+        (#"{"filter":{"$or":[7]}}"#, "An object is required for 'filter.$or[0]'"),
+        (#"{"sort":{}}"#, "'sort' must be an array of objects, not an object"),
+        (#"{"sort":[{"field":"tags"}]}"#, "not 'tags'"),
+        (#"{"sort":[{"order":"ASC"}]}"#, "'sort[0].field' must be one of"),
+        (#"{"sort":[{"field":"state","order":"UP"}]}"#, "'sort[0].order' must be 'ASC' or 'DESC', not 'UP'"),
+        (#"{"page":{"limit":0}}"#, "'page.limit' must be an integer from 1 to 10000, not '0'"),
+        (#"{"page":{"limit":10001}}"#, "not '10001'"),
+        (#"{"page":{"limit":"5"}}"#, "not a string"),
         (#"{"page":{"from":-1}}"#, "'page.from'"),
         (#"{"page":{"from":0,"after":"x"}}"#, "at most one of"),
-        (#"{"page":{"after":"???"}}"#, "Expected a cursor"),
-        (#"{"page":{"after":"AAAA"}}"#, "Expected a cursor"),
+        (#"{"page":{"after":"???"}}"#, "must be a cursor"),
+        (#"{"page":{"after":"AAAA"}}"#, "must be a cursor"),
         (#"{"page":{"size":5}}"#, "Unknown field 'page.size'"),
     ])
     func `a bad search names what is wrong`(_ body: String, _ detail: String) async throws {
@@ -408,7 +408,7 @@ private let filters: [FilterCase] = [
         try await withAPI(ScriptedGateway()) { client async throws in
             let reply = try await client.send("POST", instances, #"{"filter":{"$or":[\#(many)]}}"#)
 
-            #expect(try reply.detail() == "Expected at most 500 conditions in 'filter', but got more")
+            #expect(try reply.detail() == "'filter' must have at most 500 conditions")
         }
     }
 
@@ -424,7 +424,9 @@ private let filters: [FilterCase] = [
 
             #expect(reply.status == 200)
             #expect(gateway.searches.count == 1)
-            #expect(try refused.detail().contains("at most 100000 elements for 'filter.tenantId.$in', but got 100001"))
+            #expect(
+                try refused.detail().contains("'filter.tenantId.$in' must have at most 100000 elements, not 100001")
+            )
         }
     }
 

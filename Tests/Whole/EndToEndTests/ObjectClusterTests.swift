@@ -42,7 +42,7 @@ import Tiers
             Files.removeTree(blocked)
             try Files.write([], to: blocked)
             let refusal = try await cluster[3].object("PUT", "second", Self.second)
-            #expect(refusal.status == 503 && refusal.text.contains("Expected a majority"), "\(refusal)")
+            #expect(refusal.status == 503 && refusal.text.contains("did not reach a majority"), "\(refusal)")
             #expect(try await cluster[3].object("GET", "second").status == 404)
             try await cluster[3].untilChunks(2)
 

@@ -71,7 +71,7 @@ import Testing
                 shown["metadata"].text("by") == "Zoë"
                     && shown["document"]["metadata"].text("contentType") == "application/pdf"
             )
-            try await server.expectRefusal(["objects", "put", "c/2027/é.pdf", file, "--new"], "Expected no object")
+            try await server.expectRefusal(["objects", "put", "c/2027/é.pdf", file, "--new"], "requires no object")
 
             for (name, total) in [("a", "9"), ("b", "100.5"), ("c", "20"), ("d", #""many""#), ("e", "null")] {
                 try await user.client(
@@ -182,7 +182,7 @@ import Testing
             let refusal = try await run(["sh", "-c", script]).output
 
             #expect(
-                refusal.contains("INSUFFICIENT_STORAGE") && refusal.contains("delete objects or add space"),
+                refusal.contains("INSUFFICIENT_STORAGE") && refusal.contains("Delete objects or add space"),
                 "\(refusal)"
             )
             try await server.deploy(Locations.example("one-task"))

@@ -79,8 +79,8 @@ extension Call {
         )
         guard let row = try await self.seeingAll.page(request).rows.first
         else {
-            let what = version.map { "version \($0) of" } ?? (contentHash == nil ? "an object" : "that content in")
-            throw Problem.notFound("Expected \(what) \(name.quoted), but there is none")
+            let what = version.map { "version \($0) of" } ?? (contentHash == nil ? "object" : "such content in")
+            throw Problem.notFound("There is no \(what) \(name.quoted)")
         }
         return FoundObject(row: row)
     }

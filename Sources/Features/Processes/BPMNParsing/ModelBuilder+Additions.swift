@@ -106,7 +106,7 @@ extension ModelBuilder {
         self.report(
             .thalwegExtension,
             at: node,
-            "'\(name)' must be \(expected), but is \(text.map(quoted) ?? "none").",
+            "'\(name)' must be \(expected), but is \(text.map(quoted) ?? "missing").",
             advice: "Correct the attribute."
         )
         return nil

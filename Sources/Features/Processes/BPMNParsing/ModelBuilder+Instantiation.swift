@@ -22,12 +22,12 @@ extension ModelBuilder {
         let element = self.draft.elements[index]
         guard element.instantiation != nil else { return }
         if element.parent != 0 || !element.incoming.isEmpty {
-            let got = element.parent == 0 ? "\(element.incoming.count) incoming flows" : "one in a sub-process"
+            let got = element.parent == 0 ? "has \(element.incoming.count) incoming flows" : "is in a sub-process"
             self.report(
                 .instantiation,
                 at: self.draft.elementNodes[index],
                 "To start instances, \(element.kind.phrase) must be directly inside a process and have no incoming "
-                    + "flows. This is \(got).",
+                    + "flows. This one \(got).",
                 advice: "Remove instantiate=\"true\", or what leads to the element."
             )
         }
@@ -35,7 +35,7 @@ extension ModelBuilder {
             self.report(
                 .instantiation,
                 at: self.draft.elementNodes[index],
-                "A receive task that starts instances must be completed by its message alone, but here is \(hindrance).",
+                "A receive task that starts instances must need only its message, but here is \(hindrance).",
                 advice: "Remove it, or put a start event before the task."
             )
         }

@@ -82,8 +82,8 @@ extension ModelBuilder {
         case (.feel?, nil): return collection.map { .collection($0) }
         case (nil, let cardinality?): return self.readCardinality(cardinality)
         case (.literal(let text)?, nil): self.reportLoopInput(at: settings ?? node, got: quoted(text))
-        case (nil, nil): self.reportLoopInput(at: settings ?? node, got: "none")
-        case (_?, _?): self.reportLoopInput(at: node, got: "that and 'loopCardinality'")
+        case (nil, nil): self.reportLoopInput(at: settings ?? node, got: "missing")
+        case (_?, _?): self.reportLoopInput(at: node, got: "combined with 'loopCardinality'")
         }
         return nil
     }

@@ -24,7 +24,7 @@ extension ModelBuilder {
             self.report(
                 .invalidID,
                 at: node,
-                "The id \(quoted(id)) must begin with a letter or '_', and have only letters, digits, '_', '-' and '.'.",
+                "The id \(quoted(id)) must begin with a letter or '_', and have only letters, digits and '_-.'.",
                 advice: "Rename the id."
             )
         }

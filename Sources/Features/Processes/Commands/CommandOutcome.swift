@@ -123,7 +123,7 @@ struct OutcomeRules: Equatable, Sendable {
             throw .usage("printed something that is no JSON object: \(error.message)")
         }
         guard value.isObject else {
-            throw .usage("printed \(value.kindName) instead of a JSON object")
+            throw .usage("printed something that is no JSON object: it is \(value.kindName)")
         }
         return value
     }

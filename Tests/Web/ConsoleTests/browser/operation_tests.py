@@ -135,7 +135,7 @@ class OperationTests(BrowserTest):
         expect(card(page, "Definition")).to_contain_text("New Year")
         press(page, "Edit")
         answer(page, "Save", Definition='{"workdays": ["Someday"]}')
-        expect(page.locator("dialog .problem")).to_contain_text("in 'workdays', but got something else. Nothing")
+        expect(page.locator("dialog .problem")).to_contain_text("'workdays' must have only")
         answer(page, "Save", Definition=json.dumps({"workdays": ["SAT"]}))
         expect(page.locator(".facts")).to_contain_text("Sat")
         press(page, "Delete")

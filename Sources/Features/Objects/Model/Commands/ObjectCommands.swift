@@ -22,7 +22,7 @@ package struct WriteCondition: Hashable, Sendable {
             key.map { "\(name.quoted) with the ETag \"\($0)\"" }
             ?? "\(exists == true ? "an" : "no") object \(name.quoted)"
         let found = latest.map { "it has version \($0.version), with the ETag \"\($0.key)\"" } ?? "there is none"
-        throw Rejection(.alreadyExists, "Expected \(expected), but \(found)")
+        throw Rejection(.alreadyExists, "The condition requires \(expected), but \(found)")
     }
 }
 
@@ -209,8 +209,8 @@ package struct DeleteObject: CommandKind, FieldCoded {
         let all = try transaction.state.versions(of: object)
         let rows = all.filter { $0.version == version ?? $0.version }
         guard let last = rows.last else {
-            let what = version.map { "version \($0) of" } ?? "an object"
-            throw Rejection(.notFound, "Expected \(what) \(object.quoted), but there is none")
+            let what = version.map { "version \($0) of" } ?? "object"
+            throw Rejection(.notFound, "There is no \(what) \(object.quoted)")
         }
         try condition.check(all.last, object)
         guard version == nil || !last.isLatest else {

@@ -139,8 +139,7 @@ extension Lifecycle {
         case let other:
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected the condition of flow '\(flow.id)' to be a BOOLEAN, but got "
-                    + expressions.describe(other)
+                message: "The condition of flow '\(flow.id)' must be a BOOLEAN, but is \(expressions.describe(other))"
             )
         }
     }

@@ -69,9 +69,9 @@ extension Mappings {
             let value = try VariableConversion.value(of: json)
             earlier[input.name] = value
             guard try !accepts(value, as: input, of: process) else { continue }
-            let got = value == .null ? "none" : String(decoding: json.prefix(100), as: UTF8.self)
+            let got = value == .null ? "missing" : String(decoding: json.prefix(100), as: UTF8.self)
             faults.append(
-                "Expected \(input.expectation) as the input '\(input.name)' of '\(process.model.id)', but got \(got)"
+                "The input '\(input.name)' of '\(process.model.id)' must be \(input.expectation), but is \(got)"
             )
         }
         guard faults.isEmpty else {

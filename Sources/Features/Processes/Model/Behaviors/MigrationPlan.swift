@@ -20,24 +20,24 @@ struct MigrationPlan {
         for instruction in instructions {
             let (from, to) = (instruction.sourceID, instruction.targetID)
             if !seen.insert(TextID(from)).inserted {
-                faults.add("each element to be mapped once, but there are several instructions for '\(from)'")
+                faults.add("There are several instructions for '\(from)'. Map each element once")
             } else if let place = source.index(of: from) {
                 if let found = target.index(of: to) {
                     elements[place] = found
                 } else {
-                    faults.add("an element of process '\(target.id)' to map '\(from)' to, but '\(to)' is none")
+                    faults.add("'\(from)' is mapped to '\(to)', which is not an element of process '\(target.id)'")
                 }
             } else if let place = sourceFlows[TextID(from)] {
                 if let found = targetFlows[TextID(to)] {
                     flows[place] = found
                 } else {
-                    faults.add("a sequence flow of process '\(target.id)' to map '\(from)' to, but '\(to)' is none")
+                    faults.add("'\(from)' is mapped to '\(to)', which is not a sequence flow of process '\(target.id)'")
                 }
             } else {
-                faults.add("an element of process '\(source.id)' to be mapped, but '\(from)' is none")
+                faults.add("'\(from)' is not an element of process '\(source.id)'")
             }
         }
-        if elements[0] != 0 { faults.add("process '\(source.id)' to be mapped to the process, not to an element") }
+        if elements[0] != 0 { faults.add("Process '\(source.id)' must be mapped to the process, not to an element") }
         try faults.reject(.invalidArgument)
     }
 
@@ -64,21 +64,21 @@ struct MigrationPlan {
         let known = source.awaitedEvents(of: index, as: kind)
         let element = source.model.elements[index]
         guard let place = elements[index] else {
-            return faults.add("a mapping for element '\(element.id)', which is active, but there is none")
+            return faults.add("The active element '\(element.id)' has no mapping")
         }
         let found = target.model.elements[place]
         var like = found
         // A job-based user task may become a native one.
         if element.userTask == nil { like.userTask = nil }
         if let difference = MigrationPlan.difference(element, like) {
-            faults.add("'\(element.id)' to be mapped to an element of its kind, but '\(found.id)' \(difference)")
+            faults.add("'\(element.id)' must be mapped to an element of its kind, but '\(found.id)' \(difference)")
         }
         if source.regions?.definitions[index]?.isolation != target.regions?.definitions[place]?.isolation {
-            faults.add("the active '\(element.id)' to keep its isolation as a region, but '\(found.id)' has another")
+            faults.add("The active region '\(element.id)' must keep its isolation, but '\(found.id)' has another")
         }
         if let parent = element.parent, let scope = elements[parent], found.parent != scope {
             faults.add(
-                "'\(element.id)' to stay in its scope, '\(target.model.elements[scope].id)' in process "
+                "'\(element.id)' must stay in its scope, '\(target.model.elements[scope].id)' in process "
                     + "'\(target.model.id)', but '\(found.id)' is not directly inside"
             )
         }
@@ -87,12 +87,12 @@ struct MigrationPlan {
             guard let to = elements[event] else { continue }
             let (old, new) = (source.model.elements[event], target.model.elements[to])
             if !events.contains(to) {
-                faults.add("event '\(old.id)' to stay with '\(element.id)', but '\(new.id)' is none of '\(found.id)'")
+                faults.add("Event '\(old.id)' must stay with '\(element.id)', but '\(new.id)' is not on '\(found.id)'")
             } else if let difference = MigrationPlan.difference(old, new) {
-                faults.add("event '\(old.id)' to be mapped to one of its kind, but '\(new.id)' \(difference)")
+                faults.add("Event '\(old.id)' must be mapped to one of its kind, but '\(new.id)' \(difference)")
             }
             if let other = taken.updateValue(old.id, forKey: to) {
-                faults.add("one event to be mapped to '\(new.id)', but got '\(other)' and '\(old.id)'")
+                faults.add("Two events are mapped to '\(new.id)': '\(other)' and '\(old.id)'")
             }
         }
     }
@@ -101,45 +101,45 @@ struct MigrationPlan {
     func check(gateway index: Int, _ arrived: [Int32], _ faults: inout MigrationFaults) {
         let gateway = source.model.elements[index]
         guard let place = elements[index] else {
-            return faults.add("a mapping for gateway '\(gateway.id)', at which flows wait, but there is none")
+            return faults.add("Flows wait at gateway '\(gateway.id)', which has no mapping")
         }
         check(index, as: gateway.kind, &faults)
         let found = target.model.elements[place]
         if found.incoming.count < gateway.incoming.count {
             faults.add(
-                "'\(found.id)' to have as many incoming flows as '\(gateway.id)', \(gateway.incoming.count), "
+                "'\(found.id)' must have as many incoming flows as '\(gateway.id)', \(gateway.incoming.count), "
                     + "but it has \(found.incoming.count)"
             )
         }
         if found.startQuantity != gateway.startQuantity {
             faults.add(
-                "'\(found.id)' to begin with \(gateway.startQuantity) flows, as '\(gateway.id)' does, but it takes "
+                "'\(found.id)' must start with \(gateway.startQuantity) flows, as '\(gateway.id)' does, but it takes "
                     + "\(found.startQuantity)"
             )
         }
         let rivals = source.joiningGateways[gateway.parent ?? 0] ?? []
         if let other = rivals.first(where: { $0 != index && elements[$0] == place }) {
             faults.add(
-                "one join to be mapped to '\(found.id)', but got '\(gateway.id)' and "
+                "Two joins are mapped to '\(found.id)': '\(gateway.id)' and "
                     + "'\(source.model.elements[other].id)'"
             )
         }
         if gateway.activationCondition != nil, found.activationCondition == nil {
-            faults.add("'\(found.id)' to have an activation condition, as '\(gateway.id)' has, but it has none")
+            faults.add("'\(found.id)' needs an activation condition, as '\(gateway.id)' has one")
         }
         if source.isSharedJoin(index) != target.isSharedJoin(place) {
-            faults.add("both or neither of '\(gateway.id)' and '\(found.id)' to join separately activated elements")
+            faults.add("Both or neither of '\(gateway.id)' and '\(found.id)' must join separately activated elements")
         }
         var taken: Set<Int> = []
         for flow in arrived.map({ Int($0) }) {
             let id = source.model.flows[flow].id
             guard let to = flows[flow] else {
-                faults.add("a mapping for sequence flow '\(id)', which was taken to '\(gateway.id)', but there is none")
+                faults.add("Sequence flow '\(id)' was taken to '\(gateway.id)', but has no mapping")
                 continue
             }
             if !found.incoming.contains(to) || !taken.insert(to).inserted {
                 faults.add(
-                    "sequence flow '\(id)' to be mapped to a flow of its own that leads to '\(found.id)', but got "
+                    "Sequence flow '\(id)' must be mapped to a flow of its own that leads to '\(found.id)', not to "
                         + "'\(target.model.flows[to].id)'"
                 )
             }
@@ -182,9 +182,7 @@ struct MigrationFaults {
     private static let limit = 20
     private(set) var messages: [String] = []
 
-    /// - Parameter expectation: what follows "Expected".
-    mutating func add(_ expectation: String) {
-        let message = "Expected " + expectation
+    mutating func add(_ message: String) {
         if messages.count < MigrationFaults.limit, !messages.contains(message) { messages.append(message) }
     }
 

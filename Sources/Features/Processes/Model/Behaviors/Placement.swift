@@ -80,8 +80,8 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesInst
             guard elements.records.count <= limit else {
                 throw Rejection(
                     .invalidArgument,
-                    "Expected at most \(limit) active element instances to change at once, but process instance "
-                        + "\(instance) has more"
+                    "Process instance \(instance) has more than \(limit) active element instances, too many to change "
+                        + "at once"
                 )
             }
         }
@@ -115,7 +115,7 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesInst
         }
         throw Rejection(
             .invalidArgument,
-            "Expected an element of process '\(model.id)' that can be activated, but '\(id.prefix(200))' \(problem)"
+            "'\(id.prefix(200))' of process '\(model.id)' cannot be activated: it \(problem)"
         )
     }
 
@@ -141,9 +141,9 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesInst
         }) {
             throw Rejection(
                 .invalidArgument,
-                "Expected an element that is not inside of a loop or an ad-hoc sub-process, but "
-                    + "'\(model.elements[placement.element].id)' is inside of '\(model.elements[holder].id)': move "
-                    + "something there that is active, or choose its scope by its key"
+                "'\(model.elements[placement.element].id)' is inside of the loop or ad-hoc sub-process "
+                    + "'\(model.elements[holder].id)'. Move something there that is active, or choose its scope by "
+                    + "its key"
             )
         }
         let known = [innermost] + elements.scopes(around: innermost)
@@ -156,8 +156,8 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesInst
             guard path.contains(where: { model.elements[$0].id.hasSameBytes(as: id) }) else {
                 throw Rejection(
                     .invalidArgument,
-                    "Expected variables for element '\(model.elements[placement.element].id)' or a scope around it, "
-                        + "but got some for '\(id.prefix(200))'"
+                    "The variables are for '\(id.prefix(200))', which is neither element "
+                        + "'\(model.elements[placement.element].id)' nor a scope around it"
                 )
             }
             if let scope = known.first(where: { $0.elementID.hasSameBytes(as: id) }) {
@@ -238,8 +238,8 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesInst
             guard isAround, ancestor.state == .activated, !ancestor.kind.isHolder else {
                 throw Rejection(
                     .invalidArgument,
-                    "Expected an active scope around element '\(target)', but element instance \(ancestor.key) of "
-                        + "'\(ancestor.elementID)' is none"
+                    "Element instance \(ancestor.key) of '\(ancestor.elementID)' is not an active scope around element "
+                        + "'\(target)'"
                 )
             }
             return ancestor
@@ -258,14 +258,14 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesInst
             guard found.isEmpty else {
                 throw Rejection(
                     .invalidArgument,
-                    "Expected one active instance of '\(id)' to activate element '\(target)' in, but there are "
-                        + "\(found.count); choose one by its key as the ancestor"
+                    "'\(id)' has \(found.count) active instances in which element '\(target)' could be activated; "
+                        + "choose one by its key as the ancestor"
                 )
             }
         }
         throw Rejection(
             .invalidState,
-            "Expected a process instance that can go on, but process instance \(instance.key) is ending"
+            "Process instance \(instance.key) is ending"
         )
     }
 
@@ -296,8 +296,7 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesInst
         }
         throw Rejection(
             .invalidArgument,
-            "Expected '\(active.element.id)' to be activated around element '\(target.id)', "
-                + "but it cannot be: \(problem)"
+            "'\(active.element.id)' cannot be activated around element '\(target.id)': \(problem)"
         )
     }
 

@@ -13,8 +13,7 @@ struct RuntimeInstructions: EnginePart, EmitsEvents, QueuesSteps {
         for id in elementIDs where (model.index(of: id) ?? 0) == 0 {
             throw Rejection(
                 .invalidArgument,
-                "Expected an element of process '\(model.id)' to terminate the instance after, but got "
-                    + "'\(id.prefix(200))'"
+                "Process '\(model.id)' has no element '\(id.prefix(200))' to terminate the instance after"
             )
         }
         instance.process.mayHaveInstructions = true

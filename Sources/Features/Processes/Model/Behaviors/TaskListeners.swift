@@ -109,7 +109,7 @@ extension UserTasks {
         guard job.role.isTaskListener, var change = try state.userTaskChange(of: active.key) else {
             throw Rejection(
                 .invalidArgument,
-                "Expected a job of a task listener for such a result, but job \(job.key) is none of '\(job.elementID)'"
+                "Only a task listener's job takes such a result, and job \(job.key) of '\(job.elementID)' is not one"
             )
         }
         try suspensions.checkIsRunning(active.instance)
@@ -121,8 +121,8 @@ extension UserTasks {
         if command.assignee != nil, job.role == .creatingListener, active.element.userTask?.assignee != nil {
             throw Rejection(
                 .invalidArgument,
-                "Expected no assignee from a listener for 'creating', because the model of '\(job.elementID)' has one; "
-                    + "correct it when the task is assigned"
+                "A listener for 'creating' cannot set the assignee, because the model of '\(job.elementID)' has one. "
+                    + "Correct it when the task is assigned"
             )
         }
         var names = try apply(command.corrections, to: &change.attributes)
@@ -143,12 +143,12 @@ extension UserTasks {
         guard change.role != .creatingListener, change.role != .cancelingListener else {
             throw Rejection(
                 .invalidArgument,
-                "Expected a listener for 'assigning', 'updating' or 'completing' to deny it, but job \(command.key) "
-                    + "belongs to one that can only correct"
+                "The listener of job \(command.key) can only correct the task. Only listeners for 'assigning', "
+                    + "'updating' or 'completing' can deny"
             )
         }
         guard command.assignee == nil, command.corrections == Command.UserTaskChange() else {
-            throw Rejection(.invalidArgument, "Expected corrections or a denial, but got both")
+            throw Rejection(.invalidArgument, "A result takes either corrections or a denial, not both")
         }
         let given = String(command.deniedReason.prefix(1_000))
         try emit(JobDenied(key: command.key, reason: given))
@@ -160,7 +160,7 @@ extension UserTasks {
         let reason = given.isEmpty ? "it gave no reason" : given
         let rejection = Rejection(
             .invalidState,
-            "Expected all listeners of user task \(task.key) to agree, but one denied it: \(reason)"
+            "A listener of user task \(task.key) denied it: \(reason)"
         )
         release(.answer(request, .rejected(rejection)))
     }
@@ -195,7 +195,7 @@ extension UserTasks {
         guard let request = change.request else { return }
         let rejection = Rejection(
             .notFound,
-            "Expected an open user task, but that of '\(element.elementID)' was canceled before its listeners agreed"
+            "The user task of '\(element.elementID)' was canceled before its listeners agreed"
         )
         release(.answer(request, .rejected(rejection)))
     }

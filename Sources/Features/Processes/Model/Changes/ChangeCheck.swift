@@ -103,7 +103,7 @@ struct ChangeChecks: EnginePart, UsesDataFlowCheck, UsesDataTypes, UsesMigration
         guard change.violations.isEmpty else { return }
         var faults = MigrationFaults()
         if change.elements.records.first?.state == .activating {
-            faults.add("process instance \(change.instance.key) to have begun, but a listener or incident holds it")
+            faults.add("Process instance \(change.instance.key) has not started yet: a listener or incident holds it")
         }
         try migrations.checkRests(change.elements, in: change.instance, &faults)
         guard let message = faults.messages.first else { return }

@@ -102,7 +102,7 @@ extension CheckedChange {
         guard !arrived.isEmpty else { return }
         var faults = MigrationFaults()
         let id = source.model.elements[gateway].id
-        if isMoved { faults.add("'\(id)', at which flows wait, to stay in its sub-process") }
+        if isMoved { faults.add("Flows wait at '\(id)', so it must stay in its sub-process") }
         plan.check(gateway: gateway, arrived, &faults)
         for message in faults.messages { violations.add(.joinToken, id, message) }
     }

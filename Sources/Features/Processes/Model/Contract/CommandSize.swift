@@ -12,15 +12,15 @@ package enum CommandSize {
         guard document.entries.count <= variableLimit else {
             return Rejection(
                 .invalidArgument,
-                "Expected at most \(variableLimit) variables in one request, but got \(document.entries.count); put "
-                    + "them into objects or lists"
+                "A request takes at most \(variableLimit) variables, not \(document.entries.count). Put them into "
+                    + "objects or lists"
             )
         }
         let found = document.byteCount
         guard found > variableBytes else { return nil }
         return Rejection(
             .invalidArgument,
-            "Expected variables of at most \(variableBytes) bytes in one request, but got \(found); send less at once"
+            "A request takes variables of at most \(variableBytes) bytes, not \(found). Send less at once"
         )
     }
 
@@ -29,8 +29,7 @@ package enum CommandSize {
         guard found > deploymentBytes else { return nil }
         return Rejection(
             .invalidArgument,
-            "Expected files of at most \(deploymentBytes) bytes in one deployment, but got \(found); deploy fewer "
-                + "files at once"
+            "A deployment takes files of at most \(deploymentBytes) bytes, not \(found). Deploy fewer files at once"
         )
     }
 }

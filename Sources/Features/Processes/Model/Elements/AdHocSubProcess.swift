@@ -53,8 +53,8 @@ struct AdHocSubProcesses: EnginePart, EmitsEvents, QueuesSteps, UsesExpressions,
         guard case .list(let items) = value, items.count <= environment.limits.loopRowsPerStep else {
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected the active elements of '\(active.element.id)' to be a LIST of at most "
-                    + "\(environment.limits.loopRowsPerStep) ids, but got \(expressions.describe(value))"
+                message: "The active elements of '\(active.element.id)' must be a LIST of at most "
+                    + "\(environment.limits.loopRowsPerStep) ids, but are \(expressions.describe(value))"
             )
         }
         return try items.map { item in
@@ -63,8 +63,7 @@ struct AdHocSubProcesses: EnginePart, EmitsEvents, QueuesSteps, UsesExpressions,
                 let got = if case .string(let id) = item { "'\(id.prefix(100))'" } else { item.typeName }
                 throw StepFailure(
                     type: .extractValue,
-                    message: "Expected the id of an element of '\(active.element.id)' that no flow leads to, "
-                        + "but got \(got)"
+                    message: "\(got) is not the id of an element of '\(active.element.id)' that no flow leads to"
                 )
             }
             return index
@@ -183,13 +182,13 @@ struct AdHocSubProcesses: EnginePart, EmitsEvents, QueuesSteps, UsesExpressions,
         else {
             throw Rejection(
                 .notFound,
-                "Expected an active ad-hoc sub-process with key \(command.key), but there is none"
+                "There is no active ad-hoc sub-process with key \(command.key)"
             )
         }
         guard record.letsInsideGoOn else {
             throw Rejection(
                 .invalidState,
-                "Expected an ad-hoc sub-process that takes elements, but \(command.key) has an incident or is ending"
+                "The ad-hoc sub-process \(command.key) has an incident or is ending, so it takes no elements"
             )
         }
         let active = try located(record)
@@ -208,8 +207,8 @@ struct AdHocSubProcesses: EnginePart, EmitsEvents, QueuesSteps, UsesExpressions,
             guard let place = active.instance.process.adHocElement(element.elementID, of: active.index) else {
                 throw Rejection(
                     .invalidArgument,
-                    "Expected the id of an element of '\(active.element.id)' that no flow leads to, "
-                        + "but got '\(element.elementID.prefix(100))'"
+                    "'\(element.elementID.prefix(100))' is not the id of an element of '\(active.element.id)' that no "
+                        + "flow leads to"
                 )
             }
             return place
@@ -238,14 +237,14 @@ struct AdHocSubProcesses: EnginePart, EmitsEvents, QueuesSteps, UsesExpressions,
         guard active.record.kind == .adHocSubProcess, job.role == .adHocSubProcess else {
             throw Rejection(
                 .invalidArgument,
-                "Expected a job of an ad-hoc sub-process for such a result, but job \(command.key) is one of "
+                "Only an ad-hoc sub-process's job takes such a result, but job \(command.key) is one of "
                     + "'\(job.elementID)'"
             )
         }
         guard !command.isFulfilled || command.elements.isEmpty else {
             throw Rejection(
                 .invalidArgument,
-                "Expected elements to activate or a fulfilled completion condition, but got both"
+                "A result takes either elements to activate or a fulfilled completion condition, not both"
             )
         }
         try variables.checkNames(command.variables)

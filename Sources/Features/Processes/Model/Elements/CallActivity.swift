@@ -12,15 +12,16 @@ struct CallActivityBehavior: ElementBehavior {
         guard let start = called.model.noneStartEvent(of: 0) else {
             throw StepFailure(
                 type: .calledElement,
-                message: "Expected a none start event in process '\(called.model.id)', but there is none"
+                message: "Process '\(called.model.id)' has no none start event, so it cannot be called"
             )
         }
         let depth = active.instance.record.depth + 1
         guard depth <= execution.environment.limits.callDepth else {
             throw StepFailure(
                 type: .calledElement,
-                message: "Expected at most \(execution.environment.limits.callDepth) calls inside each other, "
-                    + "but '\(active.element.id)' would be one more"
+                message:
+                    "'\(active.element.id)' would exceed the limit of \(execution.environment.limits.callDepth) calls "
+                    + "inside each other"
             )
         }
         let businessID = try businessID(definition, active: active, chain: chain, in: execution)
@@ -71,8 +72,8 @@ struct CallActivityBehavior: ElementBehavior {
         guard let text, text.count > limit else { return text }
         throw StepFailure(
             type: .extractValue,
-            message: "Expected the business id of '\(active.element.id)' to have at most \(limit) characters, but got "
-                + "\(text.count)"
+            message:
+                "The business id of '\(active.element.id)' must have at most \(limit) characters, not \(text.count)"
         )
     }
 
@@ -111,7 +112,7 @@ struct CallActivityBehavior: ElementBehavior {
         guard let found else {
             throw StepFailure(
                 type: .calledElement,
-                message: "Expected \(wanted) to be deployed, but it is not; deploy it and resolve the incident"
+                message: "The call needs \(wanted), which is not deployed. Deploy it and resolve the incident"
             )
         }
         return try execution.process(found.key)

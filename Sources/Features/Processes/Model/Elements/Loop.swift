@@ -80,8 +80,7 @@ struct Loops: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressi
             guard (0...limits.loopInstances).contains(count) else {
                 throw StepFailure(
                     type: .extractValue,
-                    message: "Expected '\(active.element.id)' to be done 0 to \(limits.loopInstances) times, "
-                        + "but got \(count)"
+                    message: "'\(active.element.id)' can be done 0 to \(limits.loopInstances) times, not \(count)"
                 )
             }
             return LoopInput(count: count)
@@ -97,8 +96,8 @@ struct Loops: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressi
             guard case .list(let items) = value, items.count <= limits.loopInstances else {
                 throw StepFailure(
                     type: .extractValue,
-                    message: "Expected the input collection of '\(active.element.id)' to be a LIST of at most "
-                        + "\(limits.loopInstances) items, but got \(expressions.describe(value))"
+                    message: "The input collection of '\(active.element.id)' must be a LIST of at most "
+                        + "\(limits.loopInstances) items, but is \(expressions.describe(value))"
                 )
             }
             try serviceNodes.checkPool(of: active, has: items)
@@ -130,7 +129,7 @@ struct Loops: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressi
         guard count > limit else { return }
         throw StepFailure(
             type: .messageSizeExceeded,
-            message: "Expected \(what) of the loop '\(active.element.id)' with at most \(limit) bytes, but got \(count)"
+            message: "The loop '\(active.element.id)' allows \(what) with at most \(limit) bytes, but has \(count)"
         )
     }
 
@@ -249,7 +248,7 @@ struct Loops: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressi
             throw StepFailure(
                 type: .extractValue,
                 message:
-                    "Expected \(what) of '\(active.element.id)' to be a BOOLEAN, but got \(expressions.describe(other))"
+                    "In '\(active.element.id)', \(what) must be a BOOLEAN, but is \(expressions.describe(other))"
             )
         }
     }

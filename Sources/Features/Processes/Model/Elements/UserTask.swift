@@ -80,7 +80,7 @@ struct UserTaskBehavior: ElementBehavior {
         guard (0...100).contains(priority ?? 50) else {
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected the priority of '\(active.element.id)' to be 0 to 100, but got \(priority ?? 50)"
+                message: "The priority of '\(active.element.id)' must be 0 to 100, not \(priority ?? 50)"
             )
         }
         return UserTaskRecord(

@@ -158,7 +158,7 @@ final class CompiledProcess {
             expressions[TextID(source)] = parsed
             return parsed
         } catch {
-            throw StepFailure(type: .extractValue, message: "Expected an expression, but got '\(source)': \(error)")
+            throw StepFailure(type: .extractValue, message: "'\(source)' is not an expression: \(error)")
         }
     }
 }
@@ -220,8 +220,8 @@ final class DefinitionCache {
         if let layout {
             guard let arranged = model.arranged(elements: layout.elementIDs, flows: layout.flowIDs) else {
                 throw ExecutionFault(
-                    "Expected process \(definition.processID) with the elements it began with, but this version of "
-                        + "thalweg reads others from its model; run the version from before"
+                    "This version of Thalweg reads other elements from the model of process \(definition.processID) "
+                        + "than it was deployed with. Run the previous version"
                 )
             }
             model = arranged

@@ -315,9 +315,8 @@ package final class Execution {
         if let reason = quarantineReason(record) {
             throw Rejection(
                 .invalidState,
-                "Expected a process instance that may run, but process instance \(record.key) is quarantined: "
-                    + "\(reason) Resolve the incident to try again, or cancel process instance "
-                    + "\(record.rootInstanceKey)"
+                "Process instance \(record.key) is quarantined: \(reason) Resolve the incident to try again, or cancel "
+                    + "process instance \(record.rootInstanceKey)"
             )
         }
         let process = try process(record.definitionKey)

@@ -82,7 +82,7 @@ extension Expressions {
     ) -> StepFailure {
         StepFailure(
             type: .extractValue,
-            message: "Expected \(what) of '\(active.element.id)' to be \(expected), but got \(describe(value))"
+            message: "In '\(active.element.id)', \(what) must be \(expected), but is \(describe(value))"
         )
     }
 }

@@ -90,7 +90,7 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
             } catch {
                 throw StepFailure(
                     type: .extractValue,
-                    message: "Expected a value of the expression '\(source)', but it was stopped: \(error)"
+                    message: "The expression '\(source)' was stopped: \(error)"
                 )
             }
             if let failure = lookup.failure { throw failure }
@@ -116,8 +116,8 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
         let named = (conditions.prefix(5) + (conditions.count > 5 ? ["…"] : [])).joined(separator: ", ")
         return StepFailure(
             type: .condition,
-            message: "Expected a flow out of '\(active.element.id)' whose condition holds, or a default flow, "
-                + "but there is none" + (named.isEmpty ? "" : "; these are false: \(named)")
+            message: "No flow out of '\(active.element.id)' has a condition that holds, and there is no default flow"
+                + (named.isEmpty ? "" : "; these are false: \(named)")
         )
     }
 
@@ -137,7 +137,7 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
         var tenantID = command.tenantID
         if let scope = command.scope {
             guard let record = try state.elementInstance(scope) else {
-                throw Rejection(.notFound, "Expected an element or process instance \(scope), but there is none")
+                throw Rejection(.notFound, "There is no element or process instance \(scope)")
             }
             chain = try scopeChain(record)
             instance = record.processInstanceKey
@@ -158,7 +158,7 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
         do {
             result = try run(try FEELExpression(source), lookup)
         } catch {
-            throw Rejection(.invalidArgument, "Expected an expression with a value, but got: \(error)")
+            throw Rejection(.invalidArgument, "The expression has no value: \(error)")
         }
         if let failure = lookup.failure { throw failure }
         return Answer.Evaluation(value: VariableConversion.json(of: result.value), warnings: result.warnings)
@@ -174,7 +174,7 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
         of process: CompiledProcess
     ) throws -> String {
         guard case .string(let text) = try evaluateStatic(expression, process: process) else {
-            throw StepFailure(type: .extractValue, message: "Expected \(what) at '\(element.id)'")
+            throw StepFailure(type: .extractValue, message: "The expression at '\(element.id)' does not give \(what)")
         }
         return text
     }
@@ -245,7 +245,7 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
         case let other:
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected \(what) of '\(active.element.id)' to be a STRING, but got \(describe(other))"
+                message: "In '\(active.element.id)', \(what) must be a STRING, but is \(describe(other))"
             )
         }
     }
@@ -267,7 +267,7 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
         guard let number, let narrow = Int32(exactly: number) else {
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected \(what) of '\(active.element.id)' to be a NUMBER, but got \(describe(value))"
+                message: "In '\(active.element.id)', \(what) must be a NUMBER, but is \(describe(value))"
             )
         }
         return narrow
@@ -286,8 +286,8 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
         case let other:
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected the correlation key of '\(active.element.id)' to be a STRING or a NUMBER, "
-                    + "but got \(describe(other))"
+                message: "The correlation key of '\(active.element.id)' must be a STRING or a NUMBER, but is "
+                    + "\(describe(other))"
             )
         }
     }

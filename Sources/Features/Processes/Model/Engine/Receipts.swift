@@ -243,6 +243,6 @@ extension Repetition {
 extension Rejection {
     /// The rejection for an awaited instance that was terminated.
     static func terminated(_ instance: Key) -> Rejection {
-        Rejection(.invalidState, "Expected process instance \(instance) to complete, but it was terminated")
+        Rejection(.invalidState, "Process instance \(instance) was terminated before it completed")
     }
 }

@@ -22,7 +22,7 @@ struct TimerSchedule {
             self.init(dueAt: try TimerSchedule.after(value, from: now), repetitions: 0, cycle: nil)
         case .cycle:
             guard case .string(let text) = value else {
-                throw Fault(message: "Expected a cycle as text, but got \(value.typeName)")
+                throw Fault(message: "A cycle must be a text, not \(value.typeName)")
             }
             let cycle = try TimerCycle(text, rules: rules)
             self.init(
@@ -55,13 +55,13 @@ struct TimerSchedule {
             if let due = dateTime.epochMilliseconds(rules) { return GroupTime(due) }
         default: break
         }
-        throw Fault(message: "Expected a date and time, but got \(value.typeName)")
+        throw Fault(message: "The timer needs a date and time, not \(value.typeName)")
     }
 
     static func date(_ text: String, rules: any TimeZoneRules) throws -> GroupTime {
         guard let due = FEELDateTime(TimerDateSyntax.normalized(text))?.epochMilliseconds(rules) else {
             throw Fault(
-                message: "Expected a date and time such as '2027-01-31T12:00:00Z', but got '\(text.prefix(200))'"
+                message: "'\(text.prefix(200))' is not a date and time such as '2027-01-31T12:00:00Z'"
             )
         }
         return GroupTime(due)
@@ -76,7 +76,7 @@ struct TimerSchedule {
         default: interval = nil
         }
         guard let due = interval?.added(to: now) else {
-            throw Fault(message: "Expected a duration, but got \(value.typeName)")
+            throw Fault(message: "The timer needs a duration, not \(value.typeName)")
         }
         return due
     }
@@ -114,8 +114,9 @@ struct TimerCycle {
         switch TimerCycleSyntax(text) {
         case nil:
             throw TimerSchedule.Fault(
-                message: "Expected a cycle like 'R3/PT10M' with at least one repetition and an interval greater than "
-                    + "zero, or a cron expression with six fields, but got '\(text.prefix(200))'"
+                message:
+                    "'\(text.prefix(200))' is neither a cycle like 'R3/PT10M', with at least one repetition and an "
+                    + "interval greater than zero, nor a cron expression with six fields"
             )
         case .cron(let cron):
             self.repetitions = -1
@@ -168,7 +169,7 @@ struct TimerCycle {
     }
 
     private static func checked<Value>(_ value: Value?) throws -> Value {
-        guard let value else { throw TimerSchedule.Fault(message: "Expected a due time within range") }
+        guard let value else { throw TimerSchedule.Fault(message: "The due time is out of range") }
         return value
     }
 }

@@ -9,7 +9,7 @@ package enum VariableConversion {
         do {
             return value(of: try JSONParser.parse(json))
         } catch {
-            throw ExecutionFault("Expected a variable with one JSON value, but got: \(error)")
+            throw ExecutionFault("A variable is not one JSON value: \(error)")
         }
     }
 

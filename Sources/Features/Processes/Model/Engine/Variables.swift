@@ -151,7 +151,7 @@ struct Variables: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, UsesRe
             guard names.insert(Array(entry.name.utf8)).inserted else {
                 throw Rejection(
                     .invalidArgument,
-                    "Expected each variable once, but got '\(entry.name.prefix(100))' more than once"
+                    "The variable '\(entry.name.prefix(100))' is given more than once"
                 )
             }
         }

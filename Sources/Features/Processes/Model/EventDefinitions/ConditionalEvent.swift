@@ -120,8 +120,8 @@ extension Conditions {
             guard (created.count + 1) * command.variables.byteCount <= CommandSize.variableBytes else {
                 throw Rejection(
                     .invalidArgument,
-                    "Expected variables of at most \(CommandSize.variableBytes) bytes for all instances that begin "
-                        + "together, but got more; choose one definition, or send less"
+                    "The variables of all instances that start together exceed \(CommandSize.variableBytes) bytes. "
+                        + "Choose one definition, or send less"
                 )
             }
             let instance = try instances.createInstance(
@@ -145,8 +145,7 @@ extension Conditions {
             guard expressionSteps <= environment.limits.expressionSteps else {
                 throw Rejection(
                     .invalidArgument,
-                    "Expected conditions that are evaluated in time, but those of all start events together take too "
-                        + "long; choose one definition"
+                    "The conditions of all start events together take too long to evaluate. Choose one definition"
                 )
             }
             if case .boolean(true) = value { return true }
@@ -172,8 +171,8 @@ extension Conditions {
         else {
             throw Rejection(
                 .notFound,
-                "Expected a process definition with key \(definition), but there is none for tenant "
-                    + "'\(command.tenantID)'; deploy it first"
+                "There is no process definition with key \(definition) for tenant '\(command.tenantID)'. Deploy it "
+                    + "first"
             )
         }
         let model = try process(definition).model

@@ -22,7 +22,7 @@ struct ErrorEvent: EventBehavior {
             try execution.incidents.raise(
                 StepFailure(
                     type: .unhandledError,
-                    message: "Expected an event that catches the error with code '\(code)'\(text), but there is none"
+                    message: "No event catches the error with code '\(code)'\(text)"
                 ),
                 at: active.record,
                 job: nil

@@ -17,15 +17,15 @@ struct AddedGroups: EnginePart, EmitsEvents, UsesSharedSettings, UsesSlots, Uses
         guard layout.version == present.version + 1 else {
             throw Rejection(
                 .alreadyExists,
-                "Expected version \(present.version + 1) of the placement, but got \(layout.version): somebody else "
-                    + "has changed it meanwhile"
+                "The placement was changed meanwhile: the next version is \(present.version + 1), not "
+                    + "\(layout.version). Try again"
             )
         }
         let (before, counts) = (present.counts, layout.counts)
         guard counts.follows(before), counts.total <= before.total + 1, counts.visible <= before.total,
             counts.serving <= before.visible
         else {
-            throw Rejection(.invalidArgument, "Expected the step after \(before), but got \(counts)")
+            throw Rejection(.invalidArgument, "\(counts) is not the step after \(before)")
         }
         if counts.visible > before.visible {
             // The first group forwards signals, so it has to know of the new ones.
@@ -43,7 +43,7 @@ struct AddedGroups: EnginePart, EmitsEvents, UsesSharedSettings, UsesSlots, Uses
         where try state.outbox(targetGroup: target, limit: .max).contains(where: { try !state.isAwaited($0) }) {
             throw Rejection(
                 .invalidState,
-                "Expected group \(target) to have all definitions, but they are on their way"
+                "Group \(target) does not have all definitions yet"
             )
         }
     }
@@ -66,8 +66,8 @@ struct AddedGroups: EnginePart, EmitsEvents, UsesSharedSettings, UsesSlots, Uses
         guard rest.count <= Self.definitionLimit else {
             throw Rejection(
                 .invalidState,
-                "Expected at most \(Self.definitionLimit) versions of definitions or of resources to add a group, but "
-                    + "the cluster has more; that is not supported yet"
+                "The cluster has more than \(Self.definitionLimit) versions of definitions or of resources, so adding "
+                    + "a group is not supported yet"
             )
         }
         var deployments: [[Row]] = []

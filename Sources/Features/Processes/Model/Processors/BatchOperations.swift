@@ -17,13 +17,12 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
             else {
                 throw Rejection(
                     .notFound,
-                    "Expected a process definition with key \(command.definitionKey ?? Key(0)) to migrate to, but "
-                        + "there is none"
+                    "There is no process definition with key \(command.definitionKey ?? Key(0)) to migrate to"
                 )
             }
         case .modify:
             guard !command.mappings.isEmpty else {
-                throw Rejection(.invalidArgument, "Expected at least one move to modify process instances by")
+                throw Rejection(.invalidArgument, "The modification needs at least one move")
             }
         case .cancel, .resolveIncident, .delete, .suspend, .resume: break
         }
@@ -80,8 +79,8 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
         else {
             throw Rejection(
                 .invalidState,
-                "Expected at most \(limits.batchOperations) batch operations with \(limits.batchItemsInAll) items at "
-                    + "the same time, but too many have not ended; try again later, or cancel some"
+                "There can be at most \(limits.batchOperations) batch operations with \(limits.batchItemsInAll) items "
+                    + "at the same time; try again later, or cancel some"
             )
         }
         for operation in retired {
@@ -103,8 +102,7 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
         case .canceling, .canceled:
             throw Rejection(
                 .invalidState,
-                "Expected a batch operation that takes items, but \(command.key) is cancelled; send the request again, "
-                    + "with another key if it had one"
+                "Batch operation \(command.key) is cancelled. Send the request again, with another key if it had one"
             )
         // A retry after all items had arrived.
         case .active, .suspended, .completed: return .done
@@ -112,9 +110,9 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
         guard command.position == operation.itemCount else {
             throw Rejection(
                 .invalidState,
-                "Expected the items of batch operation \(command.key) from \(operation.itemCount) on, but got those "
-                    + "from \(command.position): an earlier request with the same key did not come to its end; send it "
-                    + "again with another key"
+                "An earlier request with the same key did not finish: batch operation \(command.key) has "
+                    + "\(operation.itemCount) items, and this one continues at \(command.position). Send it again "
+                    + "with another key"
             )
         }
         let limit = environment.limits.batchItems
@@ -123,7 +121,7 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
         else {
             throw Rejection(
                 .invalidArgument,
-                "Expected at most \(limit) items in a batch operation, but got more; choose fewer by the filter"
+                "A batch operation takes at most \(limit) items. Narrow the filter"
             )
         }
         if !command.items.isEmpty {
@@ -167,7 +165,7 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
         guard former.contains(operation.state) else {
             throw Rejection(
                 .invalidState,
-                "Expected a batch operation \(wanted), but \(key) is \(operation.state.title)"
+                "Batch operation \(key) is \(operation.state.title), but this needs one \(wanted)"
             )
         }
         try setBatchOperation(key, to: action.result)

@@ -31,7 +31,7 @@ struct SharedSettings: EnginePart, EmitsEvents, UsesTransaction, UsesTransfers {
             guard known != nil || all.count < limit else {
                 throw Rejection(
                     .invalidState,
-                    "Expected at most \(limit) global task listeners, but there are that many already; delete one first"
+                    "There can be at most \(limit) global task listeners. Delete one first"
                 )
             }
             return .listener(listener)
@@ -55,9 +55,9 @@ struct SharedSettings: EnginePart, EmitsEvents, UsesTransaction, UsesTransfers {
         switch (command.action, known) {
         case (.create, nil): return newKey()
         case (.create, _):
-            throw Rejection(.alreadyExists, "Expected a new name, but \(title) exists already; update it instead")
+            throw Rejection(.alreadyExists, "The name is taken: \(title) exists already. Update it instead")
         case (_, let key?): return key
-        case (_, nil): throw Rejection(.notFound, "Expected \(title), but there is none")
+        case (_, nil): throw Rejection(.notFound, "Cannot find \(title)")
         }
     }
 
@@ -68,8 +68,8 @@ struct SharedSettings: EnginePart, EmitsEvents, UsesTransaction, UsesTransfers {
         guard variables.count > limits.clusterVariables || bytes > limits.clusterVariableBytes else { return }
         throw Rejection(
             .invalidArgument,
-            "Expected at most \(limits.clusterVariables) cluster variables of \(limits.clusterVariableBytes) bytes in "
-                + "all, but that would make \(variables.count) of \(bytes) bytes; shorten or delete some"
+            "There can be at most \(limits.clusterVariables) cluster variables of \(limits.clusterVariableBytes) bytes "
+                + "in all, but that would make \(variables.count) of \(bytes) bytes. Shorten or delete some"
         )
     }
 

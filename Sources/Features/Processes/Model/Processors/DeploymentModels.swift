@@ -29,9 +29,9 @@ enum DeploymentBinding {
             for element in deployed.model.elements {
                 guard case .literal(let id)? = boundProcess(of: element), !ids.contains(TextID(id)) else { continue }
                 faults.append(
-                    "Expected process '\(id)' in the same deployment, because call activity '\(element.id)' of process "
-                        + "'\(deployed.model.id)' calls it with the binding 'deployment', but it is not there; send "
-                        + "its file along or choose another binding"
+                    "Process '\(id)' is not in the same deployment, but call activity '\(element.id)' of process "
+                        + "'\(deployed.model.id)' calls it with the binding 'deployment'. Send its file along, or "
+                        + "choose another binding"
                 )
             }
         }
@@ -50,9 +50,9 @@ enum DeploymentBinding {
                         bound = bound.filter { $0.resourceID.hasSameBytes(as: id) }
                         if bound.isEmpty {
                             faults.append(
-                                "Expected \(kind.noun) '\(id.prefix(200))' in the same deployment, because "
+                                "The \(kind.noun) '\(id.prefix(200))' is not in the same deployment, but "
                                     + "'\(element.id)' of process '\(deployed.model.id)' links it with the binding "
-                                    + "'deployment', but it is not there; send it along or choose another binding"
+                                    + "'deployment'. Send it along, or choose another binding"
                             )
                         }
                     }

@@ -10,7 +10,7 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
     /// when they have them.
     func deploy(_ resources: [DeploymentResource], tenantID: String, request: RequestID) throws -> Answer? {
         guard !resources.isEmpty else {
-            throw Rejection(.invalidArgument, "Expected at least one resource, but got none")
+            throw Rejection(.invalidArgument, "A deployment needs at least one resource")
         }
         let deploymentKey = newKey()
         let (processes, outlines) = try read(resources)
@@ -124,8 +124,8 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
                     others += model.embeddedForms(resourceName: resource.name)
                     if let other = seen.updateValue(resource.name, forKey: TextID(model.id)) {
                         faults.append(
-                            "Expected each process id once in a deployment, but '\(model.id)' is in '\(other)' "
-                                + "and in '\(resource.name)'"
+                            "The process id '\(model.id)' occurs twice in the deployment, in '\(other)' and in "
+                                + "'\(resource.name)'"
                         )
                     }
                 }

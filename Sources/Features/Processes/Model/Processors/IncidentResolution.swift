@@ -58,8 +58,8 @@ struct IncidentResolution: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors,
         }
         throw Rejection(
             .invalidState,
-            "Expected an incident that can be resolved, but no event catches the error of end event "
-                + "'\(active.element.id)'; modify, migrate or cancel process instance \(active.instance.key)"
+            "The incident cannot be resolved, because no event catches the error of end event '\(active.element.id)'; "
+                + "modify, migrate or cancel process instance \(active.instance.key)"
         )
     }
 }

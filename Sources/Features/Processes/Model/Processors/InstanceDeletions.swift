@@ -12,8 +12,8 @@ extension Instances {
             if let parent = record.parentInstanceKey {
                 throw Rejection(
                     .invalidState,
-                    "Expected a root process instance, but instance \(key) was called by instance \(parent); "
-                        + "delete instance \(record.rootInstanceKey) instead, and it goes along"
+                    "Instance \(key) was called by instance \(parent); delete instance \(record.rootInstanceKey) "
+                        + "instead, which includes it"
                 )
             }
             guard record.state != .active else {

@@ -241,8 +241,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         if let parent = record.parentInstanceKey {
             throw Rejection(
                 .invalidState,
-                "Expected a root process instance, but instance \(key) was called by instance \(parent); "
-                    + "cancel instance \(record.rootInstanceKey) instead"
+                "Instance \(key) was called by instance \(parent); cancel instance \(record.rootInstanceKey) instead"
             )
         }
         try compensates ? undo.cancel(key) : lifecycle.terminate(key)
@@ -255,15 +254,14 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         if let parent = record.parentInstanceKey {
             throw Rejection(
                 .invalidState,
-                "Expected a root process instance, but instance \(key) was called by instance \(parent); set the "
-                    + "business id on the call activity instead"
+                "Instance \(key) was called by instance \(parent); set the business id on the call activity instead"
             )
         }
         guard try !state.engineOptions().hasUniqueBusinessIDs else {
             throw Rejection(
                 .invalidState,
-                "Expected the business id when instance \(key) was created: it cannot be assigned later while business "
-                    + "ids are unique"
+                "While business ids are unique, one cannot be assigned to instance \(key) later. Give it when the "
+                    + "instance is created"
             )
         }
         guard let known = record.businessID else {
@@ -276,7 +274,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         if known.hasSameBytes(as: businessID) { return .done }
         throw Rejection(
             .invalidState,
-            "Expected a process instance without a business id, but instance \(key) has '\(known)', which is final"
+            "Instance \(key) already has the business id '\(known)', which is final"
         )
     }
 

@@ -164,8 +164,8 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
             StepFailure(
                 type: .messageSizeExceeded,
                 message:
-                    "Expected at most \(environment.limits.activationBytes) bytes of variables for job \(job.key), "
-                    + "but got \(size); make them smaller, then resolve the incident"
+                    "The variables of job \(job.key) have \(size) bytes, and the limit is "
+                    + "\(environment.limits.activationBytes). Make them smaller, then resolve the incident"
             ),
             at: element,
             job: job
@@ -178,7 +178,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
             guard variables.isEmpty else {
                 throw Rejection(
                     .invalidArgument,
-                    "Expected no variables from a task listener, but job \(key) got some; correct the task instead"
+                    "Job \(key) belongs to a task listener, which takes no variables. Correct the task instead"
                 )
             }
             return try userTasks.completeTaskListener(.init(key: key, lease: lease))
@@ -258,8 +258,8 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         guard !job.role.isListener else {
             throw Rejection(
                 .invalidState,
-                "Expected a job that may end in a BPMN error, but job \(key) belongs to a listener of "
-                    + "'\(job.elementID)'; fail it instead"
+                "Job \(key) belongs to a listener of '\(job.elementID)', which cannot throw a BPMN error; fail it "
+                    + "instead"
             )
         }
         try variables.checkNames(error.variables)
@@ -292,8 +292,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         try incidents.raise(
             StepFailure(
                 type: .unhandledError,
-                message: "Expected an event that catches the error with code '\(error.errorCode)'\(text), "
-                    + "but there is none"
+                message: "No event catches the error with code '\(error.errorCode)'\(text)"
             ),
             at: active.record,
             job: job
@@ -309,7 +308,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         try checkLease(lease, of: job)
         if let retries = change.retries {
             guard retries >= 1 else {
-                throw Rejection(.invalidArgument, "Expected at least 1 retry for job \(key), but got \(retries)")
+                throw Rejection(.invalidArgument, "Job \(key) needs at least 1 retry, not \(retries)")
             }
             job.retries = retries
             job.mark = .retriesUpdated
@@ -381,8 +380,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         case .backingOff:
             throw Rejection(
                 .invalidState,
-                "Expected job \(key) to be activatable or activated, but it has failed and is offered again only when "
-                    + "its back-off is over"
+                "Job \(key) has failed, and is offered again only when its back-off is over"
             )
         case .activatable, .activated, .held: break
         }

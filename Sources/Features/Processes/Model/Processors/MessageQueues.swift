@@ -16,9 +16,9 @@ extension Messages {
         for head in heads where try state.heldCount(behind: head) >= limit {
             throw Rejection(
                 .resourceExhausted,
-                "Expected room for message '\(message.name)' with correlation key '\(message.correlationKey)', but "
-                    + "the queue for process '\(head.processID)' is full with \(limit) messages. Send it again "
-                    + "later; if the queue stays full, see whether 'thalweg cluster status' shows a group that is down"
+                "The queue of message '\(message.name)' with correlation key '\(message.correlationKey)' for process "
+                    + "'\(head.processID)' is full with \(limit) messages. Send it again later; if the queue stays "
+                    + "full, see whether 'thalweg cluster status' shows a group that is down"
             )
         }
         return heads.map(\.processID)

@@ -23,8 +23,8 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
                 guard known.expiresAt <= now else {
                     throw Rejection(
                         .alreadyExists,
-                        "Expected a new message, but one with id '\(id)', name '\(command.name)' and the same "
-                            + "correlation key is buffered already under key \(known.firstKey)"
+                        "A message with id '\(id)', name '\(command.name)' and the same correlation key is buffered "
+                            + "already under key \(known.firstKey)"
                     )
                 }
                 // It has expired but was not removed yet, and must not hide the new one.
@@ -297,7 +297,7 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
         if let record = quarantine(under: QuarantineSubject.text(ofExpiry: key)) {
             throw Rejection(
                 .invalidState,
-                "Expected a message that may end, but its end is quarantined: \(record.reason)"
+                "The expiry of the message is quarantined: \(record.reason)"
             )
         }
         try emit(MessageRemoved(key))

@@ -17,8 +17,8 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
         else {
             throw Rejection(
                 .notFound,
-                "Expected a process definition with key \(command.definitionKey) to migrate to, but there is none for "
-                    + "tenant '\(tenantID)'"
+                "There is no process definition with key \(command.definitionKey) to migrate to for tenant "
+                    + "'\(tenantID)'"
             )
         }
         let target = try process(definition.key)
@@ -66,7 +66,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
         let index = try instance.process.place(of: record.elementID)
         plan.check(index, as: record.kind, &faults)
         if record.kind == .process, record.state == .activating {
-            faults.add("process instance \(instance.key) to have begun, but it \(remedy(for: record))")
+            faults.add("Process instance \(instance.key) has not started yet: it \(remedy(for: record))")
         }
         let activations = try state.complexGateways(scope: record.key)
         for waiting in try record.waitsForItsTurn ? state.takenFlows(scope: record.key) : [] {
@@ -92,7 +92,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
             try record.state == .terminating && (record.incidentKey != nil || openListener(of: record) != nil)
         }
         for record in heldUp {
-            faults.add("'\(record.elementID)' to have ended, but it \(remedy(for: record))")
+            faults.add("'\(record.elementID)' has not ended yet: it \(remedy(for: record))")
         }
         guard heldUp.isEmpty else { return }
         for record in elements.records {
@@ -107,7 +107,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
                 }
             guard isPending else { continue }
             faults.add(
-                "process instance \(instance.key) to wait for something from outside, but '\(record.elementID)' is "
+                "Process instance \(instance.key) must wait for something external, but '\(record.elementID)' is "
                     + "going on at this moment; try again"
             )
         }
@@ -210,7 +210,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
         } catch let failure as StepFailure {
             problem = failure.message
         }
-        throw Rejection(.invalidState, "Expected new events of '\(element.id)' to be waited for, but got: \(problem)")
+        throw Rejection(.invalidState, "The new events of '\(element.id)' cannot be waited for: \(problem)")
     }
 }
 

@@ -8,7 +8,7 @@ struct Modifications: EnginePart, UsesLifecycle, UsesPlacements, UsesSuspensions
     /// Modifies an instance: activations first, then terminations (camunda8.md, section 2.17).
     func modify(_ command: Command.ModifyInstance) throws -> Answer {
         guard !command.activations.isEmpty || !command.moves.isEmpty || !command.terminations.isEmpty else {
-            throw Rejection(.invalidArgument, "Expected at least one instruction to modify a process instance by")
+            throw Rejection(.invalidArgument, "The modification needs at least one instruction")
         }
         let instance = try changeable(command.key)
         var elements = try self.placements.activeElements(of: instance.key)
@@ -33,7 +33,7 @@ struct Modifications: EnginePart, UsesLifecycle, UsesPlacements, UsesSuspensions
                 guard source.scopeKey != nil else {
                     throw Rejection(
                         .invalidArgument,
-                        "Expected an element inside process instance \(instance.key) to move, but got the instance"
+                        "Process instance \(instance.key) itself cannot be moved. Choose an element inside it"
                     )
                 }
                 let ancestor = try ancestor(move.ancestor, of: source, target: element, elements, in: instance)
@@ -47,8 +47,8 @@ struct Modifications: EnginePart, UsesLifecycle, UsesPlacements, UsesSuspensions
         guard bytes <= CommandSize.variableBytes else {
             throw Rejection(
                 .invalidArgument,
-                "Expected variables of at most \(CommandSize.variableBytes) bytes for all that is activated, but got "
-                    + "\(bytes); change fewer element instances at once"
+                "The variables for all that is activated have \(bytes) bytes, and the limit is "
+                    + "\(CommandSize.variableBytes). Change fewer element instances at once"
             )
         }
         for document in placements.flatMap(\.variables) { try variables.checkNames(document.variables) }
@@ -63,7 +63,7 @@ struct Modifications: EnginePart, UsesLifecycle, UsesPlacements, UsesSuspensions
         guard placements.count + ended.count > limit else { return }
         throw Rejection(
             .invalidArgument,
-            "Expected at most \(limit) element instances to be activated and terminated at once, but got "
+            "A modification can activate and terminate at most \(limit) element instances at once, not "
                 + "\(placements.count + ended.count) or more"
         )
     }
@@ -101,7 +101,7 @@ struct Modifications: EnginePart, UsesLifecycle, UsesPlacements, UsesSuspensions
         guard !active.isEmpty else {
             throw Rejection(
                 .invalidArgument,
-                "Expected \(wanted) in process instance \(instance.key), but there "
+                "This needs \(wanted) in process instance \(instance.key), but there "
                     + (found.isEmpty ? "is none" : "are only some that are being terminated")
             )
         }
@@ -116,8 +116,7 @@ struct Modifications: EnginePart, UsesLifecycle, UsesPlacements, UsesSuspensions
         guard let found = elements[key] else {
             throw Rejection(
                 .invalidArgument,
-                "Expected an active element instance of process instance \(instance.key) as the ancestor, but \(key) "
-                    + "is none"
+                "The ancestor \(key) is not an active element instance of process instance \(instance.key)"
             )
         }
         return found
@@ -173,8 +172,8 @@ struct Modifications: EnginePart, UsesLifecycle, UsesPlacements, UsesSuspensions
         if keys.contains(instance.key), let caller = instance.record.parentElementInstanceKey {
             throw Rejection(
                 .invalidArgument,
-                "Expected something to stay active in process instance \(instance.key), because it was called; "
-                    + "terminate the call activity's element instance \(caller) of process instance "
+                "Process instance \(instance.key) was called, so something must stay active in it; terminate the call "
+                    + "activity's element instance \(caller) of process instance "
                     + "\(instance.record.parentInstanceKey ?? Key(0)) instead"
             )
         }

@@ -101,8 +101,8 @@ struct Quarantines: EnginePart, EmitsEvents, UsesIncidentResolution, UsesInciden
         guard let record = try state.quarantine(subject: subject) else {
             throw Rejection(
                 .notFound,
-                "Expected something quarantined under '\(subject)' in group \(group), but there is nothing; "
-                    + "'thalweg quarantine list' shows what is quarantined"
+                "Nothing is quarantined under '\(subject)' in group \(group). 'thalweg quarantine list' shows what is "
+                    + "quarantined"
             )
         }
         if let incident = record.incidentKey { return try incidentResolution.resolveIncident(incident) }
@@ -110,8 +110,8 @@ struct Quarantines: EnginePart, EmitsEvents, UsesIncidentResolution, UsesInciden
             // The timer is gone, and skipped work is not made up for automatically.
             throw Rejection(
                 .invalidState,
-                "Expected a quarantine that can be lifted, but what was stopped comes back only with a new version; "
-                    + "deploy a new version of \(QuarantineText.words(for: occasion))"
+                "This quarantine cannot be lifted, because what was stopped comes back only with a new version; deploy "
+                    + "a new version of \(QuarantineText.words(for: occasion))"
             )
         }
         try emit(QuarantineLifted(subject: subject))

@@ -251,25 +251,24 @@ extension Slots {
     func retire() throws {
         let known = try slotCache.contents(of: state)
         guard let table = known.table, group != EngineGroups.instances, group != EngineGroups.cluster else {
-            throw Rejection(.invalidArgument, "Expected a group from 2 on to retire, but got group \(group)")
+            throw Rejection(.invalidArgument, "Group \(group) cannot be retired, only groups from 2 on")
         }
         guard !table.isRetired else { return }
         guard known.move == nil, table.slots.shares[group] == nil else {
-            throw Rejection(.invalidState, "Expected a group without slots, but group \(group) still has some")
+            throw Rejection(.invalidState, "Group \(group) still has slots")
         }
         let limit = environment.limits.endedInstancesAtRetirement
         var (last, budget) = (Key(0), Budget(rows: limit, bytes: .max))
         let haveAllEnded = try visit(ProcessInstanceRecord.self, &last, &budget) { instance in
             guard instance.state != .active else {
-                throw Rejection(.invalidState, "Expected no running instance, but \(instance.key) runs")
+                throw Rejection(.invalidState, "Instance \(instance.key) is still running")
             }
             return false
         }
         guard haveAllEnded else {
             throw Rejection(
                 .invalidState,
-                "Expected at most \(limit) ended instances that are not in the history yet, but group \(group) has "
-                    + "more; try again later"
+                "Group \(group) has more than \(limit) ended instances that are not in the history yet; try again later"
             )
         }
         try changeSlots(by: GroupRetired(group: group))

@@ -14,7 +14,7 @@ struct StartTriggers: EnginePart, CallsBehaviors {
         } catch let failure as StepFailure {
             throw Rejection(
                 .invalidArgument,
-                "Expected start events of process '\(process.model.id)' that can be evaluated, but got: "
+                "The start events of process '\(process.model.id)' cannot be evaluated: "
                     + failure.message
             )
         }

@@ -20,7 +20,7 @@ struct Suspensions: EnginePart, EmitsEvents, QueuesSteps, UsesConditions, UsesMe
         if try state.elementInstance(key)?.state == .terminating {
             throw Rejection(
                 .invalidState,
-                "Expected a process instance that goes on, but process instance \(key) is being canceled"
+                "Process instance \(key) is being canceled"
             )
         }
         let limits = environment.limits
@@ -32,8 +32,8 @@ struct Suspensions: EnginePart, EmitsEvents, QueuesSteps, UsesConditions, UsesMe
             guard count <= limits.elementsPerChange else {
                 throw Rejection(
                     .invalidArgument,
-                    "Expected at most \(limits.elementsPerChange) active element instances to suspend at once, but "
-                        + "process instance \(key) and those it called have more; use a batch operation"
+                    "Process instance \(key) and those it called have more than \(limits.elementsPerChange) active "
+                        + "element instances, too many to suspend at once; use a batch operation"
                 )
             }
             if includesCalled { open += try calledInstances(of: elements) }

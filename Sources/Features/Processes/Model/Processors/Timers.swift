@@ -81,7 +81,7 @@ struct Timers: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesRemote
     func continueSteps(_ key: Key) throws {
         guard let record = try state.continuation(key) else { return }
         if let found = quarantine(under: QuarantineSubject.continuation(key).text) {
-            throw Rejection(.invalidState, "Expected steps that may go on, but they are quarantined: \(found.reason)")
+            throw Rejection(.invalidState, "The steps are quarantined: \(found.reason)")
         }
         if record.payerKey != Key(0) { transaction.payer = .tree(record.payerKey) }
         try emit(ContinuationRemoved(key))

@@ -26,8 +26,7 @@ struct UserTasks: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, UsesI
         guard task.state == .created else {
             throw Rejection(
                 .invalidState,
-                "Expected a user task that may be changed, but the listeners of \(key) are being asked: it is "
-                    + "\(task.state)"
+                "User task \(key) is \(task.state), and cannot be changed until its listeners have responded"
             )
         }
         try suspensions.checkIsRunning(task.processInstanceKey)
@@ -51,7 +50,7 @@ struct UserTasks: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, UsesI
         if let action, action.utf8.count > Self.actionBytes {
             throw Rejection(
                 .invalidArgument,
-                "Expected an action of at most \(Self.actionBytes) bytes, but got \(action.utf8.count)"
+                "An action must have at most \(Self.actionBytes) bytes, not \(action.utf8.count)"
             )
         }
         var change = UserTaskChangeRecord(elementInstanceKey: task.elementInstanceKey, role: role)
@@ -170,7 +169,7 @@ struct UserTasks: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, UsesI
         }
         if let priority = change.priority {
             guard (0...100).contains(priority) else {
-                throw Rejection(.invalidArgument, "Expected a priority of 0 to 100, but got \(priority)")
+                throw Rejection(.invalidArgument, "The priority must be 0 to 100, not \(priority)")
             }
             attributes.priority = priority
             names.append("priority")
@@ -182,7 +181,7 @@ struct UserTasks: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, UsesI
         if text.isEmpty { return nil }
         guard let time = FEELDateTime(TimerDateSyntax.normalized(text))?.epochMilliseconds(environment.timeZoneRules)
         else {
-            throw Rejection(.invalidArgument, "Expected an ISO-8601 date and time as \(what), but got '\(text)'")
+            throw Rejection(.invalidArgument, "'\(text)' is not valid as \(what). Use an ISO-8601 date and time")
         }
         return GroupTime(time)
     }

@@ -40,7 +40,7 @@ struct LinkedResources: EnginePart, UsesExpressions {
             }
         throw StepFailure(
             type: failure,
-            message: "Expected \(kind.noun) '\(id.prefix(1_024))' \(rest) and resolve the incident"
+            message: "The element needs \(kind.noun) '\(id.prefix(1_024))' \(rest) and resolve the incident"
         )
     }
 

@@ -66,8 +66,7 @@ struct ResourceFormat: Sendable {
         else {
             throw Rejection(
                 .invalidArgument,
-                "Expected '\(file.name)' to be a JSON object with an 'id' (at most \(idBytes) bytes with its "
-                    + "'versionTag'), but it is not"
+                "'\(file.name)' must be a JSON object with an 'id' (at most \(idBytes) bytes with its 'versionTag')"
             )
         }
         return ResourceOutline(resource: file, identity: .init(id: id, versionTag: tag))

@@ -37,7 +37,7 @@ extension Deployments {
                         .updateValue(resource.name, forKey: TextID(id))
                     {
                         faults.append(
-                            "Expected each \(noun) id once in a deployment, but '\(id)' is that of '\(other)' and of "
+                            "The \(noun) id '\(id)' occurs twice in the deployment, in '\(other)' and in "
                                 + "'\(resource.name)'"
                         )
                     }

@@ -24,7 +24,7 @@ extension ServiceNodes {
         search.binding.outputs = ServicePort.json(of: offer.outputs).serialized()
         let inputs = try serviceData.inputs(of: offer, by: mapping, in: search)
         guard inputs.byteCount <= Self.inputBytes else {
-            let message = "Expected inputs of at most \(Self.inputBytes) bytes, but got \(inputs.byteCount)"
+            let message = "The inputs must have at most \(Self.inputBytes) bytes, not \(inputs.byteCount)"
             throw StepFailure.service("INVALID_INPUT", message + ". Store large data as an object, and pass its name")
         }
         let ruleOutputs = try search.node.ruleOutputs.map { name, source in
@@ -178,11 +178,11 @@ extension ServiceNodes {
         let parent = active.instance.record
         let called = try latestDefinition(processID: processID, tenantID: parent.tenantID).map { try process($0.key) }
         guard let called, let start = called.model.noneStartEvent(of: 0) else {
-            let message = "Expected a deployed process '\(processID.prefix(200))' with a none start event as provider"
+            let message = "The provider needs a deployed process '\(processID.prefix(200))' with a none start event"
             throw StepFailure.service("NO_SERVICE", message + ". Deploy it, then resolve the incident")
         }
         guard parent.depth < environment.limits.callDepth else {
-            let message = "Expected at most \(environment.limits.callDepth) calls inside each other"
+            let message = "The call would exceed the limit of \(environment.limits.callDepth) calls inside each other"
             throw StepFailure.service("NO_SERVICE", message + ". Check whether the service calls itself")
         }
         let variables = try mappings.withInputs(inputs, of: called)

@@ -196,7 +196,7 @@ package struct SelectService: EngineCommand, FieldCoded {
         let nodes = process.model.elements.compactMap { ServiceNode($0) }.filter { !$0.isFixed }
         guard let node = nodes.first(where: { $0.element.id == elementID }) else {
             let ids = nodes.map(\.element.id).quotedServiceNames
-            throw Rejection(.notFound, "Expected the id of a service node of '\(processID)'. They are: \(ids)")
+            throw Rejection(.notFound, "The element is not a service node of '\(processID)'. They are: \(ids)")
         }
         if let broker = node.broker {
             throw Rejection(

@@ -160,8 +160,8 @@ struct ServiceData: EnginePart, UsesTransaction, UsesDataTypes, UsesNodeOverride
             let json = values.entries.first { $0.name == port.name }?.value
             let value = json.flatMap { try? JSONParser.parse($0) } ?? .null
             guard port.accepts(value) else {
-                let got = json == nil ? "none" : value.kindName
-                return "Expected the \(noun) '\(port.name)' of the type \(port.type.rawValue), but got \(got)"
+                let got = json == nil ? "missing" : value.kindName
+                return "The \(noun) '\(port.name)' must have the type \(port.type.rawValue), but is \(got)"
             }
             guard let schema = port.schema, let json, !value.isNull else { continue }
             do {

@@ -99,7 +99,7 @@ struct ServiceNodes: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesD
         let json = VariableConversion.json(of: .context(search.parameters))
         guard json.count <= Self.parameterBytes else {
             let message =
-                "Expected parameters of at most \(Self.parameterBytes) bytes, but got \(json.count). Pass less"
+                "The parameters must have at most \(Self.parameterBytes) bytes, not \(json.count). Pass less"
             throw StepFailure.service("BAD_RULE", message)
         }
         search.binding.parameters = json
@@ -295,9 +295,9 @@ struct ServiceNodes: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesD
             let got = String(decoding: VariableConversion.json(of: item).prefix(200), as: UTF8.self)
             throw StepFailure.service(
                 "UNKNOWN_MEMBER",
-                "Expected a service of the pool '\(pool)', but got \(got). Its members are: "
-                    + "\(members.quotedServiceNames). Correct the list, or deploy the service with this pool in its "
-                    + "'pools', then resolve the incident"
+                "\(got) is not a service of the pool '\(pool)'. Its members are: \(members.quotedServiceNames). "
+                    + "Correct the list, or deploy the service with this pool in its 'pools', then resolve the "
+                    + "incident"
             )
         }
     }

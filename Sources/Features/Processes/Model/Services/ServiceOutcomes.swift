@@ -134,7 +134,7 @@ extension ServiceNodes {
     private func brokerAnswer(in variables: VariableDocument, to binding: ServiceBindingRecord) throws -> String {
         let json = variables.entries.first { $0.name == "services" }?.value
         var fault =
-            "Expected the variable 'services', with a list or an XML text of at most \(BrokerAnswer.byteLimit) bytes"
+            "The variable 'services' must be a list, or an XML text of at most \(BrokerAnswer.byteLimit) bytes"
         if let json, json.count <= BrokerAnswer.byteLimit, let value = try? JSONParser.parse(json) {
             do {
                 // Otherwise a worker could start any process, without the permission for it.
@@ -331,7 +331,7 @@ extension ServiceNodes {
         else {
             throw Rejection(
                 .invalidState,
-                "Expected a service node that has chosen among providers, but '\(record.elementID)' has not"
+                "The service node '\(record.elementID)' has not chosen among providers"
             )
         }
         let selection: ServiceSelection

@@ -289,7 +289,7 @@ struct ServiceSelector: EnginePart, UsesTransaction, UsesDecisions, UsesExpressi
             default:
                 throw StepFailure.service(
                     "BAD_RULE",
-                    "Expected providers or their names from \(selection.chooser), but got \(item.typeName). Write "
+                    "The result of \(selection.chooser) must be providers or their names, not \(item.typeName). Write "
                         + "it like 'services[price < 100]'"
                 )
             }

@@ -38,7 +38,7 @@ struct Properties {
         let found = self[name].map {
             $0.stringValue.map { "'\($0.prefix(80))'" } ?? $0.numberValue?.text ?? $0.kindName
         }
-        return .invalid("'\(path)\(name)' must be \(expected), but is \(found?.prefix(100) ?? "none")")
+        return .invalid("'\(path)\(name)' must be \(expected), but is \(found?.prefix(100) ?? "missing")")
     }
 
     /// A string, parsed by `read`.
