@@ -3,7 +3,7 @@
 package struct FEELNames: Sendable {
     private(set) var table = NameTable()
     private var shared: Set<String> = []
-    /// Those that came after `init`. Each element of a model adds a few, which must not copy all the others.
+    /// Names added after `init`. Each element of a model adds a few, which must not copy all the others.
     private var added: Set<String> = []
 
     package init(_ names: some Sequence<String>) {

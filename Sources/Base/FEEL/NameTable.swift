@@ -47,7 +47,7 @@ struct NameTable: Sendable {
 
     /// The longest name that some tokens begin with.
     ///
-    /// - Parameter word: gives a token by its offset, and nil behind the last one.
+    /// - Parameter word: gives a token by its offset, and nil after the last one.
     func longestMatch(_ word: (Int) -> String?) -> Name? {
         var (node, offset, longest) = (0, 0, Name?.none)
         while let text = word(offset), let next = self.edges[Edge(node: node, word: text)] {

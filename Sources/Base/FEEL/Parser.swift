@@ -83,7 +83,7 @@ struct Parser {
         return FEELSyntaxError(self.bytes, self.token.start, expected: expected, found: found)
     }
 
-    /// Counts one level of nesting; the caller counts it off by `leave`.
+    /// Counts one level of nesting. The caller must call `leave`.
     mutating func enter() throws(FEELSyntaxError) {
         self.depth += 1
         guard self.depth <= self.limits.maximalDepth else {
@@ -118,7 +118,7 @@ struct Parser {
         return self.text(token)
     }
 
-    /// Takes the longest name of several tokens that is known, if one stands at the position.
+    /// Takes the longest name of several tokens that is known, if one is at the position.
     mutating func longName() -> String? {
         var longest: NameTable.Name?
         for table in [self.names, self.known?.table, NameTable.builtin] {
@@ -130,7 +130,7 @@ struct Parser {
         return longest.spelling ?? written
     }
 
-    /// The longest name of a table that stands at the position.
+    /// The longest name of a table that is at the position.
     func match(in table: NameTable?) -> NameTable.Name? {
         table?.longestMatch { offset in
             self.position + offset + 1 < self.tokens.count ? self.text(self.tokens[self.position + offset]) : nil

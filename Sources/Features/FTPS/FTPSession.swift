@@ -16,9 +16,9 @@ final class FTPSession {
     let uploads: RecentUploads
     var folder = SharePath.root
     var facts = Listing.Fact.allCases
-    /// What RNFR has named, for the next command only.
+    /// The path from RNFR, for the next command only.
     var renaming: SharePath?
-    /// What REST has said, for the next transfer only.
+    /// The offset from REST, for the next transfer only.
     var offset: Int64 = 0
     var passive: PassivePort? { didSet { oldValue?.close() } }
     private(set) var protectsData = false

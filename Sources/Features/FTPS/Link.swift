@@ -40,7 +40,7 @@ final class Link: ChannelDuplexHandler, @unchecked Sendable {
     private var isReadHeld = false
     private var isSecure = false
     private var end: Result<Void, Failure>?
-    /// Returns whether it has got what it waited for.
+    /// Returns whether its wait is over.
     private var waiter: (() -> Bool)?
 
     /// Must be called on the event loop.

@@ -7,7 +7,7 @@ package import JobKit
 package import PluginManifest
 import ProcessKit
 
-/// A plug-in's process, and the calls that it answers (`docs/reference/plugin-protocol.md`).
+/// A plug-in's process, and the calls that it serves (`docs/reference/plugin-protocol.md`).
 package final class RunningPlugin: Sendable {
     package let manifest: PluginManifest
     private let channel: PluginChannel

@@ -62,7 +62,7 @@ extension RemoteServer {
 extension RemoteClient {
     var server: RemoteServer { session.server }
 
-    /// A listed file with its exact time, if the server tells it; nil if it is gone.
+    /// A listed file with its exact time, if the server reports it; nil if it is gone.
     func completing(_ listed: RemoteFile, in folder: RemotePath) throws -> RemoteFile? {
         guard listed.modified == nil else { return listed }
         do {

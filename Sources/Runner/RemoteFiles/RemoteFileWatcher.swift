@@ -199,7 +199,7 @@ package struct RemoteFileWatcher: TriggerWatcher {
 
 extension RemoteClient {
     /// - Returns: the file as it is now.
-    /// - Throws: `CHANGED` if it is gone, or differs in something that both the listing and the server's reply tell.
+    /// - Throws: `CHANGED` if it is gone, or differs in something that both the listing and the server's reply report.
     @discardableResult
     fileprivate func checkUnchanged(_ known: RemoteFile, at path: RemotePath) throws -> RemoteFile {
         func agree<Value: Equatable>(_ one: Value?, _ other: Value?) -> Bool {

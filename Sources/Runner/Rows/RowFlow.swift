@@ -83,7 +83,7 @@ package final class RowFlow {
         return rules.columns(for: known ?? given ?? input.layout.names)
     }
 
-    /// Reads one row, and hands over what the rules make of it, if anything. `take` may throw a `RowFault`.
+    /// Reads one row, and passes on the rules' result, if any. `take` may throw a `RowFault`.
     ///
     /// - Returns: false after the last row.
     package func next(_ take: (Row) throws -> Void) throws -> Bool {

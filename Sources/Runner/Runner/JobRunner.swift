@@ -13,7 +13,7 @@ struct JobRunner: Sendable {
     let settings: RunnerSettings
     let connection: ServerConnection
     let name: String
-    /// How long jobs may go on once the runner is told to end.
+    /// How long jobs may continue once the runner is asked to stop.
     let grace: Duration
     let onReport: @Sendable (JobReport) throws -> Void
     /// Gets the runner's metrics every two seconds.
@@ -66,7 +66,7 @@ struct JobRunner: Sendable {
                 }
                 var refusals: [ClientFailure] = []
                 for try await failure in group {
-                    // Rights may be for some types only; all else is wrong for all of them.
+                    // A permission may cover only some types. Any other failure affects all of them.
                     if let failure, failure.status != 403 { throw failure }
                     refusals += failure.map { [$0] } ?? []
                 }
@@ -134,7 +134,7 @@ struct JobRunner: Sendable {
     }
 }
 
-/// All workers lose the server together, and find it again together: one of them saying so is enough.
+/// All workers lose and regain the server together, so only one of them reports it.
 private final class SharedNotes: Sendable {
     private let hasServer = Mutex(true)
 

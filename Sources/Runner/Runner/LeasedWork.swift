@@ -147,7 +147,7 @@ struct LeasedWork: JobWork {
         }
     }
 
-    /// Needs no answer from anybody, so it is in time when the cluster is silent.
+    /// Needs no response from anybody, so it is in time when the cluster is silent.
     private func watch(_ attempt: Attempt, from start: Int64, timeout: Duration) async -> Ending? {
         let end = start + Int64(timeout.wholeMilliseconds)
         while !self.isEnding.value {
@@ -195,7 +195,7 @@ struct LeasedWork: JobWork {
                 if await self.sendPiece(of: job, attempt, isLast: false) {
                     lastSuccess = .now
                 } else {
-                    // The program must not wait for its log for ever. Whoever reads it is told of the gap.
+                    // The program must not wait for its log for ever. Whoever reads it sees a note about the gap.
                     if ContinuousClock.now - lastSuccess > self.lease, attempt.isLogBehind { attempt.forgetPiece() }
                     break
                 }

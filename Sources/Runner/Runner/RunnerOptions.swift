@@ -7,7 +7,7 @@ import JSON
 import OutboundHTTP
 import ProcessKit
 
-/// The options of `thalweg runner`, and what it does with them.
+/// The options of `thalweg runner`.
 package struct RunnerOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Also take the jobs with this label; repeatable.", valueName: "name"))
     var label: [String] = []
@@ -86,11 +86,11 @@ package struct RunnerOptions: ParsableArguments {
     @Flag(help: "Leave plug-ins to other runners.")
     var noPlugins = false
 
-    /// A node has started it: see ``RunnerSupervisor``.
+    /// Set when a node starts it: see ``RunnerSupervisor``.
     @Flag(help: .hidden)
     var supervised = false
 
-    /// A node has started it to try one connection: see ``RunnerSettings/test(connection:)``.
+    /// Set when a node starts it to test one connection: see ``RunnerSettings/test(connection:)``.
     @Flag(help: .hidden)
     var testConnection = false
 
@@ -110,7 +110,7 @@ package struct RunnerOptions: ParsableArguments {
 
     package func validate() throws { try self.settings.validate() }
 
-    /// Works until it is told to end.
+    /// Runs until it is asked to stop.
     package func run(zones: any TimeZoneRules) async throws {
         guard !self.testConnection else { return try await self.settings.testConnectionFromInput() }
         let interrupts = Interrupts.stream()
@@ -133,13 +133,13 @@ package struct RunnerOptions: ParsableArguments {
     private func runForNode(zones: any TimeZoneRules, interrupts: AsyncStream<Int32>) async throws {
         Interrupts.ignoreBrokenPipes()
         dup2(STDOUT_FILENO, STDERR_FILENO)
-        // When memory runs out, jobs shall go before the node does.
+        // When memory runs out, the kernel should kill jobs before the node.
         try? Files.write("500".utf8, to: "/proc/self/oom_score_adj")
         BuiltInJobs.protectProcess()
         guard let token = readLine(), let url = self.common.url else { return }
         ThreadGroup().start("node-watch") {
             while readLine() != nil {}
-            // The node is gone. The keepers of the jobs' programs see this end in turn.
+            // The node has exited. The keepers of the jobs' programs notice this process's exit in turn.
             _exit(0)
         }
         let settings = ConnectionSettings(
@@ -166,7 +166,7 @@ package struct RunnerOptions: ParsableArguments {
             onReport: onReport,
             onMetrics: { [supervised, metricsFile] text in
                 if supervised { Console.note(RunnerSupervisor.line(forMetrics: text)) }
-                // Whoever reads it never sees half of it.
+                // Replaced atomically, so that a reader never sees half of it.
                 if let metricsFile, (try? Files.write(text.utf8, to: metricsFile + ".new")) != nil {
                     rename(metricsFile + ".new", metricsFile)
                 }

@@ -29,7 +29,7 @@ package struct RunnerSettings: Sendable {
 
     package init() {}
 
-    /// Throws what an operator has to correct.
+    /// Throws if the operator has to correct a setting.
     package func validate() throws {
         func isLabel(_ text: String) -> Bool {
             (1...64).contains(text.count)
@@ -76,7 +76,7 @@ package struct RunnerSettings: Sendable {
         }
     }
 
-    /// All that it asks for.
+    /// All job types that it asks for.
     package var jobTypes: [String] { self.kinds.flatMap(self.jobTypes(of:)) + self.watchTypes }
 
     /// The same as options of `thalweg runner`.

@@ -9,7 +9,7 @@ struct TemplateTag: Sendable {
     let role: Role
     let expression: TagExpression
     let line: Int
-    /// Whether it stands in a `<style>` element, where HTML's escapes mean nothing.
+    /// Whether it is in a `<style>` element, where HTML's escapes mean nothing.
     let isInStyle: Bool
     /// The size of a section's content, without that of inner sections.
     var contentBytes = 0

@@ -49,7 +49,7 @@ package final class WebClient: JobResource {
     private let proxies: ProxySettings
     private let authorities: [String]
     private let hosts: AllowedHosts
-    /// By all that a connection says, so only who has the same secret gets the same token.
+    /// Keyed by all of a connection's settings, so that only the same secret gets the same token.
     private let tokens = Mutex<[Connection: (token: String, end: Int64)]>([:])
 
     package init(_ allowances: Allowances) {
@@ -103,7 +103,7 @@ package final class WebClient: JobResource {
         return security
     }
 
-    /// Hands over the body piece by piece.
+    /// Delivers the body piece by piece.
     ///
     /// - Parameter coding: the content coding to undo.
     package static func read(

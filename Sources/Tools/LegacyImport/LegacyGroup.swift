@@ -33,7 +33,7 @@ struct LegacyGroup {
     /// Opens all groups of a folder.
     static func all(in folder: String, node: NodeID) throws -> [LegacyGroup] {
         let path = "\(folder)/log/raft.db"
-        // SQLite would silently drop everything behind a damaged frame.
+        // SQLite would silently drop everything after a damaged frame.
         if let file = try StoredFile(writeAheadFile: path + "-wal", vfs: nil),
             try WriteAheadInspection.inspect(file) != .sound
         {
@@ -122,7 +122,7 @@ struct LegacyGroup {
 
     // MARK: The log
 
-    /// The entries behind `committed`, which move to the new log as they are.
+    /// The entries after `committed`, which move to the new log as they are.
     ///
     /// - Throws: `ImportFailure` unless all of them are empty. Only the cluster can decide whether such an entry
     ///   counts, and other nodes would have to replay it in a format that they no longer read.

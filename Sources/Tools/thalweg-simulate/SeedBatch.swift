@@ -2,7 +2,7 @@ import Foundation
 import Simulation
 import Synchronization
 
-/// Runs the seeds of a range, and sums up.
+/// Runs the seeds of a range, and summarises them.
 struct SeedBatch: Sendable {
     struct Result {
         var seeds = 0

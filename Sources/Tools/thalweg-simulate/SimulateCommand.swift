@@ -125,7 +125,7 @@ struct SimulateCommand: ParsableCommand {
         print("|---|---|---|---|")
         var missed: [String] = []
         for defect in scenario.defects where self.defect.isEmpty || self.defect.contains(defect.rawValue) {
-            // Each takes minutes: what is known is shown at once, also in a file.
+            // Each takes minutes, so results are flushed at once, also to a file.
             fflush(nil)
             var options = ScenarioOptions()
             options.defects = [defect]

@@ -14,7 +14,7 @@ import Runner
 import RunnersFeature
 import ServiceLifecycle
 
-/// Whether a node does built-in jobs itself, and its key for the secrets of connections.
+/// Whether a node runs built-in jobs itself, and its key for the secrets of connections.
 struct OwnRunnerOptions: ParsableArguments {
     @Flag(
         name: .customLong("runner"),
@@ -163,8 +163,8 @@ struct OwnRunnerOptions: ParsableArguments {
         return box
     }
 
-    /// The runner, and a door of its own on loopback: there it needs no certificate and no account, whatever clients
-    /// need, and nobody else gets in (`docs/internals/runners.md`). In the order of their start.
+    /// The runner and its private listener on loopback, in start order. There it needs no certificate or account,
+    /// whatever clients need, and nobody else is admitted (`docs/internals/runners.md`).
     ///
     /// - Parameter api: gets the runner's metrics.
     func runner(of node: ThalwegNode, _ api: inout HTTPAPIConfiguration, hasTenants: Bool, _ logger: Logger)
@@ -203,7 +203,7 @@ struct OwnRunnerOptions: ParsableArguments {
 
 private struct OwnRunner: Service {
     let supervisor: RunnerSupervisor
-    /// Gives the port of the runner's door.
+    /// Gives the port of the runner's listener.
     let ports: AsyncStream<Int>
 
     func run() async throws {

@@ -29,7 +29,7 @@ import StateMachine
 import SubscriptionsFeature
 import TracingFeature
 
-/// Runs a node until it is told to stop.
+/// Runs a node until it is asked to stop.
 struct ServeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "serve",
@@ -89,7 +89,7 @@ struct ServeCommand: AsyncParsableCommand {
     // Not a part of `access`: debug builds check a group five times for each group around it.
     @OptionGroup(title: "Access") var login: LoginOptions
 
-    /// Whoever started this process holds the other end of its input, so it ends with them, however they end.
+    /// The parent process holds the other end of standard input, so this one exits with it, however that exits.
     @Flag(name: .long, help: .hidden)
     var stopAtEndOfInput = false
 
@@ -187,7 +187,7 @@ struct ServeCommand: AsyncParsableCommand {
     @Flag(name: .long, help: .hidden)
     var actAsNextRelease = false
 
-    /// For measurements: batches that may be on their way to the other nodes at the same time.
+    /// For measurements: batches that may be in flight to the other nodes at the same time.
     @Option(name: .long, help: .hidden)
     var openBatches: Int?
 
@@ -359,7 +359,7 @@ struct ServeCommand: AsyncParsableCommand {
                     "the node cannot continue and exits; fix the cause, then start it again",
                     metadata: ["reason": "\(reason)"]
                 )
-                // Whether the last write reached the disk is unknown: nothing more may be said to anybody.
+                // Whether the last write reached the disk is unknown, so nothing more may be sent or acknowledged.
                 _exit(70)
             }
         )
@@ -408,7 +408,7 @@ struct ServeCommand: AsyncParsableCommand {
             }
         )
         let opening = node.isSingle ? ClusterOpenMonitor(node: node, data: data, stop: stop, logger: logger) : nil
-        // Services end in reverse order: leadership is handed over while clients are still served.
+        // Services stop in reverse order: leadership is transferred while clients are still served.
         var services: [(any Service)?] = [
             LastAuditEntries(gate: gate), server, grpc.service(beside: server, logger: logger),
             Reload(node: node, tls: api.tls, logger: logger), LeadershipHandover(node: node),
@@ -458,8 +458,8 @@ struct ServeCommand: AsyncParsableCommand {
         return ServeFailure("thalweg cannot listen on \(host) port \(port): \(isTaken ? taken : reason)")
     }
 
-    /// Connections, partitions of the history and segments of logs take a file handle or more each; many systems allow
-    /// a process 1024 unless it asks for what it may have.
+    /// Connections, history partitions and log segments take at least one file handle each. Many systems allow a
+    /// process only 1024 unless it raises its limit.
     private static func raiseFileLimit() {
         var limit = rlimit()
         guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else { return }

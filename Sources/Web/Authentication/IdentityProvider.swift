@@ -8,8 +8,8 @@ import NIOHTTP1
 import OutboundHTTP
 import Synchronization
 
-/// Checks the tokens of an OpenID Connect provider. Its keys are fetched when they are first needed, so
-/// a provider that is away does not keep a node from starting.
+/// Checks the tokens of an OpenID Connect provider. Its keys are fetched when they are first needed, so a provider that
+/// is down does not keep a node from starting.
 package final class IdentityProvider: Sendable {
     package struct Settings: Sendable {
         package let issuer: String
@@ -32,7 +32,7 @@ package final class IdentityProvider: Sendable {
     private struct State {
         var keys: [SigningKey] = []
         var lastFetch: (time: ContinuousClock.Instant, task: Task<Void, Never>)?
-        /// Tokens whose signatures were right, by digest.
+        /// Tokens whose signatures were valid, by digest.
         var verified: [String: ProviderClaims] = [:]
     }
 

@@ -6,9 +6,9 @@ import NIOPosix
 import NIOSSL
 import OutboundHTTP
 
-/// Sends requests to a server and judges the answers; the only place that knows the HTTP library.
+/// Sends requests to a server and classifies the responses. The only place that knows the HTTP library.
 package struct ServerConnection: Sendable {
-    /// An answer larger than this is not read to its end.
+    /// A larger response is not read to its end.
     static let answerBytesLimit = 64 << 20
 
     private let servers: ServerRotation
@@ -59,14 +59,14 @@ package struct ServerConnection: Sendable {
         return security
     }
 
-    /// Sends the request, again while the server answers 503 (at most ``RetryDelay/requestAttemptLimit`` times, begun
-    /// within ``RetryDelay/requestTimeLimit``), and returns the answer's JSON (null when it has no body).
+    /// Sends the request, again while the server responds with 503 (at most ``RetryDelay/requestAttemptLimit`` times,
+    /// started within ``RetryDelay/requestTimeLimit``), and returns the response's JSON (null when it has no body).
     @discardableResult
     package func send(_ request: APIRequest) async throws -> JSONValue {
         try await self.response(to: request).document()
     }
 
-    /// The same for an answer of any kind.
+    /// The same for a response of any kind.
     package func response(to request: APIRequest) async throws -> ServerResponse {
         var retries = RequestRetries()
         while true {
@@ -79,9 +79,8 @@ package struct ServerConnection: Sendable {
         }
     }
 
-    /// Sends the request once and returns whatever the server answered; throws only where there is no answer.
-    /// The next node is asked if nothing was sent, or if the request only reads. After any other failure, the next
-    /// request goes to the next node.
+    /// Sends the request once and returns any response; throws only if there is none. It tries the next node if nothing
+    /// was sent, or if the request only reads. After any other failure, the next request goes to the next node.
     package func exchange(_ request: APIRequest) async throws -> ServerResponse {
         var untried = self.servers.inTurn
         var failures: [ClientFailure] = []
@@ -132,14 +131,14 @@ package struct ServerConnection: Sendable {
         }
     }
 
-    /// Sends a request whose body, or whose answer's, may be too large for memory. It is sent again after a 503. The
-    /// next node is asked if nothing was sent, if the request only reads, or if it has an idempotency key.
+    /// Sends a request whose body or response may be too large for memory. It is retried after a 503. It tries the next
+    /// node if nothing was sent, if the request only reads, or if it has an idempotency key.
     ///
     /// - Parameters:
-    ///   - watch: is told of progress by the body and by `read`.
-    ///   - body: is made anew for each attempt.
-    ///   - canStartOver: false if what has been read or written cannot be taken back.
-    ///   - read: takes an answer that is a success.
+    ///   - watch: is notified of progress by the body and by `read`.
+    ///   - body: is created again for each attempt.
+    ///   - canStartOver: false if what has been read or written cannot be undone.
+    ///   - read: takes a successful response.
     func transfer<Value: Sendable>(
         _ request: APIRequest,
         fields: [(String, String)],
@@ -208,13 +207,13 @@ package struct ServerConnection: Sendable {
     }
 }
 
-/// Why no answer came, reduced to what matters: was the request surely not executed?
+/// Why no response arrived, and whether the request was definitely not executed.
 enum TransportProblem: Error, Equatable {
     /// No connection was made; nothing was sent.
     case notConnected(String)
     /// No encrypted connection was made; nothing was sent.
     case notSecured(String)
-    /// No answer within the time.
+    /// No response before the timeout.
     case timedOut
     /// The connection broke after the request was sent, or may have been.
     case connectionLost(String)

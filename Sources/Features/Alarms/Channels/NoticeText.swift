@@ -7,7 +7,7 @@ import MailTransport
 
 /// A notice in the forms that channels send.
 struct NoticeText {
-    /// A summary names so many alarms and counts the rest.
+    /// The number of alarms that a summary names. It counts the rest.
     private static let listLimit = 20
 
     let notice: AlarmNotice

@@ -83,7 +83,7 @@ package struct Notifier: Sendable {
         }
     }
 
-    /// syslog(3) would neither tell of a failure nor return while the daemon hangs.
+    /// syslog(3) would neither report a failure nor return while the daemon hangs.
     private static func log(_ line: String, to path: String) throws {
         let descriptor = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue), 0)
         defer { if descriptor >= 0 { close(descriptor) } }

@@ -11,7 +11,7 @@ import ReplicaCore
 import StateMachine
 import Synchronization
 
-/// Runs the node's `HealthMonitor` on a thread that never touches a disk, and does what it says.
+/// Runs the node's `HealthMonitor` on a thread that never touches a disk, and performs its actions.
 final class HealthRunner: Sendable {
     /// Never ahead and never moved, unlike that of the groups.
     let clock = NodeClock()

@@ -84,7 +84,7 @@ extension GroupState {
     }
 }
 
-/// Creates a secret, or replaces all of it: so nobody can add a host to a value that they do not know.
+/// Creates a secret or replaces all of it, so that nobody can add a host to a value that they do not know.
 package struct SaveSecret: CommandKind, FieldCoded {
     package static let number: UInt16 = 3_200
     package static let name = "SAVE_SECRET"

@@ -39,7 +39,7 @@ package struct RelayedRequest: Sendable {
     }
 }
 
-/// What another cluster answers.
+/// The response of another cluster.
 package struct RelayedReply: Sendable {
     private static let bodyLimit = 32 << 20
     private static let lineLimit = 1 << 20
@@ -55,7 +55,7 @@ package struct RelayedReply: Sendable {
 
     /// Reads the body to its end.
     ///
-    /// - Parameter spill: takes what has come, whenever that is a mebibyte or more.
+    /// - Parameter spill: takes the bytes received, whenever that is a mebibyte or more.
     /// - Returns: the rest.
     /// - Throws: `FleetFailure.unreachable`, and what `spill` throws.
     package func body(spilling spill: ([UInt8]) async throws -> Void) async throws -> [UInt8] {
@@ -100,8 +100,8 @@ extension FleetRegistry {
         )
     )
 
-    /// Sends a request with the member's token. What only reads tries all of its nodes; a change is sent once, and the
-    /// next one goes to another node if this one failed.
+    /// Sends a request with the member's token. A read tries all of its nodes; a change is sent once, and the next one
+    /// goes to another node if this one failed.
     ///
     /// - Throws: `FleetFailure`.
     package func send(_ relayed: RelayedRequest, to member: FleetMember) async throws -> RelayedReply {

@@ -5,7 +5,7 @@ package import Identity
 import JSON
 import StateMachine
 
-/// What the routes for users, rights and tokens share.
+/// Helpers of the routes for users, permissions and tokens.
 extension Call {
     /// Names the nodes that have not confirmed a change of identities.
     static let unconfirmedField = "Thalweg-Unconfirmed-Nodes"
@@ -30,7 +30,7 @@ extension Call {
         try await self.identities().book(isStrict: self.gatekeeper?.settings.isStrict ?? false)
     }
 
-    /// Makes a change, and answers when it is in force on every node that serves. An `Idempotency-Key` is not used: a
+    /// Makes a change, and responds once it is in effect on every node that serves. An `Idempotency-Key` is not used: a
     /// repeated request has another salt.
     func change(_ change: ChangeIdentity, then respond: (Answer) -> Response = { _ in .done() }) async throws
         -> Response
@@ -48,16 +48,16 @@ extension Call {
         return response
     }
 
-    /// For a change of a user's password or tokens. One's own need one's password: a stolen token or cookie must not be
-    /// good for one that outlasts it.
+    /// For a change of a user's password or tokens. Changing one's own requires the password, so that a stolen token or
+    /// cookie cannot obtain a credential that outlasts it.
     func authorize(account username: String) throws {
         if case .password(username, _)? = self.login?.proof { return }
         try self.authorize { try $0.require(EntityKind.user.permission("UPDATE"), on: username) }
     }
 
-    /// Answers a search over rows that are at hand.
+    /// Searches rows that are in memory.
     ///
-    /// - Parameter more: writes further members of the answer.
+    /// - Parameter more: writes further members of the response.
     func search(
         _ rows: [ViewRow],
         _ view: View,
@@ -82,7 +82,7 @@ extension IdentityGateway {
 }
 
 extension View {
-    /// A view of rows that are at hand, each of which begins with a key.
+    /// A view of rows that are in memory, each of which begins with a key.
     static func listing(_ noun: String, _ fields: [ViewField], key: ViewField = ViewField("key", .key, in: .sort))
         -> View
     {

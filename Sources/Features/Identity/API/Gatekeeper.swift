@@ -9,21 +9,21 @@ import NIOHTTP1
 import StateMachine
 import Synchronization
 
-/// Finds out who sends a request and whether they may, and keeps the audit log. A server without login has none.
+/// Authenticates and authorizes requests, and keeps the audit log. A server without login has none.
 package final class Gatekeeper: Gate {
     package struct Settings: Sendable {
-        /// Whether tenants are kept apart; without, everybody is in the default tenant alone.
+        /// Whether multi-tenancy is on. Without it, everybody is in the default tenant.
         package var hasTenants = false
         /// Whether a node that is cut off from the majority refuses requests, or goes on with what it last knew.
         package var isStrict = false
-        /// What whoever creates the first administrator has to show; nil where only this machine can reach the server.
+        /// The token that creating the first administrator requires; nil where only this machine can reach the server.
         package var setupToken: String?
         package var provider: IdentityProvider?
         var signOn: SingleSignOn?
         var directory: DirectoryLogin?
         /// How many requests a second this node serves for one user or client; nil for no limit.
         package var userRate: Int64?
-        /// For the door of the node's own runner, where nobody else is let in.
+        /// For the listener of the node's own runner, which admits nobody else.
         package var runner: (token: String, jobTypes: [String])?
         /// Job types that the runner has learnt of since it started. The list may only grow.
         package var addedJobTypes: @Sendable () -> [String] = { [] }
@@ -40,7 +40,7 @@ package final class Gatekeeper: Gate {
     let secrets = SecretChecker()
     private let audit: AuditWriter
     private let identities: any IdentityGateway
-    /// What has been worked out from one book.
+    /// Principals derived from one registry.
     private let principals = Mutex<(book: IdentityRegistry, byName: [String: Principal])>((.empty, [:]))
     private let tenantRates = RateLimiter()
     private let userRates = RateLimiter()
@@ -51,7 +51,7 @@ package final class Gatekeeper: Gate {
         self.audit = AuditWriter(commands: commands, logger: logger)
     }
 
-    /// Writes what is left for the audit log. For when the server has answered its last request.
+    /// Flushes the audit log. Call it after the server's last response.
     package func finish() async { await self.audit.finish() }
 
     /// Why the directory cannot be used; nil if it can, or if there is none.
@@ -102,7 +102,7 @@ package final class Gatekeeper: Gate {
             guard let cookie = call.request.cookie(Self.cookieName) else {
                 throw Problem.unauthorized("This server requires a login. Send Basic credentials or a bearer token")
             }
-            // A page of another site cannot add a header field without asking first, and is never told that it may.
+            // A page of another site cannot add a header without a CORS preflight, which is never granted.
             guard call.request.method == .GET || call.request.headers.contains(name: "X-Requested-With") else {
                 throw Problem.forbidden("A request with a session cookie needs the header 'X-Requested-With'")
             }
@@ -138,7 +138,7 @@ package final class Gatekeeper: Gate {
 
     func proof(username: String, password: [UInt8], _ call: Call, _ book: IdentityRegistry) async throws -> Proof {
         let user = book[EntityID(.user, username)]
-        // A name that is nobody's may be a password in the wrong field.
+        // An unknown name may be a password in the wrong field.
         if user != nil { call.note?.set(related: username) }
         let hash = user?.passwordHash ?? []
         // Local accounts never depend on the directory, and their passwords are never sent to it.
@@ -197,7 +197,7 @@ package final class Gatekeeper: Gate {
         }
     }
 
-    // MARK: Rights
+    // MARK: Permissions
 
     /// - Returns: nil if the proof does not hold any more.
     private func principal(_ proof: Proof, _ book: IdentityRegistry) -> Principal? {
@@ -218,9 +218,9 @@ package final class Gatekeeper: Gate {
         return principal
     }
 
-    /// Whether a caller that was admitted earlier has lost none of its rights since.
+    /// Whether a caller that was admitted earlier has lost none of its permissions since.
     func stillAdmits(_ caller: Login) async -> Bool {
-        // Whoever has left is told nothing anyway, but a server that shuts down cancels the wait and answers.
+        // A client that has disconnected gets no response, but a server that shuts down cancels the wait and responds.
         let book = Task.isCancelled ? self.identities.lastKnown : try? await self.book()
         return book.flatMap { self.principal(caller.proof, $0) }?.access.covers(caller.access) ?? false
     }

@@ -4,7 +4,7 @@ import Identifiers
 import Identity
 import StateMachine
 
-/// How somebody has shown who they are.
+/// How a caller has authenticated.
 enum Proof: Sendable {
     /// With the hash that it was checked against.
     case password(username: String, hash: [UInt8])
@@ -43,7 +43,7 @@ enum Proof: Sendable {
         }
     }
 
-    /// The same for proofs that give the same rights.
+    /// The same for proofs that give the same permissions.
     var cacheName: String {
         switch self {
         case .provider(let claims): ":" + claims.digest
@@ -71,18 +71,18 @@ extension ProviderClaims {
     var subject: String { "\(self.isClient ? "client" : self.realm):\(self.name)" }
 }
 
-/// Somebody's rights, as they follow from one book.
+/// A caller's permissions, derived from one registry.
 struct Principal: Sendable {
     let access: Access
     /// What the needs of routes are checked against.
     let routeAccess: Access
-    /// What they are, and are members of.
+    /// The caller's entity, and those that it is a member of.
     let entities: [EntityID]
     let isClient: Bool
     let quotas: [(tenant: String, rate: Int64)]
 
     /// A provider's user is never the cluster's user of the same name: whoever can choose a name there would get that
-    /// user's rights.
+    /// user's permissions.
     init(_ proof: Proof, _ book: IdentityRegistry, hasTenants: Bool) {
         var subject = proof.username ?? ""
         var (roots, userName) = ([EntityID(.user, subject)], proof.username)

@@ -88,7 +88,7 @@ struct IdentityEditor {
         try transaction.emit(EntitySaved(row))
     }
 
-    /// All that hangs on it goes along, so that a later one with the same id starts with nothing.
+    /// Also deletes everything that refers to it, so that a later entity with the same id inherits nothing.
     private func delete(_ id: EntityID) throws {
         let known = try changeable(id)
         try remove(book.members.filter { $0.member == id || $0.container == id })

@@ -34,7 +34,7 @@ package struct FoundObject: Sendable {
     }
 }
 
-/// What the routes for objects and those for documents share.
+/// Helpers of the routes for objects and for documents.
 extension Call {
     /// A client has 75 s to take one.
     private static let pieceBytes = 256 << 10
@@ -85,7 +85,7 @@ extension Call {
         return FoundObject(row: row)
     }
 
-    /// Answers with the content of an object, or the range of it that is asked for (RFC 9110, sections 13 and 14).
+    /// Responds with the content of an object, or the range of it that is asked for (RFC 9110, sections 13 and 14).
     package func content(of object: FoundObject) async throws -> Response {
         let (size, tag) = (object.number("size"), object.entityTag)
         var response = try Response(status: 200).answering(self)
@@ -143,7 +143,7 @@ extension Call {
         let places = Int(range.lowerBound / size)...Int((range.upperBound - 1) / size)
         let reservations = try self.reserveTransfer(size: min(Int64(places.count) * size, object.number("size")))
         let chunks = try await self.chunks(of: object)
-        // Before the head goes out, so that a failure can still be told.
+        // Before the header is sent, so that a failure can still be reported.
         let first = try await Problem.ofBlobs { try await blobs.read(chunks[places.lowerBound]) }
         return Download(byteCount: Int64(range.count)) { write in
             defer { withExtendedLifetime(reservations) {} }

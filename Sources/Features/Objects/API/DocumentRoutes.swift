@@ -155,7 +155,7 @@ enum DocumentRoutes {
 
     // MARK: Uploads
 
-    /// Reads all of a form before anything is committed: metadata may come behind its file.
+    /// Reads all of a form before anything is committed: metadata may come after its file.
     private static func read(_ call: Call, into store: ObjectName, file: String, metadata: String, limit: Int)
         async throws -> (
             ObjectIntake, [UploadedFile]
@@ -262,7 +262,7 @@ enum DocumentRoutes {
 
     // MARK: Links
 
-    /// By a secret of that one version: nothing is stored for a link, and it ends with what it leads to.
+    /// Signed with a secret of that version, so nothing is stored for a link, and it expires with its target.
     private static func signature(_ object: FoundObject, until: Int64, issuer: Key?) -> String {
         let text = "\(object.key) \(until)" + (issuer.map { " \($0)" } ?? "")
         return Digest.hexadecimal(
@@ -329,7 +329,7 @@ struct DocumentOrigin {
     }
 }
 
-/// A file of a form, whose content has been taken in.
+/// A file of a form whose content has been received.
 private struct UploadedFile {
     let command: StoreObject
     let fileName: String?

@@ -75,15 +75,14 @@ package enum ObjectLimits {
     static let foldersDeletedAtOnce = 10_000
 }
 
-/// Sees to it that objects, blobs, uploads and locks go when their time is over, that triggers learn of delivered
-/// files, and that new indexes are filled.
+/// Removes expired objects, blobs, uploads and locks, notifies triggers of delivered files, and fills new indexes.
 package final class ObjectUpkeep: ModuleRuntime {
     /// The group that has all objects. Its members hold the chunks.
     package static let home: GroupID = 1
 
     let stored: (ObjectArrival, Transaction) throws -> Void
 
-    /// - Parameter stored: is told of each new version, within its transaction.
+    /// - Parameter stored: is called for each new version, within its transaction.
     package init(stored: @escaping (ObjectArrival, Transaction) throws -> Void) { self.stored = stored }
 
     package func due(_ state: any GroupState, now: GroupTime, limit: Int, endsLeases: Bool) throws -> [InternalCommand]
@@ -109,7 +108,7 @@ package final class ObjectUpkeep: ModuleRuntime {
     }
 }
 
-/// Does some of what is due. What is left is due again.
+/// Does part of the upkeep that is due. The rest stays due.
 struct TidyObjects: InternalCommandKind, FieldCoded {
     static let number: UInt16 = 200
     static let source = InternalCommandSource.state

@@ -7,7 +7,7 @@ import PluginStore
 import Plugins
 import StateMachine
 
-/// Runners learn here which plug-ins to run, and report how they are.
+/// Runners learn here which plug-ins to run, and report their status.
 enum PluginPollRoute {
     private static let patience = Duration.seconds(30)
     private static let tokenBytes = 256

@@ -126,7 +126,7 @@ extension Call {
         _ = try await self.submitAsNode(DeleteObject(Self.objectName(id, digest)))
     }
 
-    /// Whoever may install or run a plug-in needs no permission on its object.
+    /// A caller who may install or run a plug-in needs no permission on its object.
     private var unchecked: Call {
         var call = self
         call.caller = nil

@@ -2,7 +2,7 @@ import BPMNModel
 
 /// The extensions in Thalweg's own namespace. Bundles compile to them, and any model may use them.
 extension ModelBuilder {
-    /// Reads those of a process or an element, once all else of it is known.
+    /// Reads the extensions of a process or an element, after everything else about it.
     mutating func readAdditions(of context: inout ElementContext) {
         for holder in self.tree.children(of: context.node, .bpmn, "extensionElements") {
             for node in self.tree[holder].children where self.tree[node].namespace == .thalweg {

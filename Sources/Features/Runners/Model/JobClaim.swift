@@ -2,7 +2,8 @@ package import Identifiers
 package import ProcessEngine
 package import Records
 
-/// What the group of a job says of it to whoever holds its lease. Routes act on this, never on what a runner claims.
+/// A job's details, as its group gives them to the holder of its lease. Routes act on these, never on what a runner
+/// claims.
 package struct JobClaim: AnswerKind, FieldCoded {
     package static let number: UInt16 = 190
     package static let blank = JobClaim()
@@ -60,7 +61,7 @@ package struct JobLeaseReference: Hashable, Sendable, FieldCoded {
         try visitor.field("jobLeaseToken", &token)
     }
 
-    /// Whoever may work on the job.
+    /// Requires the permission to work on the job.
     package func authorize(_ access: Access, in state: any GroupState) throws {
         try Command.updateJob(key, .init(), lease: nil).content.authorize(access, in: state)
     }

@@ -20,10 +20,10 @@ struct FolderFailure: Error, CustomStringConvertible {
     }
 }
 
-/// The folder of one schedule, open for one look. Everything here blocks.
+/// The folder of one schedule, open for one scan. Everything here blocks.
 ///
-/// Those who drop files may write here, so no link inside is followed, and all goes by descriptors: a link in the place
-/// of `.done` must not move files into somebody else's folder.
+/// Whoever drops files may write here, so no link inside is followed, and all access uses descriptors: a link in the
+/// place of `.done` must not move files into somebody else's folder.
 final class DropFolder: Sendable {
     /// A file in `.work`, which is called `CLAIM-NAME` there.
     struct Claim: Hashable, Sendable {
@@ -36,9 +36,9 @@ final class DropFolder: Sendable {
         var fileName: String { String(entry.unicodeScalars.dropFirst(Self.length + 1)) }
     }
 
-    /// Files that one look considers; others get their turn as these go.
+    /// The number of files that one scan considers. Others follow as these leave.
     private static let listLimit = 10_000
-    /// A name has 255 bytes, with the claim before it and `.error` behind it.
+    /// A name has 255 bytes, with the claim before it and `.error` after it.
     private static let nameLimit = 255 - Claim.length - 7
 
     private let path: String
@@ -131,7 +131,7 @@ final class DropFolder: Sendable {
         guard renameat(inbox, name, work, entry) == 0 || errno == ENOENT else { throw FolderFailure("move '\(name)'") }
     }
 
-    /// What the group is told of a claim; nil if its file is gone.
+    /// A claim as it is reported to the group; nil if its file is gone.
     func offer(of claim: Claim, to schedule: ScheduleAddress) throws -> OfferFile? {
         let file = openat(work, claim.entry, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
         if file < 0, errno == ENOENT { return nil }
@@ -147,7 +147,7 @@ final class DropFolder: Sendable {
             left -= count
             return count
         }
-        // A power cut must not take back the claim of a file that has a run. Some network file systems cannot do this.
+        // A power cut must not undo the claim of a file that has a run. Some network file systems cannot do this.
         _ = fsync(work)
         return OfferFile(
             schedule,

@@ -5,8 +5,8 @@ import Outcomes
 import Schedules
 import StateMachine
 
-/// Looks at the folder of one schedule, once a second: network folders announce no changes. `.work` is its only memory,
-/// so after a crash it goes on with what is there (`docs/internals/schedules.md`).
+/// Scans the folder of one schedule once a second, because network folders announce no changes. `.work` is its only
+/// state, so after a crash it continues with the files there (`docs/internals/schedules.md`).
 struct FolderPoller {
     /// A schedule that takes files.
     struct Subject: Hashable, Sendable {
@@ -24,15 +24,15 @@ struct FolderPoller {
     private let path: String
     private let commands: any CommandGateway
     private let logger: Logger
-    /// Of its own, so that a share that hangs holds up no other.
+    /// A queue of its own, so that a hanging share blocks no other.
     private let queue = DispatchQueue(label: "drop-folder")
     private let began = ContinuousClock.now
     private var settling = FileSettling()
     /// Each file is read once.
     private var offers: [DropFolder.Claim: OfferFile] = [:]
-    /// The files in `.work` that the last look could not read or move. They do not count towards `claimLimit`.
+    /// The files in `.work` that the last scan could not read or move. They do not count towards `claimLimit`.
     private var stuckCount = 0
-    /// What the schedule was last told.
+    /// The problem that was last reported to the schedule.
     private var reported: (problem: String, at: ContinuousClock.Instant)?
 
     init(_ subject: Subject, root: String, commands: any CommandGateway, logger: Logger) {
@@ -107,7 +107,7 @@ struct FolderPoller {
         if let failure { throw failure }
     }
 
-    /// - Returns: false if the group does not answer; the next look asks again, in the same order.
+    /// - Returns: false if the group does not respond; the next scan retries in the same order.
     private mutating func follow(_ claim: DropFolder.Claim, in folder: DropFolder) async throws -> Bool {
         let schedule = subject.schedule
         if offers[claim] == nil { offers[claim] = try await blocking { try folder.offer(of: claim, to: schedule) } }

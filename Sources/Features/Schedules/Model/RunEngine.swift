@@ -24,13 +24,13 @@ package protocol RunEngine: Sendable {
     /// - Throws: a rejection if it cannot be started.
     func start(_ order: StartOrder, in transaction: Transaction) throws -> (instance: Key, state: RunState)
 
-    /// Begins to end an instance. Its end is told like any other, perhaps before this returns.
+    /// Starts to cancel an instance. Its end is reported like any other, perhaps before this returns.
     func cancel(_ instance: Key, in transaction: Transaction) throws
 
     /// Whether an instance of this group, or one that it has called, has an open incident.
     func hasIncident(_ instance: Key, in state: any GroupState) throws -> Bool
 
-    /// From now on schedules are to hear of messages with this name, whichever group they are published in.
+    /// Subscribes schedules to messages with this name, whichever group they are published in.
     func watchMessages(named name: String, tenantID: String, in transaction: Transaction) throws
 }
 
@@ -74,8 +74,8 @@ package struct PublishedMessage: Sendable {
     }
 }
 
-/// What the engine tells schedules, in the middle of its own steps. This only writes rows: what has to start because
-/// of it is due at once, and starts in a transaction of its own.
+/// The engine's notifications to schedules, in the middle of its own steps. This only writes rows: any resulting start
+/// is due at once, and happens in a transaction of its own.
 extension Scheduler {
     /// An instance with a tag of `StartOrder.tagPrefix` has ended.
     package static func instanceEnded(_ instance: Key, as state: RunState, in transaction: Transaction) throws {
@@ -94,7 +94,7 @@ extension Scheduler {
         try schedule.save()
     }
 
-    /// - Parameter message: asked only if a schedule waits for it.
+    /// - Parameter message: evaluated only if a schedule waits for it.
     package static func messagePublished(
         named name: String,
         tenantID: String,

@@ -42,7 +42,7 @@ extension Module {
     )
 }
 
-/// The schedules at work in their group. What is due follows from their rows and the time alone, so a new leader finds
+/// Runs the schedules in their group. What is due follows from their rows and the time alone, so a new leader finds
 /// what the last one did not commit, and nothing else.
 package final class Scheduler: ModuleRuntime {
     /// The group that has all schedules and their runs.

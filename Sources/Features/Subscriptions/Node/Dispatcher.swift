@@ -126,8 +126,8 @@ final class Dispatcher: NodeService {
     }
 }
 
-/// Tells the dispatcher when leadership or the subscriptions change. A change may be uncommitted yet: the dispatcher's
-/// own read waits for it.
+/// Notifies the dispatcher when leadership or the subscriptions change. A change may be uncommitted yet: the
+/// dispatcher's own read waits for it.
 private final class LeadObserver: StateObserver {
     private let dispatcher: Dispatcher
     private var known: Dispatcher.Lead?

@@ -7,7 +7,7 @@ import JobKit
 /// `FencedTarget` shuts out the job's earlier attempts. Other jobs of the same sync may run at the same time; their
 /// batches take turns.
 final class Ledger {
-    /// What a later attempt of the job goes on with.
+    /// Where a later attempt of the job continues.
     struct Progress: Codable {
         /// How the rows are being compared, as of this generation of `SyncState`.
         struct Plan: Codable {

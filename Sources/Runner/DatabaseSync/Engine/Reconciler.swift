@@ -3,7 +3,7 @@ import Hashing
 import JSON
 import JobKit
 
-/// What became of some rows.
+/// The outcome for some rows.
 struct Outcome {
     var tally = Tally()
     var problems: [Quarantine.Entry] = []

@@ -173,7 +173,7 @@ final class PostgresSession: DatabaseSession {
 
     func commit() throws {
         try finish()
-        // The server would answer the commit of a failed transaction with a rollback, and no error.
+        // The server would respond to the commit of a failed transaction with a rollback, and no error.
         guard pq.transactionStatus(try handle) != 3 else {
             throw DatabaseError(.statement, "The transaction cannot commit, because one of its statements has failed")
         }

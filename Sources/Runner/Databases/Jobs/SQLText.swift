@@ -127,7 +127,7 @@ struct SQLText {
         return (name.first ?? 0) &- 48 < 10 ? 0..<0 : name.indices
     }
 
-    /// Behind the string, quoted name, comment or word that begins here.
+    /// The position after the string, quoted name, comment or word that begins here.
     private func end(ofTokenAt place: Int) -> Int {
         switch Unicode.Scalar(bytes[place]) {
         case "'", "\"": return end(at: [bytes[place]], from: place + 1, hasEscapes: dialect == .mysql)

@@ -16,7 +16,7 @@ package final class TableLoad {
 
     private struct Batch {
         var runs: [Run] = []
-        /// After its last row, without the refusals that the flow has not been told of.
+        /// After its last row, without the refusals that the flow has not recorded yet.
         var end: RowFlow.Position
         var isLast = false
     }

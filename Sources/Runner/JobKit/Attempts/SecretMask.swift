@@ -1,7 +1,7 @@
 import Foundation
 package import JSON
 
-/// Puts `***` where secrets stand. It guards against accidents: a job that wants to show a secret can disguise it.
+/// Puts `***` in place of secrets. It guards against accidents: a job that wants to show a secret can disguise it.
 package struct SecretMask: Sendable {
     private static let stars = Array("***".utf8)
     private static let shortest = 4

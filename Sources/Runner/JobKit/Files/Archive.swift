@@ -76,7 +76,7 @@ package final class Archive {
 
     // MARK: Reading
 
-    /// Nil behind the last entry.
+    /// Nil after the last entry.
     package func next() throws -> Entry? {
         var pointer: UnsafePointer<CChar>?
         let kind = cjobs_archive_next(handle, &pointer)

@@ -47,7 +47,7 @@ struct Document: Sendable {
 
     /// Stores the job's response as a document, and returns its reference.
     ///
-    /// - Parameter read: hands over the content piece by piece.
+    /// - Parameter read: delivers the content piece by piece.
     static func store(
         contentType given: String?,
         _ context: JobContext,

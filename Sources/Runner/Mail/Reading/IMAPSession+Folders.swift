@@ -32,7 +32,7 @@ extension IMAPSession {
             ? [] : uids.intersection(try search("UID " + uids.sorted().map(String.init).joined(separator: ",")))
     }
 
-    /// Nil if the server does not tell.
+    /// Nil if the server does not report it.
     func size(of uid: Int64) throws -> Int? {
         var size: Int64?
         try require("UID FETCH \(uid) (RFC822.SIZE)", "describe the mail with the UID \(uid)") { words in
@@ -41,7 +41,7 @@ extension IMAPSession {
         return size.map { Int($0) }
     }
 
-    /// Hands over a mail in pieces.
+    /// Delivers a mail in pieces.
     ///
     /// - Returns: false if it is gone.
     func fetch(_ uid: Int64, onlyHeaders: Bool, _ take: ([UInt8]) throws -> Void) throws -> Bool {

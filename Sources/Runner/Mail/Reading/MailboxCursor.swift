@@ -4,7 +4,7 @@ import JSON
 /// How far a folder has been read.
 ///
 /// When the folder's UIDVALIDITY changes, its mails are read again, and the schedule drops those that it remembers. It
-/// does not remember old ones, so mails that arrived well before the last complete look are left out.
+/// does not remember old ones, so mails that arrived well before the last complete scan are left out.
 struct MailboxCursor: Sendable {
     private static let daySeconds = 86_400.0
 

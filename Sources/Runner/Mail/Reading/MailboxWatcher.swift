@@ -22,7 +22,7 @@ package struct MailboxWatcher: TriggerWatcher {
     private let account: MailAccount
     private var session: IMAPSession
     private var cursor: MailboxCursor
-    /// Of the current look at the folder.
+    /// Of the current scan of the folder.
     private var failures: [(uid: Int64, reason: String)] = []
 
     private var attempt: Attempt { watch.context.attempt }

@@ -2,7 +2,7 @@ import JobKit
 
 /// Fills a row with the next one of a source.
 package protocol RowReader: AnyObject {
-    /// False behind the last row.
+    /// False after the last row.
     func read(into row: Row) throws -> Bool
 }
 
@@ -18,9 +18,9 @@ enum RowLimits {
 final class CSVScanner: RowReader {
     private enum Place {
         case fieldStart, plain, quoted
-        /// Behind a quote within quotes: another quote is text, anything else ends the field.
+        /// After a quote within quotes: another quote is text, anything else ends the field.
         case behindQuote
-        /// Among blanks behind the closing quote.
+        /// Among blanks after the closing quote.
         case closed
     }
 

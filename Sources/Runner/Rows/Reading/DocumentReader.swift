@@ -40,7 +40,7 @@ struct LineParser: DocumentParser {
     /// For columns of fixed widths.
     init(fixed columns: [RowFormat.Column]) {
         self.init { line in
-            // All lines but the first would pass for text behind the last column.
+            // All lines but the first would pass for text after the last column.
             guard !line.dropLast().contains(.carriageReturn) else {
                 throw JobFailure.badContent("A line ends in a carriage return alone. Save the file with LF or CRLF")
             }

@@ -92,7 +92,7 @@ package final class RowSource: @unchecked Sendable {
         try schema.check(header: layout, sheets: workbook?.sheetNames ?? [])
     }
 
-    /// False behind the last row.
+    /// False after the last row.
     package func read(into row: Row) throws -> Bool {
         guard try reader.read(into: row) else { return false }
         position += 1

@@ -4,7 +4,7 @@ import XMLReading
 
 /// Reads the elements of one name as rows, with expat. Prefixes of names are left out.
 ///
-/// Once expat has found the end of a DOCTYPE, parsing starts again behind it. So nothing that it declares has any
+/// Once expat has found the end of a DOCTYPE, parsing starts again after it. So nothing that it declares has any
 /// effect, and a reference to one of its entities is an error.
 final class XMLRowParser: DocumentParser, XMLEventHandler {
     private struct DoctypeEnd: Error { let offset: Int }

@@ -4,12 +4,12 @@ import ProcessKit
 extension FaultInjector {
     /// How long a node may take to notice, and then to be repaired, in seconds.
     private static let noticeLimit = 60.0
-    /// Half the pace of the background scan, which leaves it time to sum up the rows.
+    /// Half the rate of the background scan, which leaves it time to checksum the rows.
     private static let scannedBytesPerSecond = Double(1 << 20)
 
-    /// Bits flip at random places of one kind of file while the node runs. Proven when the node says so and is sound
-    /// again; or when two scans of all its files have found nothing, because what was changed has been written anew or
-    /// belongs to nothing. A log may end its node before it is repaired, so there the node is always replaced.
+    /// Flips bits at random places in one kind of file while the node runs. It passes when the node reports the damage
+    /// and is repaired, or when two scans of all its files find nothing because the changed bytes were rewritten or
+    /// unused. A damaged log may stop its node before it is repaired, so that node is always replaced.
     func flipBits(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         let node = targets[0]
         let file = self.flips.next()
@@ -18,7 +18,7 @@ extension FaultInjector {
             throw DrillFailure("Node \(node + 1) does not respond to a request for its metrics")
         }
         self.begin(&record)
-        // A node that cannot read what it has promised ends, and that is right.
+        // A node that cannot read what it has acknowledged exits, which is correct.
         if file.isLog { self.cluster.markUnwanted(node) }
         let places = self.flip(plan.bits, file, of: node)
         round.bits = places.count
@@ -37,7 +37,7 @@ extension FaultInjector {
         if self.flips.count == plan.times { for line in self.flips.table { self.note(line) } }
     }
 
-    /// What a node says, or does, of itself.
+    /// Waits until the node reports the damage or exits.
     private func awaitFinding(_ node: Int, _ file: FlippedFile, _ before: FlipMetrics) -> FlipTally.Finding {
         // Only two complete scans show that damage is harmless, and the files grow throughout the drill.
         let scanSeconds = Double(Files.allocatedBytes(in: self.cluster.member(node).data)) / Self.scannedBytesPerSecond
@@ -52,7 +52,7 @@ extension FaultInjector {
         return found ?? .none
     }
 
-    /// What it takes until the node is sound.
+    /// Takes the steps that repair the node.
     private func repair(
         _ node: Int,
         _ file: FlippedFile,
@@ -77,7 +77,7 @@ extension FaultInjector {
         record.prove("another member's files took the place of those of node \(node + 1)", isSound == true)
     }
 
-    /// Nil when the node does not answer.
+    /// Nil when the node does not respond.
     private func flipMetrics(of node: Int) -> FlipMetrics? {
         let address = self.cluster.addresses[node]
         guard let reply = try? HTTPConnection.send(.get("/metrics"), to: address, timeoutSeconds: 2) else { return nil }
@@ -138,7 +138,7 @@ enum FlippedFile: String, CaseIterable, Sendable {
         }
     }
 
-    /// How much of a file may hold something: a segment of the log has room for more behind that.
+    /// How much of a file may be in use. A segment of the log has preallocated space after that.
     func usedBytes(of path: String) -> Int {
         guard self.isLog else { return Files.size(path) ?? 0 }
         return Files.contents(path)?.lastIndex { $0 != 0 }.map { $0 + 1 } ?? 0

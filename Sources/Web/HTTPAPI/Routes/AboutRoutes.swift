@@ -3,7 +3,7 @@ import JSON
 import NIOHTTP1
 import StateMachine
 
-/// What a node says of itself, and of what the caller may do.
+/// Information about the node, and about the caller's permissions.
 enum AboutRoutes {
     static let routes: [Route] = [
         Route(
@@ -42,7 +42,7 @@ enum AboutRoutes {
         return .json(writer)
     }
 
-    /// So that a page offers only what will be allowed. Nothing is checked by it.
+    /// Lets a page offer only what will be allowed. It enforces nothing.
     private static func write(_ access: Access?, to writer: inout JSONWriter) {
         writer.beginObject()
         writer.optionalMember("username", access?.userName)

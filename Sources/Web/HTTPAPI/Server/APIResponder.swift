@@ -18,10 +18,10 @@ final class APIResponder: Sendable {
         self.auditors = backend.gate.map { table.routes.map($0.auditor) } ?? []
     }
 
-    /// Marks what was read from a state that may be wrong.
+    /// Marks a response that was read from a state that may be wrong.
     static let doubtField = (name: "Thalweg-State", value: "degraded")
 
-    /// What is read of somebody who has not logged in: a name and a password.
+    /// The body limit without a login: enough for a name and a password.
     private static let openBodyBytes = 16 << 10
 
     /// Where a request goes to, and how large its body may be.
@@ -62,7 +62,7 @@ final class APIResponder: Sendable {
         return (whole, self.table.match(method, whole))
     }
 
-    /// Answers one request; never throws.
+    /// Handles one request; never throws.
     func respond(to request: Request, from client: ClientPresence) async -> Response {
         let start = ContinuousClock.now
         let path = request.target.path
@@ -77,7 +77,7 @@ final class APIResponder: Sendable {
             } else {
                 response = await self.response(to: &call, at: route)
             }
-            // Looked at after the answer was read: what came up meanwhile counts.
+            // Checked after the read, so that a doubt which arose meanwhile counts.
             if self.table.routes[route].readsState, await self.backend.status.doubt() != nil {
                 response.fields.append(Self.doubtField)
             }
@@ -105,8 +105,8 @@ final class APIResponder: Sendable {
         return response
     }
 
-    /// Has a response count against what the server holds for its clients: a feed as a long wait, a large body by its
-    /// bytes. What a command came to is told even where there is no room: it cannot be asked for again.
+    /// Counts a response against the server's limits: a feed as a long wait, a large body by its bytes. A command's
+    /// result is sent even without budget, because it cannot be requested again.
     private func bounded(_ response: Response, to call: Call, isRead: Bool) -> Response {
         var response = response
         if let feed = response.feed {
@@ -131,11 +131,11 @@ final class APIResponder: Sendable {
     private func auditedResponse(to call: Call, at position: Int) async -> Response {
         var call = call
         call.note = AuditNote()
-        // The entry is about the call as it came.
+        // The entry describes the call as it arrived.
         var admitted = call
         var response = await self.response(to: &admitted, at: position)
         if response.status == 401 {
-            // A browser would answer `Basic` with a dialog of its own, in front of the console's.
+            // A browser would react to `Basic` with a dialog of its own, in front of the console's.
             let isBrowser = call.request.headers.contains(name: "X-Requested-With")
             response.fields.append(("WWW-Authenticate", isBrowser ? "Bearer" : #"Basic realm="Thalweg", Bearer"#))
         }
@@ -152,10 +152,10 @@ final class APIResponder: Sendable {
             if let gate = self.backend.gate {
                 call.caller = try await gate.admit(call, to: self.table.routes[position].need)
             }
-            // Who ignores the body has no need of its rest.
+            // A route that ignores the body does not care that it was cut off.
             if let refusal = call.request.refusal, call.request.target.keepsBody { throw refusal }
             if let known = self.table.routes[position].queryParameters { try call.checkQuery(known) }
-            // Only now: what a stranger has uploaded is never read back.
+            // Only now, so that an unauthenticated upload is never read back.
             if !call.request.content.isWhole { try await call.request.content.load() }
             if let shape = self.table.routes[position].requestShape { call.requestShape = shape }
             let handler = self.table.routes[position].handler

@@ -1,7 +1,7 @@
 package import Records
 package import StateMachine
 
-/// What can have rights, or give them to its members.
+/// An entity that can have permissions, or give them to its members.
 package enum EntityKind: UInt8, NumberedWord, CaseIterable {
     case user = 0
     /// A program that an identity provider vouches for. It has no row of its own.
@@ -23,10 +23,10 @@ package enum EntityKind: UInt8, NumberedWord, CaseIterable {
         }
     }
 
-    /// How messages call it.
+    /// Its name in messages.
     package var noun: String { self == .mappingRule ? "mapping rule" : word.lowercased() }
 
-    /// The kinds that may be its members. They all come before it, so memberships have no circles.
+    /// The kinds that may be its members. They all come before it, so memberships have no cycles.
     package var memberKinds: [EntityKind] {
         rawValue < Self.group.rawValue ? [] : Self.allCases.filter { $0.rawValue < rawValue }
     }
@@ -70,7 +70,7 @@ package struct EntityRecord: Hashable, Sendable {
     package var claimValue: String?
     /// Of a tenant that was given one.
     package var quota: TenantQuota?
-    /// Tells a user from earlier ones of the same name. Nil for one who was created before feature level 3.
+    /// Distinguishes a user from earlier ones of the same name. Nil for one who was created before feature level 3.
     package var accountKey: Key?
 
     package init(_ entity: EntityID, title: String? = nil, details: String? = nil) {

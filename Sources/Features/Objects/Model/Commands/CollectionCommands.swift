@@ -63,7 +63,7 @@ package struct SaveCollection: CommandKind, FieldCoded {
     }
 }
 
-/// Takes away a collection that is empty.
+/// Deletes an empty collection.
 package struct DeleteCollection: CommandKind, FieldCoded {
     package static let number: UInt16 = 203
     package static let name = "DELETE_COLLECTION"

@@ -106,7 +106,7 @@ package struct StoreObject: CommandKind, FieldCoded {
         return .content(StoredVersion(row))
     }
 
-    /// Stores the version without telling triggers.
+    /// Stores the version without notifying triggers.
     func add(in transaction: Transaction) throws -> ObjectRecord {
         let state = transaction.state
         try checkBounds()
@@ -177,7 +177,7 @@ package struct StoreObject: CommandKind, FieldCoded {
     }
 }
 
-/// Takes an object away with all its versions, or one version that is not the latest.
+/// Deletes an object with all its versions, or one version that is not the latest.
 package struct DeleteObject: CommandKind, FieldCoded {
     package static let number: UInt16 = 201
     package static let name = "DELETE_OBJECT"

@@ -43,7 +43,7 @@ struct Formula {
         self.init(source: source, of: entries.map(\.value))
     }
 
-    /// In a FEEL context, and among input mappings, an entry hides the variable of its name from those behind it.
+    /// In a FEEL context, and among input mappings, an entry hides the variable of its name from later entries.
     static func hideEachOther(_ entries: [(key: String, value: Formula)]) -> Bool {
         var earlier: Set<String> = []
         for entry in entries {
@@ -64,7 +64,7 @@ extension YAMLNode {
 }
 
 extension Compiler {
-    /// What people write who come from other languages.
+    /// Common mistakes from other languages.
     private static let habits: [(sign: String, advice: String)] = [
         ("==", "FEEL compares with a single '='."), ("&&", "Write 'and'."), ("||", "Write 'or'."),
         ("'", "Texts in FEEL stand in double quotes."),

@@ -193,11 +193,11 @@ final class InstanceFacts: FEELScope {
     }
 }
 
-/// What the engine remembers for changes of running instances.
+/// The engine's cache for changes of running instances.
 final class ChangeCache {
     private static let conditionLimit = 256
     private var conditions: [TextID: InstanceCondition] = [:]
-    /// False while the group has no `ReentryRecord`, which spares all instances the look-up. Nil until it is asked.
+    /// False while the group has no `ReentryRecord`, which spares all instances the look-up. Nil until first needed.
     var mayHaveReentries: Bool?
 
     /// - Throws: a rejection for text that is no expression.

@@ -156,7 +156,7 @@ extension Lifecycle {
     func isEnding(_ chain: [Key]) throws -> Bool {
         for (inner, scope) in zip(chain, chain.dropFirst()) {
             guard let record = try state.elementInstance(scope) else { return true }
-            // What compensates ends only after its handlers.
+            // A compensating element ends only after its handlers.
             if !record.letsGoOn(inner) { return try !undo.isUndoing(scope) }
             if record.kind == .boundaryEvent || record.kind == .eventSubProcess, try undo.isUndoing(scope) {
                 return false

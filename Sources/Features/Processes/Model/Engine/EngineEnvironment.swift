@@ -56,24 +56,24 @@ package struct EngineLimits: Hashable, Sendable {
     package var rewrittenResultBytes = 16 << 20
     /// Open jobs with which a parallel loop is far enough ahead of its workers.
     package var loopLead: Int32 = 2_000
-    /// Rows of a loop that one step takes away.
+    /// Rows of a loop that one step removes.
     package var loopRowsPerStep = 1_000
     /// Element instances that an instance may have to be changed as a whole.
     package var elementsPerChange = 10_000
     /// Element instances that one modification activates and terminates.
     package var instructionsPerModification = 1_000
-    /// Conditions that one step asks after a variable has changed.
+    /// Conditions that one step evaluates after a variable has changed.
     package var conditionsPerStep = 250
     /// Subscriptions that a signal reaches in one step, and buffered messages that a subscription takes in one.
     package var subscriptionsPerMessage = 1_000
     /// Messages of one name and correlation key that are held for one process.
     package var heldMessages = 1_000
-    /// Rows that one step of a move of slots looks at, and their bytes.
+    /// Rows that one step of a move of slots examines, and their bytes.
     package var slotRowsPerStep = 1_000
     package var slotBytesPerStep = 512 << 10
     /// Rows that it copies or removes. The hand-over waits behind the last step.
     package var slotChangesPerStep = 250
-    /// Instances that a group looks at to find that none runs. Those that have ended leave for the history soon.
+    /// Instances that a group examines to verify that none runs. Those that have ended leave for the history soon.
     package var endedInstancesAtRetirement = 10_000
     /// Signals that are kept for one suspended instance.
     package var keptSignals: Int32 = 1_000

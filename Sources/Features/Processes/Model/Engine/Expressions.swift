@@ -164,9 +164,9 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
         return Answer.Evaluation(value: VariableConversion.json(of: result.value), warnings: result.warnings)
     }
 
-    /// Text that the model of a start event says, such as the name of its message.
+    /// Evaluates a text in the model of a start event, such as the name of its message.
     ///
-    /// - Parameter what: what it is, with an article, for the failure's message.
+    /// - Parameter what: its description, with an article, for the failure's message.
     func evaluateStaticString(
         _ expression: ModelExpression,
         _ what: String,
@@ -281,7 +281,7 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
     ) throws -> String {
         switch try evaluate(expression, in: active, chain: chain) {
         case .string(let text): return text
-        // As a client writes it that publishes a message for the same number.
+        // In the form that a client uses to publish a message for the same number.
         case .number(let number): return CanonicalJSON.number(number.description)
         case let other:
             throw StepFailure(

@@ -77,7 +77,7 @@ package struct JobEnded: EventKind, FieldCoded {
     package var counter: EventCounter? { state == .completed ? .jobsCompleted : nil }
 }
 
-/// Anything else; the record's mark says what.
+/// Any other change, which the record's mark identifies.
 package struct JobChanged: ReplacesRow {
     package static let number: UInt64 = 103
     package var row: JobRecord
@@ -86,7 +86,7 @@ package struct JobChanged: ReplacesRow {
     package var due: Due? { row.deadline.map { .at($0) } }
 }
 
-/// The worker of a listener that was asked about a change does not want it.
+/// A listener's worker has denied a change.
 package struct JobDenied: EventKind, FieldCoded {
     package static let number: UInt64 = 450
     package static let blank = Self()
@@ -118,7 +118,7 @@ package struct UserTaskChanged: ReplacesRow {
     package init(_ row: UserTaskRecord) { self.row = row }
 }
 
-/// The listeners of a user task are asked about something.
+/// The listeners of a user task start to run for a change.
 package struct UserTaskChangeBegan: InsertsRow {
     package static let number: UInt64 = 405
     package var row: UserTaskChangeRecord
@@ -127,7 +127,7 @@ package struct UserTaskChangeBegan: InsertsRow {
     package var contentBytes: Int { row.variables.byteCount }
 }
 
-/// The next listener is asked; the one before may have corrected the task.
+/// The next listener runs. The previous one may have corrected the task.
 package struct UserTaskChangeWent: EventKind, FieldCoded {
     package static let number: UInt64 = 406
     package static let blank = Self()

@@ -43,7 +43,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
             variables: variables,
             starts: starts
         )
-        // A schedule may start its run within the command of anybody. Whoever saves or runs it is checked before.
+        // A schedule may start its run within anybody's command. The user who saved or ran it was checked then.
         if transaction.access != nil, transaction.request == request {
             try authorization.authorize(command, of: try instance(key))
         }
@@ -278,7 +278,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         )
     }
 
-    /// Sets variables for a client. The update listeners of a user task are asked first.
+    /// Sets variables for a client. The update listeners of a user task run first.
     func setVariables(_ command: Command.SetVariables, as request: RequestID) throws -> Answer? {
         guard let record = try state.elementInstance(command.scope), !record.state.isFinal else {
             throw Rejection(

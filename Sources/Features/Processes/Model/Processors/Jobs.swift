@@ -57,7 +57,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         return processIDs.contains { $0.hasSameBytes(as: processID) }
     }
 
-    /// Jobs have no index by process: for a grant on some processes, only so many of a type are looked through.
+    /// Jobs have no index by process, so a grant on some processes scans only this many jobs of a type.
     private static var jobScanLimit: Int { 1_000 }
 
     /// Activates a job if it fits into the response, or raises an incident if it never can.
@@ -361,7 +361,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
     }
 
     /// A job that may be completed, failed or end in an error. One whose activation timed out may, too: the first
-    /// answer wins.
+    /// result wins.
     func openJob(_ key: Key, lease: String?) throws -> JobRecord {
         guard let job = try state.job(key) else {
             throw Rejection(.notFound, "No job with key \(key) exists. Its instance may have ended")

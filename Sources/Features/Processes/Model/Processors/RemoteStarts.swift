@@ -22,7 +22,7 @@ extension Engine {
         return try execution.remoteStarts.send(start)
     }
 
-    /// Checks the model's rules for a caller who has runs started, now or later.
+    /// Checks the model's rules for a caller on whose behalf runs are started, now or later.
     package static func authorize(
         runs creation: Command.CreateInstance,
         unknown: Set<String>,
@@ -146,7 +146,7 @@ struct RemoteStarts: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, Us
         try report(.started(run: start.key, instance: created.processInstanceKey))
     }
 
-    /// Tells the observer that a root instance has ended.
+    /// Notifies the observer that a root instance has ended.
     func reportEnd(of instance: ProcessInstanceRecord) throws {
         guard group != EngineGroups.instances else {
             try environment.observer?.instanceEnded(instance.key, tags: instance.tags, in: transaction)

@@ -3,7 +3,7 @@ import JSON
 package import Records
 package import StateMachine
 
-/// Creates a schedule, or gives it another definition. Runs under way go on; a pause stays.
+/// Creates a schedule, or gives it another definition. Running runs continue; a pause stays.
 package struct SaveSchedule: ScheduleCommand {
     package static let number: UInt16 = 180
     package static let name = "SAVE_SCHEDULE"
@@ -69,7 +69,7 @@ package struct SaveSchedule: ScheduleCommand {
         let hasSecret = wanted.trigger.map { type(of: $0).hasSecret } ?? false
         row.secret = !hasSecret ? [] : secret.isEmpty ? row.secret : secret
         if hasOtherTimes {
-            // What was due by the old times is not lost, and the new ones begin now: or, where they mend a broken
+            // What was due by the old times is not lost, and the new ones start now: or, where they repair a broken
             // schedule, when it broke.
             try schedule.fire()
             let wasWatched = try schedule.watch != nil
@@ -97,7 +97,7 @@ package struct SaveSchedule: ScheduleCommand {
         }
     }
 
-    /// Refuses now what would otherwise be found out at night.
+    /// Rejects mistakes now that would otherwise fail a later run.
     ///
     /// - Returns: the id of the process.
     private func checkedProcess(_ wanted: ScheduleDefinition, isNewTime: Bool, in transaction: Transaction) throws
@@ -123,7 +123,7 @@ package struct SaveSchedule: ScheduleCommand {
     }
 }
 
-/// Removes a schedule and the rows of its runs. Instances that it has started go on.
+/// Removes a schedule and the rows of its runs. Instances that it has started keep running.
 package struct DeleteSchedule: ScheduleCommand {
     package static let number: UInt16 = 181
     package static let name = "DELETE_SCHEDULE"

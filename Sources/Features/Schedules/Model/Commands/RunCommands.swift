@@ -63,7 +63,7 @@ package struct RunSchedule: ScheduleCommand {
     private var variables: [UInt8]
     private var ignoresOverlap: Bool
 
-    /// - Parameter variables: a JSON object whose members go over those of the definition; empty for none.
+    /// - Parameter variables: a JSON object whose members override those of the definition; empty for none.
     package init(_ target: ScheduleAddress, variables: [UInt8], ignoresOverlap: Bool) {
         (self.target, self.variables, self.ignoresOverlap) = (target, variables, ignoresOverlap)
     }
@@ -102,7 +102,7 @@ package struct RunSchedule: ScheduleCommand {
         let order = try schedule.order(for: run)
         try schedule.authorize(order)
         run = try schedule.enqueue(run)
-        // It stays in this group, because the answer names its instance.
+        // It stays in this group, because the result names its instance.
         let instance = try schedule.start(run, as: order)
         try schedule.save()
         return .content(ScheduleAnswer(key: run.key, instance: instance))

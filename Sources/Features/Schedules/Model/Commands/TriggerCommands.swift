@@ -40,7 +40,7 @@ package struct WebhookSecret: AnswerKind, FieldCoded {
     }
 }
 
-/// A request to a schedule's webhook, signed as Standard Webhooks are. It comes from a stranger: the node that takes it
+/// A request to a schedule's webhook, signed as Standard Webhooks are. It is unauthenticated: the node that receives it
 /// calls `verify`, as only nodes can decrypt the secret (`docs/internals/schedules.md`).
 package struct DeliverWebhook: ScheduleCommand {
     package static let number: UInt16 = 188
@@ -49,7 +49,7 @@ package struct DeliverWebhook: ScheduleCommand {
     /// Seconds by which a request may be early or late.
     private static let tolerance: Int64 = 300
 
-    /// All that a stranger is told.
+    /// The only rejection that an unauthenticated sender gets.
     package static let unsigned = Rejection(
         .forbidden,
         "The request is not signed with the secret of a webhook of this name"
@@ -82,7 +82,7 @@ package struct DeliverWebhook: ScheduleCommand {
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         transaction.work += body.count / 4_096
-        // A stranger does not learn whether the schedule is there.
+        // An unauthenticated sender does not learn whether the schedule exists.
         guard let row = try transaction.state.schedule(target.name, tenantID: tenantID), !secret.isEmpty,
             secret == row.secret
         else { throw Self.unsigned }
@@ -109,9 +109,9 @@ package struct DeliverWebhook: ScheduleCommand {
         return .content(answer)
     }
 
-    /// Makes it one that the group takes for as long as the webhook has this secret, if one of the signatures is right.
+    /// Marks the request as verified for as long as the webhook has this secret, if one of the signatures is valid.
     ///
-    /// - Parameter key: what `sealed` is when it is decrypted.
+    /// - Parameter key: `sealed`, decrypted.
     package mutating func verify(_ signatures: [[UInt8]], key: [UInt8], sealed: [UInt8]) -> Bool {
         // With a dot in the id, the same signed text could be cut into another id, timestamp and body.
         guard !key.isEmpty, !id.isEmpty, !id.utf8.contains(UInt8(ascii: ".")) else { return false }

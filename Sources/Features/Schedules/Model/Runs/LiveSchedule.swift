@@ -91,7 +91,7 @@ final class LiveSchedule {
     @discardableResult
     func admit(_ run: RunRecord) throws -> Key? {
         guard try hasRoom else {
-            // An event for which a queue has no room is lost against its owner's wish: that is worth an alarm.
+            // An event that does not fit into the queue is lost, which deserves an alarm.
             let hasQueue = row.limits.queued > 0
             let reason = hasQueue ? "the queue is full" : "an earlier run has not ended"
             try leaveOut(run, as: hasQueue && row.source != nil ? .missed : .skipped, reason: reason)
@@ -147,7 +147,7 @@ final class LiveSchedule {
         }
     }
 
-    /// Starts the run that has waited longest, if it is its turn. Only one: a refusal takes back the whole transaction.
+    /// Starts the run that has waited longest, if it is its turn. Only one: a refusal rolls back the whole transaction.
     ///
     /// - Parameter refusal: why this was just refused.
     func startNext(refusal: String?) throws {

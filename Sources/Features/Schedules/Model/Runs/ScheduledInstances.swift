@@ -7,7 +7,7 @@ import StateMachine
 /// Connects schedules to the engine, which knows nothing of them. Schedules have the engine execute the commands that
 /// clients send, but within their own transaction.
 struct ScheduledInstances: RunEngine {
-    /// Nobody waits for an answer.
+    /// Nobody waits for a result.
     private static let request = RequestID.gateway(GatewayID(.local, incarnation: 0), sequence: 0)
 
     static func scheduler(in environment: ModuleEnvironment) -> Scheduler {

@@ -35,8 +35,8 @@ package struct FileTrigger: Trigger, Hashable {
     }
 }
 
-/// Says which files have stopped changing. It goes by what it has seen itself, not by their dates: those come from the
-/// clock of another machine, and programs that copy files set them.
+/// Detects which files have stopped changing. It relies on its own observations, not on their dates, which come from
+/// another machine's clock and are set by programs that copy files.
 package struct FileSettling: Sendable {
     /// What differs once a file is written to or replaced.
     package typealias Stamp = [Int64]
@@ -53,10 +53,10 @@ package struct FileSettling: Sendable {
         !name.hasPrefix(".") && !unfinished.contains(where: name.lowercased().hasSuffix)
     }
 
-    /// Takes note of a look at the folder.
+    /// Records a scan of the folder.
     ///
-    /// - Parameter now: milliseconds of a clock that never jumps.
-    /// - Returns: the files that have been the same for long enough, those first that came to rest first.
+    /// - Parameter now: milliseconds of a monotonic clock.
+    /// - Returns: the files that have been unchanged for long enough, the longest unchanged first.
     package mutating func settled(_ files: [String: Stamp], for trigger: FileTrigger, now: Int64) -> [String] {
         seen = files.reduce(into: [:]) { next, file in
             next[file.key] = seen[file.key].flatMap { $0.stamp == file.value ? $0 : nil } ?? (file.value, now)

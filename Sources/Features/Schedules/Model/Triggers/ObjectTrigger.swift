@@ -42,7 +42,7 @@ struct ObjectTrigger: Trigger {
     }
 }
 
-/// A new version of an object, as schedules are told of it.
+/// A new version of an object, as it is reported to schedules.
 package struct StoredObject {
     let key: Key
     let name: String
