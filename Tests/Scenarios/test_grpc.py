@@ -113,6 +113,10 @@ class Pyzeebe(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(decision.matched_rules[0].evaluated_outputs[0].output_value, result.decision_output)
         self.assertIn(result.decision_key, [getattr(entry, "decision_key", None) for entry in deployed])
         self.assertEqual((await self.client.evaluate_decision(result.decision_key, None, given)).decision_id, "discount")
+        answer = gateway.raw("EvaluateDecision", field(2, "discount") + field(3, json.dumps(given)))
+        key = messages.EvaluateDecisionResponse.FromString(answer).decisionInstanceKey
+        self.assertTrue(answer.endswith(field(13, key)))
+        self.assertIn(field(10, f"{key}-1"), answer)
 
     async def test_messages_signals_topology_and_health(self):
         await self.client.deploy_resource(EXAMPLES / "message.bpmn")
@@ -154,7 +158,9 @@ class Calls(unittest.TestCase):
         gateway.call("FailJob", jobKey=job.key, retries=-1, errorMessage="broken")
         self.assertEqual(gateway.status("CompleteJob", jobKey=job.key), "FAILED_PRECONDITION")
         [incident] = thalweg.api.search("/v2/incidents", processInstanceKey=str(key), errorMessage="broken")
-        gateway.call("SetVariables", elementInstanceKey=job.elementInstanceKey, variables='{"c": 3}', local=True)
+        change = {"elementInstanceKey": job.elementInstanceKey, "variables": '{"c": 3}', "local": True}
+        first, second = (gateway.call("SetVariables", **change).key for _ in "12")
+        self.assertTrue(job.key < first < second)
         gateway.call("UpdateJobRetries", jobKey=job.key, retries=5)
         gateway.call("ResolveIncident", incidentKey=int(incident["incidentKey"]))
         [job] = gateway.activate("repair")
@@ -179,6 +185,15 @@ class Calls(unittest.TestCase):
         by_id = field(3, field(1, 0) + field(2, "task"))
         gateway.call("ModifyProcessInstance", processInstanceKey=key, activateInstructions=[again], more=by_id)
         self.assertEqual([job.variables for job in gateway.activate("old", 9)], ['{"n":2}'])
+        move = field(2, "task") + field(3, "task") + field(4, field(1, '{"n":3}')) + field(7, 1)
+        gateway.call("ModifyProcessInstance", processInstanceKey=key, more=field(5, move))
+        [moved] = gateway.activate("old", 9)
+        self.assertEqual(moved.variables, '{"n":3}')
+        move = field(1, moved.elementInstanceKey) + field(3, "task") + field(5, key)
+        both = field(5, move + field(6, 1))
+        self.assertEqual(gateway.status("ModifyProcessInstance", processInstanceKey=key, more=both), "INVALID_ARGUMENT")
+        gateway.call("ModifyProcessInstance", processInstanceKey=key, more=field(5, move))
+        self.assertGreater(gateway.activate("old", 9)[0].elementInstanceKey, moved.elementInstanceKey)
         mapping = {"sourceElementId": "task", "targetElementId": "task"}
         plan = {"targetProcessDefinitionKey": second.processDefinitionKey, "mappingInstructions": [mapping]}
         gateway.call("MigrateProcessInstance", processInstanceKey=key, migrationPlan=plan)
@@ -211,6 +226,8 @@ class Calls(unittest.TestCase):
     def test_a_listener_corrects_a_user_task(self):
         listener = '<zeebe:taskListeners><zeebe:taskListener eventType="creating" type="listen"/></zeebe:taskListeners>'
         inside = f'<zeebe:userTask/><zeebe:assignmentDefinition candidateUsers="cy,di"/>{listener}'
+        inside += '<zeebe:formDefinition formId="empty"/>'
+        thalweg.api.deploy({"empty.form": '{"id": "empty"}'})
         deploy("ask", one_task("ask", "userTask", f"<extensionElements>{inside}</extensionElements>"))
         key = gateway.start("ask")
         [job] = gateway.activate("listen")
@@ -220,7 +237,7 @@ class Calls(unittest.TestCase):
         self.assertEqual((task["assignee"], task["candidateGroups"], task["priority"]), ("ada", ["sales"], 0))
         newer = newer_fields(job)
         self.assertIn(field(4, "cy") + field(4, "di"), newer)
-        last = field(9, 50) + field(10, int(task["userTaskKey"]))
+        last = field(8, int(task["formKey"])) + field(9, 50) + field(10, int(task["userTaskKey"]))
         self.assertTrue(newer.endswith(last + field(16, TASK_LISTENER) + field(17, CREATING)), newer)
 
     def test_a_worker_chooses_the_elements_of_an_ad_hoc_sub_process(self):

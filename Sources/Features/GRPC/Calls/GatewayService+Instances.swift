@@ -74,11 +74,9 @@ extension GatewayService {
             try body.objects("activateInstructions", request.activateInstructions) { body, activation in
                 body.text("elementId", activation.elementID)
                 body.key("ancestorElementInstanceKey", activation.ancestorElementInstanceKey)
-                try body.objects("variableInstructions", activation.variableInstructions) { body, scope in
-                    body.text("scopeId", scope.scopeID)
-                    try body.variables(scope.variables)
-                }
+                try Self.write(activation.variableInstructions, to: &body)
             }
+            try body.objects("moveInstructions", request.moveInstructions) { try Self.write($1, to: &$0) }
             try body.objects("terminateInstructions", request.terminateInstructions) { body, termination in
                 try termination.refuseUnknownFields(of: "The modification")
                 body.key("elementInstanceKey", termination.elementInstanceKey)
@@ -86,6 +84,35 @@ extension GatewayService {
             }
         }
         return ZeebeEmpty()
+    }
+
+    private static func write(_ move: ZeebeModifyRequest.Move, to body: inout JSONWriter) throws {
+        try move.refuseUnknownFields(of: "The modification")
+        body.object("sourceElementInstruction") {
+            $0.key("sourceElementInstanceKey", move.sourceElementInstanceKey)
+            $0.text("sourceElementId", move.sourceElementID)
+        }
+        body.text("targetElementId", move.targetElementID)
+        try Self.write(move.variableInstructions, to: &body)
+        let ways = [
+            ("direct", move.ancestorElementInstanceKey > 0), ("inferred", move.infersAncestor),
+            ("sourceParent", move.usesSourceParent),
+        ].filter(\.1)
+        guard ways.count <= 1 else {
+            throw RPCError(code: .invalidArgument, message: "A move chooses its ancestor in several ways. Keep one")
+        }
+        guard let way = ways.first else { return }
+        body.object("ancestorScopeInstruction") {
+            $0.text("ancestorScopeType", way.0)
+            $0.key("ancestorElementInstanceKey", move.ancestorElementInstanceKey)
+        }
+    }
+
+    private static func write(_ scopes: [ZeebeModifyRequest.Variables], to body: inout JSONWriter) throws {
+        try body.objects("variableInstructions", scopes) { body, scope in
+            body.text("scopeId", scope.scopeID)
+            try body.variables(scope.variables)
+        }
     }
 
     func migrateProcessInstance(request: ZeebeMigrateRequest, context: ServerContext) async throws -> ZeebeEmpty {
@@ -99,12 +126,12 @@ extension GatewayService {
         return ZeebeEmpty()
     }
 
-    func setVariables(request: ZeebeSetVariablesRequest, context: ServerContext) async throws -> ZeebeEmpty {
-        try await context.call.send(.PUT, "/v2/element-instances/\(request.elementInstanceKey)/variables") { body in
+    func setVariables(request: ZeebeSetVariablesRequest, context: ServerContext) async throws -> ZeebeVariablesUpdate {
+        let path = "/v2/element-instances/\(request.elementInstanceKey)/variables?withKey=true"
+        return try await context.call.send(.PUT, path) { body in
             body.member("local", request.local)
             try body.variables(request.variables)
-        }
-        return ZeebeEmpty()
+        }.decoded()
     }
 
     func resolveIncident(request: ZeebeKeyRequest, context: ServerContext) async throws -> ZeebeEmpty {

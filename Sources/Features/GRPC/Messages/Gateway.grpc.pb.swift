@@ -4,7 +4,7 @@
 /// Responses are read from the JSON of the REST route that does the work, so their fields have its names.
 /// `operationReference` is left out, since it has no effect.
 ///
-/// pyzeebe lacks the fields of `Job` from 15 on, `JobResult` and `Termination.element_id`, so no client confirms them.
+/// No released client confirms `business_id`, `Termination.element_id` and `Move` (docs/guides/grpc.md).
 
 // DO NOT EDIT.
 // swift-format-ignore-file
@@ -189,7 +189,7 @@ package enum ZeebeGateway: Sendable {
             /// Request type for "SetVariables".
             package typealias Input = ZeebeSetVariablesRequest
             /// Response type for "SetVariables".
-            package typealias Output = ZeebeEmpty
+            package typealias Output = ZeebeVariablesUpdate
             /// Descriptor for "SetVariables".
             package static let descriptor = GRPCCore.MethodDescriptor(
                 service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "gateway_protocol.Gateway"),
@@ -540,11 +540,11 @@ extension ZeebeGateway {
         /// - Throws: Any error which occurred during the processing of the request. Thrown errors
         ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
         ///     to an internal error.
-        /// - Returns: A streaming response of `ZeebeEmpty` messages.
+        /// - Returns: A streaming response of `ZeebeVariablesUpdate` messages.
         func setVariables(
             request: GRPCCore.StreamingServerRequest<ZeebeSetVariablesRequest>,
             context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<ZeebeEmpty>
+        ) async throws -> GRPCCore.StreamingServerResponse<ZeebeVariablesUpdate>
 
         /// Handle the "ResolveIncident" method.
         ///
@@ -857,11 +857,11 @@ extension ZeebeGateway {
         /// - Throws: Any error which occurred during the processing of the request. Thrown errors
         ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
         ///     to an internal error.
-        /// - Returns: A response containing a single `ZeebeEmpty` message.
+        /// - Returns: A response containing a single `ZeebeVariablesUpdate` message.
         func setVariables(
             request: GRPCCore.ServerRequest<ZeebeSetVariablesRequest>,
             context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.ServerResponse<ZeebeEmpty>
+        ) async throws -> GRPCCore.ServerResponse<ZeebeVariablesUpdate>
 
         /// Handle the "ResolveIncident" method.
         ///
@@ -1174,11 +1174,11 @@ extension ZeebeGateway {
         /// - Throws: Any error which occurred during the processing of the request. Thrown errors
         ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
         ///     to an internal error.
-        /// - Returns: A `ZeebeEmpty` to respond with.
+        /// - Returns: A `ZeebeVariablesUpdate` to respond with.
         func setVariables(
             request: ZeebeSetVariablesRequest,
             context: GRPCCore.ServerContext
-        ) async throws -> ZeebeEmpty
+        ) async throws -> ZeebeVariablesUpdate
 
         /// Handle the "ResolveIncident" method.
         ///
@@ -1447,7 +1447,7 @@ extension ZeebeGateway.StreamingServiceProtocol {
         router.registerHandler(
             forMethod: ZeebeGateway.Method.SetVariables.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<ZeebeSetVariablesRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<ZeebeEmpty>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<ZeebeVariablesUpdate>(),
             handler: { request, context in
                 try await self.setVariables(
                     request: request,
@@ -1695,7 +1695,7 @@ extension ZeebeGateway.ServiceProtocol {
     package func setVariables(
         request: GRPCCore.StreamingServerRequest<ZeebeSetVariablesRequest>,
         context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<ZeebeEmpty> {
+    ) async throws -> GRPCCore.StreamingServerResponse<ZeebeVariablesUpdate> {
         let response = try await self.setVariables(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
@@ -1973,8 +1973,8 @@ extension ZeebeGateway.SimpleServiceProtocol {
     package func setVariables(
         request: GRPCCore.ServerRequest<ZeebeSetVariablesRequest>,
         context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.ServerResponse<ZeebeEmpty> {
-        return GRPCCore.ServerResponse<ZeebeEmpty>(
+    ) async throws -> GRPCCore.ServerResponse<ZeebeVariablesUpdate> {
+        return GRPCCore.ServerResponse<ZeebeVariablesUpdate>(
             message: try await self.setVariables(
                 request: request.message,
                 context: context

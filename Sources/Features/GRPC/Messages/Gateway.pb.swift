@@ -14,7 +14,7 @@
 /// Responses are read from the JSON of the REST route that does the work, so their fields have its names.
 /// `operationReference` is left out, since it has no effect.
 ///
-/// pyzeebe lacks the fields of `Job` from 15 on, `JobResult` and `Termination.element_id`, so no client confirms them.
+/// No released client confirms `business_id`, `Termination.element_id` and `Move` (docs/guides/grpc.md).
 
 #if canImport(FoundationEssentials)
 package import FoundationEssentials
@@ -264,6 +264,8 @@ package nonisolated struct ZeebeJob: @unchecked Sendable {
     case start // = 5
     case unspecified // = 6
     case updating // = 7
+    case beforeAll // = 8
+    case cancel // = 9
     case UNRECOGNIZED(Int)
 
     package init() {
@@ -280,6 +282,8 @@ package nonisolated struct ZeebeJob: @unchecked Sendable {
       case 5: self = .start
       case 6: self = .unspecified
       case 7: self = .updating
+      case 8: self = .beforeAll
+      case 9: self = .cancel
       default: self = .UNRECOGNIZED(rawValue)
       }
     }
@@ -294,6 +298,8 @@ package nonisolated struct ZeebeJob: @unchecked Sendable {
       case .start: return 5
       case .unspecified: return 6
       case .updating: return 7
+      case .beforeAll: return 8
+      case .cancel: return 9
       case .UNRECOGNIZED(let i): return i
       }
     }
@@ -308,6 +314,8 @@ package nonisolated struct ZeebeJob: @unchecked Sendable {
       .start,
       .unspecified,
       .updating,
+      .beforeAll,
+      .cancel,
     ]
 
   }
@@ -359,8 +367,8 @@ package nonisolated struct ZeebeJob: @unchecked Sendable {
     /// Clears the value of `followUpDate`. Subsequent reads from it will return its default value.
     package mutating func clearFollowUpDate() {self._followUpDate = nil}
 
-    package var formKey: String {
-      get {_formKey ?? String()}
+    package var formKey: Int64 {
+      get {_formKey ?? 0}
       set {_formKey = newValue}
     }
     /// Returns true if `formKey` has been explicitly set.
@@ -394,7 +402,7 @@ package nonisolated struct ZeebeJob: @unchecked Sendable {
     fileprivate var _assignee: String? = nil
     fileprivate var _dueDate: String? = nil
     fileprivate var _followUpDate: String? = nil
-    fileprivate var _formKey: String? = nil
+    fileprivate var _formKey: Int64? = nil
     fileprivate var _priority: Int32? = nil
     fileprivate var _userTaskKey: Int64? = nil
   }
@@ -775,6 +783,8 @@ package nonisolated struct ZeebeModifyRequest: Sendable {
   /// Declared so that it does not count as an unknown instruction.
   package var operationReference: UInt64 = 0
 
+  package var moveInstructions: [ZeebeModifyRequest.Move] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Activation: Sendable {
@@ -801,6 +811,30 @@ package nonisolated struct ZeebeModifyRequest: Sendable {
     package var elementInstanceKey: Int64 = 0
 
     package var elementID: String = String()
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package nonisolated struct Move: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var sourceElementInstanceKey: Int64 = 0
+
+    package var sourceElementID: String = String()
+
+    package var targetElementID: String = String()
+
+    package var variableInstructions: [ZeebeModifyRequest.Variables] = []
+
+    package var ancestorElementInstanceKey: Int64 = 0
+
+    package var infersAncestor: Bool = false
+
+    package var usesSourceParent: Bool = false
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -885,6 +919,18 @@ package nonisolated struct ZeebeSetVariablesRequest: Sendable {
   package var variables: String = String()
 
   package var local: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct ZeebeVariablesUpdate: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var key: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1050,6 +1096,8 @@ package nonisolated struct ZeebeDecisionResult: Sendable {
 
   package var decisionInstanceKey: Int64 = 0
 
+  package var decisionEvaluationKey: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Decision: Sendable {
@@ -1074,6 +1122,8 @@ package nonisolated struct ZeebeDecisionResult: Sendable {
     package var evaluatedInputs: [ZeebeDecisionResult.Input] = []
 
     package var tenantID: String = String()
+
+    package var decisionEvaluationInstanceKey: String = String()
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1843,7 +1893,7 @@ nonisolated extension ZeebeJob.Kind: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension ZeebeJob.ListenerEvent: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ASSIGNING\0\u{1}CANCELING\0\u{1}COMPLETING\0\u{1}CREATING\0\u{1}END\0\u{1}START\0\u{1}UNSPECIFIED\0\u{1}UPDATING\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ASSIGNING\0\u{1}CANCELING\0\u{1}COMPLETING\0\u{1}CREATING\0\u{1}END\0\u{1}START\0\u{1}UNSPECIFIED\0\u{1}UPDATING\0\u{1}BEFORE_ALL\0\u{1}CANCEL\0")
 }
 
 nonisolated extension ZeebeJob.UserTask: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -1863,7 +1913,7 @@ nonisolated extension ZeebeJob.UserTask: SwiftProtobuf.Message, SwiftProtobuf._M
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.changedAttributes) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self._dueDate) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self._followUpDate) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self._formKey) }()
+      case 8: try { try decoder.decodeSingularInt64Field(value: &self._formKey) }()
       case 9: try { try decoder.decodeSingularInt32Field(value: &self._priority) }()
       case 10: try { try decoder.decodeSingularInt64Field(value: &self._userTaskKey) }()
       default: break
@@ -1898,7 +1948,7 @@ nonisolated extension ZeebeJob.UserTask: SwiftProtobuf.Message, SwiftProtobuf._M
       try visitor.visitSingularStringField(value: v, fieldNumber: 7)
     } }()
     try { if let v = self._formKey {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 8)
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 8)
     } }()
     try { if let v = self._priority {
       try visitor.visitSingularInt32Field(value: v, fieldNumber: 9)
@@ -2627,7 +2677,7 @@ nonisolated extension ZeebeInstanceResult: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ZeebeModifyRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ModifyRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}process_instance_key\0\u{3}activate_instructions\0\u{3}terminate_instructions\0\u{3}operation_reference\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}process_instance_key\0\u{3}activate_instructions\0\u{3}terminate_instructions\0\u{3}operation_reference\0\u{3}move_instructions\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2639,6 +2689,7 @@ nonisolated extension ZeebeModifyRequest: SwiftProtobuf.Message, SwiftProtobuf._
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.activateInstructions) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.terminateInstructions) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.operationReference) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.moveInstructions) }()
       default: break
       }
     }
@@ -2657,6 +2708,9 @@ nonisolated extension ZeebeModifyRequest: SwiftProtobuf.Message, SwiftProtobuf._
     if self.operationReference != 0 {
       try visitor.visitSingularUInt64Field(value: self.operationReference, fieldNumber: 4)
     }
+    if !self.moveInstructions.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.moveInstructions, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2665,6 +2719,7 @@ nonisolated extension ZeebeModifyRequest: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.activateInstructions != rhs.activateInstructions {return false}
     if lhs.terminateInstructions != rhs.terminateInstructions {return false}
     if lhs.operationReference != rhs.operationReference {return false}
+    if lhs.moveInstructions != rhs.moveInstructions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2740,6 +2795,66 @@ nonisolated extension ZeebeModifyRequest.Termination: SwiftProtobuf.Message, Swi
   package static func ==(lhs: ZeebeModifyRequest.Termination, rhs: ZeebeModifyRequest.Termination) -> Bool {
     if lhs.elementInstanceKey != rhs.elementInstanceKey {return false}
     if lhs.elementID != rhs.elementID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ZeebeModifyRequest.Move: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ZeebeModifyRequest.protoMessageName + ".Move"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}source_element_instance_key\0\u{3}source_element_id\0\u{3}target_element_id\0\u{3}variable_instructions\0\u{3}ancestor_element_instance_key\0\u{3}infers_ancestor\0\u{3}uses_source_parent\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.sourceElementInstanceKey) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.sourceElementID) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.targetElementID) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.variableInstructions) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.ancestorElementInstanceKey) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.infersAncestor) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.usesSourceParent) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.sourceElementInstanceKey != 0 {
+      try visitor.visitSingularInt64Field(value: self.sourceElementInstanceKey, fieldNumber: 1)
+    }
+    if !self.sourceElementID.isEmpty {
+      try visitor.visitSingularStringField(value: self.sourceElementID, fieldNumber: 2)
+    }
+    if !self.targetElementID.isEmpty {
+      try visitor.visitSingularStringField(value: self.targetElementID, fieldNumber: 3)
+    }
+    if !self.variableInstructions.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.variableInstructions, fieldNumber: 4)
+    }
+    if self.ancestorElementInstanceKey != 0 {
+      try visitor.visitSingularInt64Field(value: self.ancestorElementInstanceKey, fieldNumber: 5)
+    }
+    if self.infersAncestor != false {
+      try visitor.visitSingularBoolField(value: self.infersAncestor, fieldNumber: 6)
+    }
+    if self.usesSourceParent != false {
+      try visitor.visitSingularBoolField(value: self.usesSourceParent, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ZeebeModifyRequest.Move, rhs: ZeebeModifyRequest.Move) -> Bool {
+    if lhs.sourceElementInstanceKey != rhs.sourceElementInstanceKey {return false}
+    if lhs.sourceElementID != rhs.sourceElementID {return false}
+    if lhs.targetElementID != rhs.targetElementID {return false}
+    if lhs.variableInstructions != rhs.variableInstructions {return false}
+    if lhs.ancestorElementInstanceKey != rhs.ancestorElementInstanceKey {return false}
+    if lhs.infersAncestor != rhs.infersAncestor {return false}
+    if lhs.usesSourceParent != rhs.usesSourceParent {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2924,6 +3039,36 @@ nonisolated extension ZeebeSetVariablesRequest: SwiftProtobuf.Message, SwiftProt
     if lhs.elementInstanceKey != rhs.elementInstanceKey {return false}
     if lhs.variables != rhs.variables {return false}
     if lhs.local != rhs.local {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ZeebeVariablesUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".VariablesUpdate"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.key) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.key != 0 {
+      try visitor.visitSingularInt64Field(value: self.key, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ZeebeVariablesUpdate, rhs: ZeebeVariablesUpdate) -> Bool {
+    if lhs.key != rhs.key {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3256,7 +3401,7 @@ nonisolated extension ZeebeDecisionRequest: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension ZeebeDecisionResult: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DecisionResult"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}decision_definition_key\0\u{3}decision_definition_id\0\u{3}decision_definition_name\0\u{3}decision_definition_version\0\u{3}decision_requirements_id\0\u{3}decision_requirements_key\0\u{1}output\0\u{3}evaluated_decisions\0\u{3}failed_decision_definition_id\0\u{3}failure_message\0\u{3}tenant_id\0\u{3}decision_instance_key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}decision_definition_key\0\u{3}decision_definition_id\0\u{3}decision_definition_name\0\u{3}decision_definition_version\0\u{3}decision_requirements_id\0\u{3}decision_requirements_key\0\u{1}output\0\u{3}evaluated_decisions\0\u{3}failed_decision_definition_id\0\u{3}failure_message\0\u{3}tenant_id\0\u{3}decision_instance_key\0\u{3}decision_evaluation_key\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3276,6 +3421,7 @@ nonisolated extension ZeebeDecisionResult: SwiftProtobuf.Message, SwiftProtobuf.
       case 10: try { try decoder.decodeSingularStringField(value: &self.failureMessage) }()
       case 11: try { try decoder.decodeSingularStringField(value: &self.tenantID) }()
       case 12: try { try decoder.decodeSingularInt64Field(value: &self.decisionInstanceKey) }()
+      case 13: try { try decoder.decodeSingularInt64Field(value: &self.decisionEvaluationKey) }()
       default: break
       }
     }
@@ -3318,6 +3464,9 @@ nonisolated extension ZeebeDecisionResult: SwiftProtobuf.Message, SwiftProtobuf.
     if self.decisionInstanceKey != 0 {
       try visitor.visitSingularInt64Field(value: self.decisionInstanceKey, fieldNumber: 12)
     }
+    if self.decisionEvaluationKey != 0 {
+      try visitor.visitSingularInt64Field(value: self.decisionEvaluationKey, fieldNumber: 13)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3334,6 +3483,7 @@ nonisolated extension ZeebeDecisionResult: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.failureMessage != rhs.failureMessage {return false}
     if lhs.tenantID != rhs.tenantID {return false}
     if lhs.decisionInstanceKey != rhs.decisionInstanceKey {return false}
+    if lhs.decisionEvaluationKey != rhs.decisionEvaluationKey {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3341,7 +3491,7 @@ nonisolated extension ZeebeDecisionResult: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ZeebeDecisionResult.Decision: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = ZeebeDecisionResult.protoMessageName + ".Decision"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}decision_definition_key\0\u{3}decision_definition_id\0\u{3}decision_definition_name\0\u{3}decision_definition_version\0\u{3}decision_definition_type\0\u{1}output\0\u{3}matched_rules\0\u{3}evaluated_inputs\0\u{3}tenant_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}decision_definition_key\0\u{3}decision_definition_id\0\u{3}decision_definition_name\0\u{3}decision_definition_version\0\u{3}decision_definition_type\0\u{1}output\0\u{3}matched_rules\0\u{3}evaluated_inputs\0\u{3}tenant_id\0\u{3}decision_evaluation_instance_key\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3358,6 +3508,7 @@ nonisolated extension ZeebeDecisionResult.Decision: SwiftProtobuf.Message, Swift
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.matchedRules) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.evaluatedInputs) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.tenantID) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.decisionEvaluationInstanceKey) }()
       default: break
       }
     }
@@ -3391,6 +3542,9 @@ nonisolated extension ZeebeDecisionResult.Decision: SwiftProtobuf.Message, Swift
     if !self.tenantID.isEmpty {
       try visitor.visitSingularStringField(value: self.tenantID, fieldNumber: 9)
     }
+    if !self.decisionEvaluationInstanceKey.isEmpty {
+      try visitor.visitSingularStringField(value: self.decisionEvaluationInstanceKey, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3404,6 +3558,7 @@ nonisolated extension ZeebeDecisionResult.Decision: SwiftProtobuf.Message, Swift
     if lhs.matchedRules != rhs.matchedRules {return false}
     if lhs.evaluatedInputs != rhs.evaluatedInputs {return false}
     if lhs.tenantID != rhs.tenantID {return false}
+    if lhs.decisionEvaluationInstanceKey != rhs.decisionEvaluationInstanceKey {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -64,7 +64,7 @@ extension JobBatch.Job {
     ]
     private static let events: [String: ZeebeJob.ListenerEvent] = [
         "ASSIGNING": .assigning, "CANCELING": .canceling, "COMPLETING": .completing, "CREATING": .creating,
-        "END": .end, "START": .start, "UPDATING": .updating,
+        "END": .end, "START": .start, "UPDATING": .updating, "BEFORE_ALL": .beforeAll, "CANCEL": .cancel,
     ]
 
     fileprivate init(_ job: RouteObject) {
@@ -100,7 +100,7 @@ extension JobBatch.Job {
         if let assignee = task.optionalText("assignee") { message.assignee = assignee }
         if let date = task.optionalText("dueDate") { message.dueDate = date }
         if let date = task.optionalText("followUpDate") { message.followUpDate = date }
-        if let key = task.optionalText("formKey") { message.formKey = key }
+        if task.optionalText("formKey") != nil { message.formKey = task.key("formKey") }
         return message
     }
 }
