@@ -53,10 +53,11 @@ int cldap_open(struct cldap **connection, const char *url, const char *authoriti
         l_get_option(NULL, LDAP_OPT_X_TLS_CACERTDIR, &folder);
     }
     struct timeval timeout = {.tv_sec = timeout_seconds};
-    int demand = LDAP_OPT_X_TLS_DEMAND, is_server = 0;
+    /* LDAP_OPT_ON is a symbol of the library, which is not linked. Any other address means the same. */
+    int on = 1, demand = LDAP_OPT_X_TLS_DEMAND, is_server = 0;
     /* A referral would send the password to a server that the operator has not named. */
     bool has_failed = l_set_option(handle, LDAP_OPT_REFERRALS, LDAP_OPT_OFF)
-        || l_set_option(handle, LDAP_OPT_RESTART, LDAP_OPT_ON)
+        || l_set_option(handle, LDAP_OPT_RESTART, &on)
         || l_set_option(handle, LDAP_OPT_NETWORK_TIMEOUT, &timeout)
         || l_set_option(handle, LDAP_OPT_TIMEOUT, &timeout)
         || l_set_option(handle, LDAP_OPT_X_TLS_REQUIRE_CERT, &demand)
