@@ -31,12 +31,12 @@ struct BenchOptions: ParsableArguments {
     func validate() throws {
         guard (2...1024).contains(self.clients), (1..<self.clients).contains(self.creators) else {
             throw ValidationError(
-                "Expected 2 to 1024 clients and at least one creator and one worker, "
-                    + "but got \(self.clients) clients and \(self.creators) creators"
+                "There must be 2 to 1024 clients, with at least one creator and one worker, not \(self.clients) "
+                    + "clients and \(self.creators) creators"
             )
         }
         guard self.openLimit > 0 else {
-            throw ValidationError("Expected an open limit of at least 1, but got \(self.openLimit)")
+            throw ValidationError("The open limit must be at least 1, not \(self.openLimit)")
         }
     }
 

@@ -54,7 +54,11 @@ struct CompareCommand: ParsableCommand {
     func validate() throws {
         guard self.seconds >= 1, self.seconds <= 3_600, (1...100).contains(self.turns),
             (1...1_024).contains(self.groups), (1...1_024).contains(self.otherGroups ?? 1)
-        else { throw ValidationError("Expected 1 to 3,600 seconds, 1 to 100 turns and 1 to 1,024 groups") }
+        else {
+            throw ValidationError(
+                "An option is out of range. Use 1 to 3,600 seconds, 1 to 100 turns and 1 to 1,024 groups"
+            )
+        }
     }
 
     func run() throws {

@@ -42,7 +42,8 @@ struct EngineCommand: ParsableCommand {
             self.loops.allSatisfy({ (10...1_000_000).contains($0) }), (1...100).contains(self.turns)
         else {
             throw ValidationError(
-                "Expected 1,000 to 10,000,000 instances, loops of 10 to 1,000,000 items, 1 to 100 turns"
+                "An option is out of range. Use 1,000 to 10,000,000 instances, loops of 10 to 1,000,000 items, 1 to "
+                    + "100 turns"
             )
         }
     }

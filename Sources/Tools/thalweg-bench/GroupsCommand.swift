@@ -57,14 +57,16 @@ struct GroupsCommand: ParsableCommand {
     var kills = 50
 
     func validate() throws {
-        guard (1...3_600).contains(self.seconds) else { throw ValidationError("Expected 1 to 3,600 seconds") }
+        guard (1...3_600).contains(self.seconds) else {
+            throw ValidationError("An option is out of range. Use 1 to 3,600 seconds")
+        }
         let limits: [(name: String, value: Int, range: ClosedRange<Int>)] = [
             ("turns", self.turns, 1...100), ("delay", self.delay, 1...1_000), ("share", self.share, 5...100),
             ("idle-groups", self.idleGroups, 2...1_024), ("megabytes", self.megabytes, 1...100_000),
             ("kills", self.kills, 1...10_000),
         ]
         for (name, value, range) in limits where !range.contains(value) {
-            throw ValidationError("Expected \(range.lowerBound) to \(range.upperBound) for --\(name), but got \(value)")
+            throw ValidationError("--\(name) must be from \(range.lowerBound) to \(range.upperBound), not \(value)")
         }
     }
 

@@ -28,7 +28,7 @@ struct LoginCommand: ParsableCommand {
 
     func validate() throws {
         guard (1...3_600).contains(self.seconds), (0...100).contains(self.turns) else {
-            throw ValidationError("Expected 1 to 3,600 seconds and 0 to 100 turns")
+            throw ValidationError("An option is out of range. Use 1 to 3,600 seconds and 0 to 100 turns")
         }
     }
 

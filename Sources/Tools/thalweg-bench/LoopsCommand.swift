@@ -27,7 +27,7 @@ struct LoopsCommand: ParsableCommand {
 
     func validate() throws {
         guard self.loops.allSatisfy({ (10...500_000).contains($0) }), (1...100).contains(self.turns) else {
-            throw ValidationError("Expected loops of 10 to 500,000 items, and 1 to 100 turns")
+            throw ValidationError("An option is out of range. Use loops of 10 to 500,000 items, and 1 to 100 turns")
         }
     }
 

@@ -22,7 +22,7 @@ struct MigrationCommand: ParsableCommand {
 
     func validate() throws {
         guard (100...100_000).contains(self.instances), self.seconds >= 1, self.seconds <= 3600 else {
-            throw ValidationError("Expected 100 to 100,000 instances and 1 to 3,600 seconds")
+            throw ValidationError("An option is out of range. Use 100 to 100,000 instances and 1 to 3,600 seconds")
         }
     }
 

@@ -20,7 +20,9 @@ struct ObjectsCommand: ParsableCommand {
     var mebibytes = 1_024
 
     func validate() throws {
-        guard (1...5_120).contains(self.mebibytes) else { throw ValidationError("Expected 1 to 5,120 MiB") }
+        guard (1...5_120).contains(self.mebibytes) else {
+            throw ValidationError("An option is out of range. Use 1 to 5,120 MiB")
+        }
     }
 
     func run() throws {

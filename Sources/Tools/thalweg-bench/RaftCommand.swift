@@ -56,8 +56,8 @@ struct RaftCommand: ParsableCommand {
             (1...100_000).contains(self.megabytes)
         else {
             throw ValidationError(
-                "Expected 1,000 to 1,000,000,000 entries, 1 to 1,024 writers, up to 65,536 bytes, up to 100 rounds "
-                    + "and up to 100,000 MB"
+                "An option is out of range. Use 1,000 to 1,000,000,000 entries, 1 to 1,024 writers, up to 65,536 "
+                    + "bytes, up to 100 rounds and up to 100,000 MB"
             )
         }
     }

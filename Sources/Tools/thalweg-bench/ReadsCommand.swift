@@ -32,7 +32,9 @@ struct ReadsCommand: ParsableCommand {
         guard (1_000...10_000_000).contains(self.instances), self.seconds >= 1, self.seconds <= 3600,
             (1...100).contains(self.turns)
         else {
-            throw ValidationError("Expected 1,000 to 10,000,000 instances, 1 to 3,600 seconds and up to 100 turns")
+            throw ValidationError(
+                "An option is out of range. Use 1,000 to 10,000,000 instances, 1 to 3,600 seconds and up to 100 turns"
+            )
         }
     }
 

@@ -29,7 +29,11 @@ struct RecoveryCommand: ParsableCommand {
     func validate() throws {
         guard (2...100_000).contains(self.megabytes), (1...3_600).contains(self.seconds),
             (1...100).contains(self.turns)
-        else { throw ValidationError("Expected 2 to 100,000 MB, 1 to 3,600 seconds and 1 to 100 turns") }
+        else {
+            throw ValidationError(
+                "An option is out of range. Use 2 to 100,000 MB, 1 to 3,600 seconds and 1 to 100 turns"
+            )
+        }
     }
 
     func run() throws {

@@ -28,7 +28,8 @@ struct RetentionCommand: ParsableCommand {
             self.interval >= 1, self.interval <= 3600
         else {
             throw ValidationError(
-                "Expected up to 100,000,000 instances, a retention of 1 to 86,400 s and an interval of 1 to 3,600 s"
+                "An option is out of range. Use up to 100,000,000 instances, a retention of 1 to 86,400 s and an "
+                    + "interval of 1 to 3,600 s"
             )
         }
     }

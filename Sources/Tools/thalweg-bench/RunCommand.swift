@@ -48,8 +48,8 @@ struct RunCommand: ParsableCommand {
             (1...1_000_000).contains(self.requests), (1...1000).contains(self.starts), (1...1000).contains(self.turns)
         else {
             throw ValidationError(
-                "Expected up to 3,600 seconds, 10,000,000 waiting instances, 1,000,000 requests, 1,000 starts and "
-                    + "1,000 turns"
+                "An option is out of range. Use up to 3,600 seconds, 10,000,000 waiting instances, 1,000,000 requests, "
+                    + "1,000 starts and 1,000 turns"
             )
         }
     }

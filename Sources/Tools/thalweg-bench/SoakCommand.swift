@@ -25,7 +25,9 @@ struct SoakCommand: ParsableCommand {
 
     func validate() throws {
         guard (1...100_000).contains(self.rate), (1...10_000).contains(self.minutes) else {
-            throw ValidationError("Expected 1 to 100,000 instances a second and 1 to 10,000 minutes")
+            throw ValidationError(
+                "An option is out of range. Use 1 to 100,000 instances a second and 1 to 10,000 minutes"
+            )
         }
     }
 

@@ -64,11 +64,11 @@ struct SpeedCommand: ParsableCommand {
 
     func validate() throws {
         guard (1...10_000_000).contains(self.waiting) else {
-            throw ValidationError("Expected 1 to 10,000,000 waiting instances, but got \(self.waiting)")
+            throw ValidationError("There must be 1 to 10,000,000 waiting instances, not \(self.waiting)")
         }
         guard self.seconds >= 2, self.seconds <= 1800, (1...100).contains(self.turns) else {
             throw ValidationError(
-                "Expected 2 to 1,800 seconds and 1 to 100 turns, but got \(self.seconds) and \(self.turns)"
+                "There must be 2 to 1,800 seconds and 1 to 100 turns, not \(self.seconds) and \(self.turns)"
             )
         }
     }
@@ -94,7 +94,7 @@ struct SpeedCommand: ParsableCommand {
         print("\n" + summary)
         guard failed.isEmpty else {
             let names = failed.map(\.rawValue).joined(separator: ", ")
-            throw BenchError("Expected all parts to be measured, but these failed: \(names). See NOT MEASURED above")
+            throw BenchError("These parts failed: \(names). See NOT MEASURED above")
         }
         if !isComplete { throw ExitCode(3) }
     }

@@ -28,7 +28,9 @@ struct WaitingCommand: ParsableCommand {
         guard (1...10_000_000).contains(self.waiting), self.seconds > 0, self.seconds <= 3600,
             (1...1000).contains(self.starts)
         else {
-            throw ValidationError("Expected 1 to 10,000,000 waiting instances, up to 3,600 seconds and 1,000 starts")
+            throw ValidationError(
+                "An option is out of range. Use 1 to 10,000,000 waiting instances, up to 3,600 seconds and 1,000 starts"
+            )
         }
     }
 

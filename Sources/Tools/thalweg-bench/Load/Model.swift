@@ -15,7 +15,7 @@ struct Model {
         guard let processID = Self.attribute("id", of: "process", in: self.text),
             let jobType = Self.attribute("type", of: "taskDefinition", in: self.text)
         else {
-            throw BenchError("Expected a process with a service task in '\(path)', but found none")
+            throw BenchError("'\(path)' has no process with a service task")
         }
         self.processID = processID
         self.jobType = jobType

@@ -58,7 +58,7 @@ struct SoakMeasurement {
 
     private func sample(_ server: ServerProcess, _ data: String, _ times: LatencyHistogram) throws -> Sample {
         guard let memory = ProcessFacts(processID: server.processID).residentBytes else {
-            throw BenchError("Expected the server to run, but it has ended")
+            throw BenchError("The server has exited")
         }
         let sample = Sample(
             memoryMegabytes: Double(memory) / 1e6,

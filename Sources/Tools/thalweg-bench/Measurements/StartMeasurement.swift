@@ -28,7 +28,7 @@ struct StartMeasurement {
         defer { server.stop() }
         try pause(seconds: Self.idleSeconds)
         guard let bytes = ProcessFacts(processID: server.processID).residentBytes else {
-            throw BenchError("Expected the server to run, but it has ended")
+            throw BenchError("The server has exited")
         }
         var idle = Measurement(
             id: "memory.idle",

@@ -61,7 +61,7 @@ struct ThroughputMeasurement {
     static func memory(_ id: String, _ server: ServerProcess, _ data: String) throws -> Measurement {
         let facts = ProcessFacts(processID: server.processID)
         guard let peak = facts.peakResidentBytes, let now = facts.residentBytes else {
-            throw BenchError("Expected the server to run, but it has ended")
+            throw BenchError("The server has exited")
         }
         var memory = Measurement(id: id, title: "memory at its peak", value: Double(peak) / 1e6, unit: .megabytes)
         memory.add("at the end", Double(now) / 1e6, .megabytes)

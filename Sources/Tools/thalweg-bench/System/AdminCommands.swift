@@ -31,7 +31,7 @@ struct AdminCommands {
         )
         guard try process.wait(seconds: 60) == 0 else {
             let errors = Files.text(output + ".errors") ?? ""
-            throw BenchError("Expected 'thalweg \(arguments.joined(separator: " "))' to work, but got: \(errors)")
+            throw BenchError("'thalweg \(arguments.joined(separator: " "))' failed: \(errors)")
         }
         return Files.text(output) ?? ""
     }

@@ -8,6 +8,6 @@ struct BenchError: Error, CustomStringConvertible {
 
     /// The failure of a system call, with the reason the system gave.
     static func system(_ what: String, _ code: Int32 = errno) -> BenchError {
-        BenchError("Expected to \(what), but got: \(String(cString: strerror(code)))")
+        BenchError("Cannot \(what): \(String(cString: strerror(code)))")
     }
 }

@@ -76,7 +76,7 @@ struct ProcessorLimit {
         for (name, value) in settings {
             // In an ordinary folder the write would create the file and limit nothing.
             guard Files.exists("\(folder)/\(name)") else {
-                throw BenchError("Expected '\(name)' in the control group '\(folder)', but it is not there")
+                throw BenchError("The control group '\(folder)' has no '\(name)'")
             }
             try Files.write(value.utf8, to: "\(folder)/\(name)")
         }

@@ -13,7 +13,7 @@ extension ChildProcess {
             }
             guard monotonicNanoseconds() < deadline else {
                 self.kill()
-                throw BenchError("Expected process \(self.identifier) to end within \(seconds) s, but it did not")
+                throw BenchError("Process \(self.identifier) did not exit within \(seconds) s")
             }
             try pause(seconds: 0.002)
         }
