@@ -1,15 +1,8 @@
 import CommandLineClient
+import Glibc
 import Subprocess
 import Synchronization
 import SystemPackage
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#elseif canImport(Darwin)
-    import Darwin
-#endif
 
 /// Runs one shell command for one job, with a timeout, and cleans up its child processes.
 struct CommandRunner: Sendable {

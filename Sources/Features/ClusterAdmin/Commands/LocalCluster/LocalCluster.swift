@@ -1,16 +1,9 @@
 import CommandLineClient
+import Glibc
 import ProcessKit
 import Subprocess
 import Synchronization
 import SystemPackage
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#elseif canImport(Darwin)
-    import Darwin
-#endif
 
 /// A cluster whose nodes all run on this machine, as processes of their own: to try it out and to kill one.
 struct LocalCluster: Sendable {
@@ -107,32 +100,13 @@ struct LocalCluster: Sendable {
             )
         }
         // The definition goes last: what is left of a removal that was interrupted can still be removed.
-        for name in try entries(folder) where name != definitionName { try removeTree("\(folder)/\(name)", depth: 0) }
+        var failure: LocalClusterError?
+        Files.walk(folder) { path, status in
+            guard path != file, failure == nil else { return }
+            if (status.st_mode & S_IFMT == S_IFDIR ? rmdir(path) : unlink(path)) != 0 { failure = cannotRemove(path) }
+        }
+        if let failure { throw failure }
         guard unlink(file) == 0 else { throw cannotRemove(file) }
-    }
-
-    private static func removeTree(_ path: String, depth: Int) throws(LocalClusterError) {
-        var facts = stat()
-        guard lstat(path, &facts) == 0, depth < 16 else { throw cannotRemove(path) }
-        guard facts.st_mode & S_IFMT == S_IFDIR else {
-            guard unlink(path) == 0 else { throw cannotRemove(path) }
-            return
-        }
-        for name in try entries(path) { try removeTree("\(path)/\(name)", depth: depth + 1) }
-        guard rmdir(path) == 0 else { throw cannotRemove(path) }
-    }
-
-    private static func entries(_ folder: String) throws(LocalClusterError) -> [String] {
-        guard let handle = opendir(folder) else { throw cannotRemove(folder) }
-        defer { closedir(handle) }
-        var names: [String] = []
-        while let entry = readdir(handle) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) { pointer in
-                pointer.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-            }
-            if name != ".", name != ".." { names.append(name) }
-        }
-        return names
     }
 
     private static func cannotRemove(_ path: String) -> LocalClusterError {
