@@ -375,7 +375,7 @@ final class GroupLoop: @unchecked Sendable {
         case .membersChanged(let membership): connections.membersChanged(runner.group, membership)
         case .quarantinesChanged(let records): runner.view.withLock { $0.quarantines = records }
         case .settled(let mark): connections.settled(runner.group, mark)
-        case .tell(let report):
+        case .announce(let report):
             connections.notify(runner.group, replica.latestMembership.configuration.allMembers, report)
         case .repair(let repair):
             files.fetched = nil

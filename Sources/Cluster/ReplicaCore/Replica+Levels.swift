@@ -26,7 +26,7 @@ extension Replica {
             guard levels.tick % Self.levelInterval == 0 || raft.members.allMembers.count == 1 else { return }
             levels.note(supportedLevel, of: raft.id)
             let index = position.appliedIndex
-            actions.append(.tell(StateReport(index: index, finding: .supports(supportedLevel))))
+            actions.append(.announce(StateReport(index: index, finding: .supports(supportedLevel))))
             wantedLevel = levels.common(to: raft.members.allMembers)
         }
         queueWantedLevel()

@@ -141,7 +141,7 @@ extension Replica {
             )
         }
         checks.note(check)
-        actions.append(.tell(StateReport(index: check.index, finding: .digest(check.digest))))
+        actions.append(.announce(StateReport(index: check.index, finding: .digest(check.digest))))
         follow(vote.reached(check.index, members: check.members, digest: check.digest))
     }
 
@@ -206,14 +206,14 @@ extension Replica {
             .report(.stateDoubted("entry \(failure.index) cannot be applied to this state: \(failure.reason)"))
         )
         guard !failure.isUnknown else { return settleRightToLead() }
-        actions.append(.tell(StateReport(index: failure.index, finding: .inapplicable)))
+        actions.append(.announce(StateReport(index: failure.index, finding: .inapplicable)))
         follow(vote.blocked(at: failure.index, members: raft.members, latest: raft.members))
     }
 
     /// Repeats the report of a blocking entry, which may have been lost. Called with every tick.
     func repeatReport() {
         guard let block, !block.isUnknown, damage == nil, voids.tickWhileBlocked() else { return }
-        actions.append(.tell(StateReport(index: block.index, finding: .inapplicable)))
+        actions.append(.announce(StateReport(index: block.index, finding: .inapplicable)))
         follow(vote.blocked(at: block.index, members: raft.members, latest: latestMembership.configuration))
     }
 

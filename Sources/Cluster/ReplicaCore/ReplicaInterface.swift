@@ -106,7 +106,7 @@ package enum ReplicaAction: Sendable {
     /// Clear this crash mark: its item is quarantined or gone.
     case settled(ExecutionMark)
     /// Send this report to all other members. It may be lost; reports that matter are repeated.
-    case tell(StateReport)
+    case announce(StateReport)
     /// Fetch another member's state and give it to `replaceState`.
     case repair(StateRepair)
     /// Something for the operator's log.

@@ -291,7 +291,7 @@ extension NodeWorld {
         case .forward(let command, let target): self.gateway.journeys.route(command, to: target, from: host)
         case .readReady(let id): self.gateway.take(.readAnswered(id, isReady: true), at: host, group)
         case .readFailed(let id): self.gateway.take(.readAnswered(id, isReady: false), at: host, group)
-        case .tell(let report): self.notify(report, group, of: host)
+        case .announce(let report): self.notify(report, group, of: host)
         case .repair(let repair): self.beginReplacement(repair, group)
         case .settled(let mark): host.settle(mark, in: group.number)
         case .becameLeader, .lostLeadership, .membersChanged, .quarantinesChanged: break

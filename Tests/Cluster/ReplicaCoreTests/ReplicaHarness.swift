@@ -137,7 +137,7 @@ final class ReplicaHarness {
                 case .readFailed(let id): failedReads.append(id)
                 case .membersChanged(let membership): memberships.append(membership)
                 case .settled(let mark): settled.append(mark)
-                case .tell(let report): told.append(report)
+                case .announce(let report): told.append(report)
                 case .repair(let repair): repairs.append(repair)
                 case .quarantinesChanged(let records): quarantines = records
                 case .becameLeader, .lostLeadership: break

@@ -135,7 +135,7 @@ final class SleepingGroup {
             return [.written]
         case .replica(.save): return [.replica(.saved)]
         case .replica(.send(let sent)): send(sent)
-        case .replica(.tell(let report)):
+        case .replica(.announce(let report)):
             for other in reached(by: member.id) { other.inbox.append(.stateReported(member.id, report)) }
         case .replica(.answer(let id, let outcome)): member.answers[id] = outcome
         case .replica(.readReady(let id)): member.readyReads.append(id)

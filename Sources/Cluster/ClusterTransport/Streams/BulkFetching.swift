@@ -123,7 +123,7 @@ final class BulkFetching {
         self.progress.consumed(at: uv_now(core.loop.handle))
         if let problem { return core.endFetch(self.id, .failure(problem)) }
         if part.offset + UInt64(part.bytes.count) == part.fileSize {
-            return core.endFetch(self.id, .success(part.fileSize), tellPeer: false)
+            return core.endFetch(self.id, .success(part.fileSize), notifiesPeer: false)
         }
         self.consumed += UInt64(part.bytes.count)
         guard self.consumed >= self.window / 4 else { return }
@@ -186,9 +186,9 @@ extension TransportCore {
     }
 
     /// Ends a download, and tells the peer to stop if necessary.
-    func endFetch(_ id: UInt64, _ result: Result<UInt64, TransportError>, tellPeer: Bool = true) {
+    func endFetch(_ id: UInt64, _ result: Result<UInt64, TransportError>, notifiesPeer: Bool = true) {
         guard let fetch = self.fetches.removeValue(forKey: id) else { return }
-        if tellPeer, fetch.connection.isReady {
+        if notifiesPeer, fetch.connection.isReady {
             var credit = WireCredit()
             credit.id = id
             credit.stops = true
@@ -202,7 +202,7 @@ extension TransportCore {
         guard connection.stream == .bulk else { return }
         for (id, fetch) in self.fetches where fetch.connection === connection {
             let text = "The connection ended while node \(fetch.node) was sending a file"
-            self.endFetch(id, .failure(TransportError(.transfer, text)), tellPeer: false)
+            self.endFetch(id, .failure(TransportError(.transfer, text)), notifiesPeer: false)
         }
     }
 
@@ -255,7 +255,7 @@ extension TransportCore {
         case .fetchFailure(let failure):
             guard self.fetches[failure.id]?.connection === connection else { return }
             let text = "Node \(node) cannot send the file: \(Identity.shown(failure.reason))"
-            self.endFetch(failure.id, .failure(TransportError(.transfer, text)), tellPeer: false)
+            self.endFetch(failure.id, .failure(TransportError(.transfer, text)), notifiesPeer: false)
         default:
             return
         }

@@ -36,7 +36,7 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
             try emit(CompensationKept(record))
         }
         do {
-            try settleIn(change)
+            try moveIntoScopes(change)
             for record in kept { try refresh(record, by: change.plan) }
         } catch let failure as StepFailure {
             throw Rejection(.invalidState, "The instance cannot continue with the new model: \(failure.message)")
@@ -120,7 +120,7 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
     }
 
     /// Creates the new sub-processes, moves elements into them, and places tokens on their flows.
-    private func settleIn(_ change: CheckedChange) throws {
+    private func moveIntoScopes(_ change: CheckedChange) throws {
         let instance = try instance(change.instance.key)
         var created: [Site: Key] = [:]
         func scope(at site: Site) throws -> Key {

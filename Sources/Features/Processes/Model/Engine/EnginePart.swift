@@ -93,7 +93,7 @@ extension QueuesSteps {
     func hold(_ step: Step, of instance: InstanceContext) { core.execution.hold(step, of: instance) }
     func takeHeld(of instance: Key) -> [Step] { core.execution.takeHeld(of: instance) }
     func settle(within limit: Int) throws -> Bool { try core.execution.settle(within: limit) }
-    func tellLast(_ target: GroupID, _ content: Transfer) { core.execution.tellLast(target, content) }
+    func sendLast(_ target: GroupID, _ content: Transfer) { core.execution.sendLast(target, content) }
     func waiveCharge() { core.execution.waiveCharge() }
 
     func allowWork(_ units: Int64, for instance: InstanceContext) throws {

@@ -144,7 +144,7 @@ package final class Execution {
         try runSteps()
         if !held.isEmpty { try storeHeld() }
         if haveIncidentsChanged { try remoteStarts.reportIncidents() }
-        for (target, content) in closingTransfers { try transfers.tell(target, content) }
+        for (target, content) in closingTransfers { try transfers.send(target, content) }
     }
 
     /// Runs the queued steps. Those beyond the command's limits are stored as continuations.
@@ -180,7 +180,7 @@ package final class Execution {
     func charge(expressionSteps count: Int) { expressionSteps += count }
 
     /// Sends a transfer after all others of this command.
-    func tellLast(_ target: GroupID, _ content: Transfer) { closingTransfers.append((target, content)) }
+    func sendLast(_ target: GroupID, _ content: Transfer) { closingTransfers.append((target, content)) }
 
     /// Whether this command has used its share, so that other commands run first.
     private var hasReachedLimit: Bool {

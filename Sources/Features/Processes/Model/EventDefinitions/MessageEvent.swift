@@ -111,7 +111,7 @@ extension SubscriptionRecord: EventSubscription {
 
     func hasEnded(in execution: Execution) throws {
         guard try execution.slots.hasSlots() else { return }
-        try execution.slots.tellSlot(.waitsNoMore(key, Slot(of: correlationKey, tenantID: tenantID)))
+        try execution.slots.updateSlot(.waitsNoMore(key, Slot(of: correlationKey, tenantID: tenantID)))
     }
 
     func hasMoved(in execution: Execution) throws {

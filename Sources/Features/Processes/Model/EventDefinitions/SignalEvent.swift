@@ -162,7 +162,7 @@ struct Signals: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesMessage
     /// the thrower would catch it if it next waited for the same signal.
     private func passOn(_ signal: SignalRecord, from source: GroupID) throws {
         let others = try group == EngineGroups.instances ? state.instanceGroups() : [EngineGroups.instances]
-        for other in others where other != group && other != source { try transfers.tell(other, .signal(signal)) }
+        for other in others where other != group && other != source { try transfers.send(other, .signal(signal)) }
         try deliver(signal)
     }
 

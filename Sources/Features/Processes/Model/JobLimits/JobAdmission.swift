@@ -34,7 +34,7 @@ struct JobAdmission: EnginePart, EmitsEvents, UsesTransfers {
             if !isHere, let owner = ticket.id.group { remote[owner, default: []].append(ticket) }
         }
         for (target, tickets) in remote.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
-            try transfers.tell(target, .tickets(tickets))
+            try transfers.send(target, .tickets(tickets))
         }
     }
 

@@ -32,7 +32,7 @@ struct JobTickets: EnginePart, EmitsEvents, UsesTransaction, UsesJobAdmission, U
         let saved = transaction.events[first...].compactMap { $0.as(JobTicketSaved.self)?.row }
         if group == EngineGroups.instances { return try jobAdmission.account(for: saved) }
         let news = saved.filter { $0.state != .offered }
-        if !news.isEmpty { try transfers.tell(EngineGroups.instances, .tickets(news)) }
+        if !news.isEmpty { try transfers.send(EngineGroups.instances, .tickets(news)) }
     }
 
     private static func changedJob(_ event: Event) -> Key? {

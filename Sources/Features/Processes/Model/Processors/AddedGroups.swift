@@ -34,7 +34,7 @@ struct AddedGroups: EnginePart, EmitsEvents, UsesSharedSettings, UsesSlots, Uses
         try slots.changeSlots(by: LayoutChanged(layout))
         if counts.total > before.total { try queueDefinitions(for: GroupID(UInt32(counts.total))) }
         guard counts.total > before.total || counts.serving > before.serving else { return }
-        try transfers.tellAllGroups { .groups(counts, follows: $0) }
+        try transfers.sendToAllGroups { .groups(counts, follows: $0) }
     }
 
     /// Deployments that a client is still waiting for do not count, since they have not been acknowledged.

@@ -130,7 +130,7 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
         }
         guard command.isLast else { return .done }
         try setBatchOperation(operation.key, to: .active)
-        try tellParts(.control(operation.key, .resume))
+        try sendToParts(.control(operation.key, .resume))
         return .done
     }
 
@@ -169,7 +169,7 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
             )
         }
         try setBatchOperation(key, to: action.result)
-        try tellParts(.control(key, action))
+        try sendToParts(.control(key, action))
         return .done
     }
 
@@ -298,7 +298,7 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
         if try authorization.author(ofBatch: key) != nil { try emit(BatchAuthorRemoved(key)) }
         if try state.ruleMigration(key) != nil { try emit(RuleMigrationRemoved(key)) }
         try emit(BatchOperationRemoved(key))
-        if !isPart(key) { try tellParts(.removal(key)) }
+        if !isPart(key) { try sendToParts(.removal(key)) }
     }
 }
 

@@ -44,16 +44,16 @@ extension BatchOperations {
             guard !theirs.isEmpty else { continue }
             try emit(BatchCountsChanged(key: operation.key, items: Int32(theirs.count)))
             if author != nil || migration != nil {
-                try transfers.tell(target, .batch(.details(operation.key, author, migration)))
+                try transfers.send(target, .batch(.details(operation.key, author, migration)))
             }
-            try transfers.tell(target, .batch(.items(theirs, of: operation.key, try change(of: operation))))
+            try transfers.send(target, .batch(.items(theirs, of: operation.key, try change(of: operation))))
         }
         return items.filter { item in !others.contains { $0 == item.key.group } }
     }
 
     /// Sends to all groups, since there is no record of which have a part.
-    func tellParts(_ content: BatchTransfer) throws {
-        for target in try otherGroups() { try transfers.tell(target, .batch(content)) }
+    func sendToParts(_ content: BatchTransfer) throws {
+        for target in try otherGroups() { try transfers.send(target, .batch(content)) }
     }
 
     private func otherGroups() throws -> [GroupID] { try state.instanceGroups().filter { $0 != group } }
@@ -69,7 +69,7 @@ extension BatchOperations {
         }
         try ruleMigrations.reportCounts(of: part.key)
         try emit(BatchCountsChanged(key: part.key, items: -count, completed: -completed, failed: -failed))
-        try transfers.tell(EngineGroups.instances, .batch(.progress(part.key, completed: completed, failed: failed)))
+        try transfers.send(EngineGroups.instances, .batch(.progress(part.key, completed: completed, failed: failed)))
     }
 
     // MARK: Receiving

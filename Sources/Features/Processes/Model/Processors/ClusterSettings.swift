@@ -11,7 +11,7 @@ struct SharedSettings: EnginePart, EmitsEvents, UsesTransaction, UsesTransfers {
     func changeSetting(_ command: Command.ChangeSetting, request: RequestID) throws -> Answer? {
         let event = SettingChanged(try checked(command), isRemoved: command.action == .delete)
         try emit(event)
-        transaction.receipt = .transfer(try transfers.tellAllGroups(awaitedBy: request) { _ in .setting(event) })
+        transaction.receipt = .transfer(try transfers.sendToAllGroups(awaitedBy: request) { _ in .setting(event) })
         return nil
     }
 

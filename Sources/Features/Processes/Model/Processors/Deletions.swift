@@ -23,7 +23,7 @@ extension Deployments {
         try withdraw(key, at: now)
         let deletion = Transfer.deletion(key, at: now)
         guard group != EngineGroups.cluster else {
-            transaction.receipt = .transfer(try transfers.tellAllGroups(awaitedBy: request) { _ in deletion })
+            transaction.receipt = .transfer(try transfers.sendToAllGroups(awaitedBy: request) { _ in deletion })
             return nil
         }
         transaction.receipt = .done

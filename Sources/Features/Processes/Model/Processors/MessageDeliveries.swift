@@ -33,7 +33,7 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
         guard mayTake, let subscription = known, try messages.isRunnable(subscription.processInstanceKey) else {
             // It subscribes again when it is resumed, and must not be sent a newer message before that.
             if let known, try isSuspended(known) { try known.hasEnded(in: execution) }
-            return try transfers.tell(keeper, .messageTaken(sent.deliveryKey, by: nil, ended: nil))
+            return try transfers.send(keeper, .messageTaken(sent.deliveryKey, by: nil, ended: nil))
         }
         let message = MessageRecord(
             key: sent.messageKey,
@@ -44,11 +44,11 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
         )
         // One transfer reports both, unless the subscription's other changes go to a different group.
         let endsByAnswer = try subscription.isInterrupting && slots.elsewhere(message.slot)?.group == keeper
-        try messages.trigger(subscription, with: message, tellsSlot: !endsByAnswer)
+        try messages.trigger(subscription, with: message, updatesSlot: !endsByAnswer)
         let ended: Key? = endsByAnswer ? subscription.key : nil
         let answer = Transfer.messageTaken(sent.deliveryKey, by: subscription.processInstanceKey, ended: ended)
         // The reply releases the next message, so the slot must know by then whether the instance has subscribed again.
-        tellLast(keeper, answer)
+        sendLast(keeper, answer)
     }
 
     func isSuspended(_ subscription: SubscriptionRecord) throws -> Bool {
@@ -103,7 +103,7 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
             messageKey: delivery.messageKey,
             variables: VariableDocument()
         )
-        try transfers.tell(target, .message(transfer))
+        try transfers.send(target, .message(transfer))
     }
 
     /// Sends a message to subscriptions in other groups, for each process that has not had it.
@@ -143,7 +143,7 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
         guard let delivery = try state.rows(MessageDeliveryRecord.self).get(key), !delivery.isHeld, delivery.hasMessage
         else { return }
         try messages.removeFromQueue(delivery)
-        if let ended { try slots.tellSlot(.waitsNoMore(ended, delivery.slot)) }
+        if let ended { try slots.updateSlot(.waitsNoMore(ended, delivery.slot)) }
         var rest = delivery
         if let taker {
             try answerCorrelation(delivery, with: taker)
@@ -168,7 +168,7 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
             if delivery.isHeld { return }
             returned = returned.turn
         }
-        try slots.tellSlot(.returned(returned))
+        try slots.updateSlot(.returned(returned))
     }
 
     /// The outcome of offering a message to the subscriptions of one process.
@@ -252,7 +252,7 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
         let slot = known.receipt.slot
         known.receipt = slot.map { receipt.following($0) } ?? receipt
         try emit(RequestAnswered(known))
-        if let slot { try slots.tellSlot(.receipt(RequestAnswered(known), slot)) }
+        if let slot { try slots.updateSlot(.receipt(RequestAnswered(known), slot)) }
     }
 
     /// Whether a correlation has no result yet. A single server keeps no receipts, because its requests are not retried

@@ -42,7 +42,7 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
             correlatedProcessIDs: []
         )
         try emit(MessagePublished(message))
-        try tellObserver(of: message)
+        try notifyObserver(of: message)
         let reached = try correlate(message)
         if command.timeToLiveMilliseconds <= 0 {
             try emit(MessageRemoved(message.key))
@@ -251,7 +251,7 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
     }
 
     /// - Parameter tellsSlot: false if the caller notifies the slot of the subscription's end.
-    func trigger(_ subscription: SubscriptionRecord, with message: MessageRecord, tellsSlot: Bool = true) throws {
+    func trigger(_ subscription: SubscriptionRecord, with message: MessageRecord, updatesSlot: Bool = true) throws {
         try noteCorrelation(
             of: message,
             to: subscription.elementID,
@@ -261,7 +261,7 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
         )
         if subscription.isInterrupting {
             try emit(SubscriptionClosed(subscription.key))
-            if tellsSlot { try subscription.hasEnded(in: execution) }
+            if updatesSlot { try subscription.hasEnded(in: execution) }
         }
         try triggers.trigger(
             subscription.elementID,

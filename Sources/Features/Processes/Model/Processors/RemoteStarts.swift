@@ -34,7 +34,7 @@ extension Engine {
 
     /// Asks another group to cancel one of its instances, unless that has ended by then.
     package static func cancel(_ instance: Key, inGroup group: GroupID, from transaction: Transaction) throws {
-        try Execution(transaction).transfers.tell(group, .cancellation(instance))
+        try Execution(transaction).transfers.send(group, .cancellation(instance))
     }
 
     /// When the newest open incident was raised in a root instance or in one that it has called.
@@ -131,7 +131,7 @@ struct RemoteStarts: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, Us
             if group == EngineGroups.instances {
                 return try quarantineStart(at: eventID, of: definition, startedIn: group)
             }
-            return try transfers.tell(
+            return try transfers.send(
                 EngineGroups.instances,
                 .quarantinedStart(definition: definition, eventID: eventID)
             )
@@ -178,7 +178,7 @@ struct RemoteStarts: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, Us
     /// A start may have come back to the first group with its slot.
     private func report(_ report: RunReport) throws {
         guard group == EngineGroups.instances else {
-            return try transfers.tell(EngineGroups.instances, .report(report))
+            return try transfers.send(EngineGroups.instances, .report(report))
         }
         try environment.observer?.received(report, in: transaction)
     }

@@ -32,14 +32,14 @@ extension Slots {
     func takeLocks(of instance: ProcessInstanceRecord) throws {
         guard instance.mayHoldLocks, try hasSlots() else { return }
         let processID = try process(instance.definitionKey).definition.processID
-        for lock in locks(of: instance, as: processID) { try tellSlot(.lock(lock, isHeld: true)) }
+        for lock in locks(of: instance, as: processID) { try updateSlot(.lock(lock, isHeld: true)) }
     }
 
     /// Releases an instance's locks, so that the next buffered message may start another.
     func releaseLocks(of instance: ProcessInstanceRecord) throws {
         guard instance.mayHoldLocks, try instance.startCorrelationKey != nil || hasSlots() else { return }
         let processID = try process(instance.definitionKey).definition.processID
-        for lock in locks(of: instance, as: processID) { try tellSlot(.lock(lock, isHeld: false)) }
+        for lock in locks(of: instance, as: processID) { try updateSlot(.lock(lock, isHeld: false)) }
     }
 
     /// The instance in another group that holds a name.

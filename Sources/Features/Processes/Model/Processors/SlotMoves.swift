@@ -56,16 +56,16 @@ extension Slots {
             guard let next = SlotMoveRecord.Phase(rawValue: record.phase.rawValue + 1) else {
                 try changeSlots(by: SlotMoveEnded(record.id))
                 // Only now may the slots come back: no old row of theirs is left.
-                return try transfers.tell(EngineGroups.cluster, .slots(.moved(move.result)))
+                return try transfers.send(EngineGroups.cluster, .slots(.moved(move.result)))
             }
             record.phase = next
             record.cursor = Key(0)
         }
         // Even without rows: its acknowledgement sets the pace.
-        try transfers.tell(move.target, .slots(.copy(changes)))
+        try transfers.send(move.target, .slots(.copy(changes)))
         if record.isCopying != present.isCopying {
             try changeSlots(by: SlotsAssigned(move.result))
-            try transfers.tell(move.target, .slots(.handOver(move.result)))
+            try transfers.send(move.target, .slots(.handOver(move.result)))
         }
         record.sequence = try state.lastSequence(sentTo: move.target)
         try changeSlots(by: SlotMoveAdvanced(record))
@@ -187,7 +187,7 @@ extension Slots {
     func mirror(_ change: SlotChange, row: (key: Key, phase: SlotMoveRecord.Phase)? = nil) throws {
         guard let record = try copyingMove(of: change.slot) else { return }
         if let row, !record.hasPassed(row.key, in: row.phase) { return }
-        try transfers.tell(record.move.target, .slots(.copy([change])))
+        try transfers.send(record.move.target, .slots(.copy([change])))
     }
 
     /// The same for a buffered message. Removals are not forwarded, because the copy expires too.

@@ -79,12 +79,12 @@ struct Slots: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, UsesMessa
     /// - Returns: false if the slot is served here, so that nothing was sent.
     func sendToSlot(_ change: SlotChange) throws -> Bool {
         guard let run = try elsewhere(change.slot) else { return false }
-        try transfers.tell(run.group, .slots(.change(change, epoch: run.epoch)))
+        try transfers.send(run.group, .slots(.change(change, epoch: run.epoch)))
         return true
     }
 
     /// Makes a change in its slot, wherever that is.
-    func tellSlot(_ change: SlotChange, mayAct: Bool = true) throws {
+    func updateSlot(_ change: SlotChange, mayAct: Bool = true) throws {
         if try !sendToSlot(change) { try take(change, mayAct: mayAct) }
     }
 
@@ -104,7 +104,7 @@ struct Slots: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, UsesMessa
                 guard try remoteStarts.hasDefinition(for: change) else { return false }
                 try take(change, mayAct: mayAct)
             } else {
-                try transfers.tell(source, .slots(.bounce(change, run)))
+                try transfers.send(source, .slots(.bounce(change, run)))
             }
         case .bounce(let change, let run):
             if try run.epoch > known(change).epoch {
@@ -134,14 +134,14 @@ struct Slots: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, UsesMessa
             try messages.correlateBuffered(subscription.key)
         case .lock(let lock, _):
             let held = try state.processInstance(lock.holder).map { try heldLocks(of: $0) } ?? []
-            try tellSlot(.lock(lock, isHeld: held.contains { $0.isSameLock(as: lock) }), mayAct: mayAct)
+            try updateSlot(.lock(lock, isHeld: held.contains { $0.isSameLock(as: lock) }), mayAct: mayAct)
         case .waitsNoMore(let key, _):
             // The change was sent for a suspended instance, which has since been resumed.
             if let subscription = try state.subscription(key), try !messageDeliveries.isSuspended(subscription) {
                 return
             }
-            try tellSlot(change, mayAct: mayAct)
-        case .message, .receipt, .returned, .queued, .start: try tellSlot(change, mayAct: mayAct)
+            try updateSlot(change, mayAct: mayAct)
+        case .message, .receipt, .returned, .queued, .start: try updateSlot(change, mayAct: mayAct)
         }
     }
 

@@ -8,7 +8,7 @@ struct Transfers: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations,
     let core: Core<Self>
 
     /// Sends a transfer to another group, which receives it once and in order.
-    func tell(_ target: GroupID, _ content: Transfer) throws {
+    func send(_ target: GroupID, _ content: Transfer) throws {
         let sequence = try state.lastSequence(sentTo: target) + 1
         try emit(TransferQueued(OutboxRecord(targetGroup: target, sequence: sequence, content: content)))
         // A lost transfer is resent from the outbox.
@@ -23,7 +23,7 @@ struct Transfers: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations,
     ///   - content: receives the last sequence that was sent to the group.
     /// - Returns: the sequence.
     @discardableResult
-    func tellAllGroups(awaitedBy request: RequestID? = nil, _ content: (Int64) -> Transfer) throws -> Int64 {
+    func sendToAllGroups(awaitedBy request: RequestID? = nil, _ content: (Int64) -> Transfer) throws -> Int64 {
         let sequence = try state.lastSequence(sentTo: EngineGroups.instances) + 1
         for target in try state.instanceGroups() {
             let content = content(try state.lastSequence(sentTo: target))
@@ -61,7 +61,7 @@ struct Transfers: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations,
                 try deployments.withdraw(key, at: time)
                 // A group may have been added while this was in transit.
                 if group == EngineGroups.cluster, try state.instanceGroups().count > 1 {
-                    try tellAllGroups { _ in transfer }
+                    try sendToAllGroups { _ in transfer }
                 }
             case .groups(let counts, _): try messages.takeOver(counts)
             case .setting(let change):

@@ -10,7 +10,7 @@ extension Engine {
         let hash = Slot(of: name, tenantID: tenantID)
         guard try execution.messages.watch(hash) else { return }
         for other in try transaction.state.instanceGroups() where other != transaction.group {
-            try execution.transfers.tell(other, .slots(.watch([hash])))
+            try execution.transfers.send(other, .slots(.watch([hash])))
         }
     }
 }
@@ -28,11 +28,11 @@ extension Messages {
         try state.rows(WatchedNameRecord.self).get(WatchedNameRecord(hash).id) != nil
     }
 
-    func tellObserver(of message: MessageRecord) throws {
+    func notifyObserver(of message: MessageRecord) throws {
         if group == EngineGroups.instances {
             try environment.observer?.messagePublished(message, in: transaction)
         } else if try isWatched(Slot(of: message.name, tenantID: message.tenantID)) {
-            try transfers.tell(EngineGroups.instances, .slots(.published(message)))
+            try transfers.send(EngineGroups.instances, .slots(.published(message)))
         }
     }
 
@@ -44,7 +44,7 @@ extension Messages {
         let hashes = try state.rows(WatchedNameRecord.self).scan(limit: Slot.count).compactMap(\.slot)
         guard !hashes.isEmpty else { return }
         for added in GroupCounts.groups(counts.total).dropFirst(known) {
-            try transfers.tell(added, .slots(.watch(hashes)))
+            try transfers.send(added, .slots(.watch(hashes)))
         }
     }
 }

@@ -34,7 +34,7 @@ extension RuleMigrations {
         let groups = turn.isExclusive ? [progress.group] : try state.instanceGroups()
         turn.rate = max(1, turn.rate / Int32(groups.count))
         for target in groups {
-            if target == group { try take(turn, of: key) } else { try transfers.tell(target, .batch(.turn(key, turn))) }
+            if target == group { try take(turn, of: key) } else { try transfers.send(target, .batch(.turn(key, turn))) }
         }
     }
 
@@ -70,7 +70,7 @@ extension RuleMigrations {
     func take(_ turn: MigrationTurn, of key: Key) throws {
         guard var progress = try state.ruleMigration(key)?.progress else {
             // This group has none of the instances.
-            if turn.isExclusive { try transfers.tell(EngineGroups.instances, .batch(.turnEnded(key, isDone: true))) }
+            if turn.isExclusive { try transfers.send(EngineGroups.instances, .batch(.turnEnded(key, isDone: true))) }
             return
         }
         (progress.turn, progress.pace) = (turn, now.rawValue * 1_000)
@@ -96,13 +96,13 @@ extension RuleMigrations {
         try emit(RuleMigrationAdvanced(key: key, progress: progress))
         guard batchOperations.isPart(key) else { return try turnEnded(of: key, isDone: isDone) }
         if let part = try state.batchOperation(key) { try batchOperations.reportProgress(of: part, isUrgent: true) }
-        try transfers.tell(EngineGroups.instances, .batch(.turnEnded(key, isDone: isDone)))
+        try transfers.send(EngineGroups.instances, .batch(.turnEnded(key, isDone: isDone)))
     }
 
     /// A part reports its counts just before its progress, so they are complete when the operation ends.
     func reportCounts(of key: Key) throws {
         guard var progress = try state.ruleMigration(key)?.progress else { return }
-        try transfers.tell(EngineGroups.instances, .batch(.counts(key, progress.counts)))
+        try transfers.send(EngineGroups.instances, .batch(.counts(key, progress.counts)))
         progress.counts = MigrationCounts()
         try emit(RuleMigrationAdvanced(key: key, progress: progress))
     }
