@@ -18,7 +18,7 @@ enum RetryRoutes {
             needs: .oneOf([.modifyInstance]),
             audit: .processInstance.action("MODIFY"),
             takes: shape.and(["processDefinitionKey?": .key]),
-            gives: ["changeKey": .key, "summary": .text],
+            gives: ["changeKey": .key, "summary": .text, "skippedElementIds": [.text]],
             note: "By default to the latest version. `variables` are inputs. A refusal changes nothing",
             handler: retryOne
         ),
@@ -44,15 +44,19 @@ enum RetryRoutes {
             inputs: try body.variables(),
             reason: try call.reason(in: body)
         )
-        let (change, summary) = try await Self.change(in: try await call.submit(Command(command)), call)
-        return .json(JSONValue(members: ["changeKey": .string(change.description), "summary": .string(summary)]))
+        return .json(.object(try await Self.change(in: try await call.submit(Command(command)), call)))
     }
 
-    private static func change(in answer: Answer, _ call: Call) async throws -> (key: Key, summary: String) {
+    private static func change(in answer: Answer, _ call: Call) async throws -> JSONObject {
         guard case .made(let key, _) = answer else { throw Call.unexpectedAnswer(RetryRun.name) }
         // The retry has happened, even if its record cannot be read at this moment.
         let row = try? await call.seeingAll.existingRow(.instanceChange, key)
-        return (key, row?.text("summary", of: .instanceChange) ?? "")
+        let details = try? JSONParser.parse(row?.text("details", of: .instanceChange) ?? "{}")
+        var change = JSONObject()
+        change.set("changeKey", .string(key.description))
+        change.set("summary", .string(row?.text("summary", of: .instanceChange) ?? ""))
+        change.set("skippedElementIds", details?.objectValue?["skippedElementIds"] ?? .array([]))
+        return change
     }
 
     @Sendable
@@ -80,7 +84,7 @@ enum RetryRoutes {
                 let answer = try await call.submitFurther(
                     Command(RetryRun(key, with: target, inputs: inputs, reason: reason))
                 )
-                summary = .string(try await Self.change(in: answer, call).summary)
+                summary = try await Self.change(in: answer, call)["summary"] ?? .null
             } catch let problem as Problem {
                 error = .string(problem.detail)
             }
