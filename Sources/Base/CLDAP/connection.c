@@ -2,6 +2,7 @@
 #include "CLDAP.h"
 
 #include <dlfcn.h>
+#include <fcntl.h>
 #include <ldap.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -9,9 +10,9 @@
 #include <sys/time.h>
 
 #define FUNCTIONS(DO) \
-    DO(initialize) DO(set_option) DO(get_option) DO(start_tls_s) DO(sasl_bind_s) DO(search_ext_s) DO(first_entry) \
-    DO(next_entry) DO(get_dn) DO(get_values_len) DO(value_free_len) DO(memfree) DO(msgfree) DO(err2string) \
-    DO(unbind_ext_s)
+    DO(initialize) DO(set_option) DO(get_option) DO(connect) DO(start_tls_s) DO(install_tls) DO(sasl_bind_s) \
+    DO(search_ext_s) DO(first_entry) DO(next_entry) DO(get_dn) DO(get_values_len) DO(value_free_len) DO(memfree) \
+    DO(msgfree) DO(err2string) DO(unbind_ext_s)
 
 #define DECLARE(name) static __typeof__(&ldap_##name) l_##name;
 FUNCTIONS(DECLARE)
@@ -69,9 +70,19 @@ int cldap_open(struct cldap **connection, const char *url, const char *authoriti
     return has_failed ? LDAP_LOCAL_ERROR : LDAP_SUCCESS;
 }
 
-int cldap_start_tls(struct cldap *connection)
+int cldap_connect(struct cldap *connection, enum cldap_security security)
 {
-    return l_start_tls_s(HANDLE, NULL, NULL);
+    int socket = -1, on = 1;
+    if (l_connect(HANDLE) != LDAP_SUCCESS || l_get_option(HANDLE, LDAP_OPT_DESC, &socket) != LDAP_OPT_SUCCESS)
+        return LDAP_SERVER_DOWN;
+    /* Otherwise libldap ignores its timeout during the handshake, and spins for as long as the server is silent. */
+    fcntl(socket, F_SETFL, O_NONBLOCK);
+    l_set_option(HANDLE, LDAP_OPT_CONNECT_ASYNC, &on);
+    int code = security == CLDAP_PLAIN ? LDAP_SUCCESS
+        : security == CLDAP_TLS        ? l_install_tls(HANDLE)
+                                       : l_start_tls_s(HANDLE, NULL, NULL);
+    l_set_option(HANDLE, LDAP_OPT_CONNECT_ASYNC, LDAP_OPT_OFF);
+    return code;
 }
 
 int cldap_bind(struct cldap *connection, const char *name, const void *password, size_t length)

@@ -13,9 +13,12 @@ bool cldap_load(void);
 /* A connection, for one thread at a time. */
 struct cldap;
 
-/* Connects only with the first operation. `authorities` is a PEM file; NULL trusts what ldap.conf names. */
+/* `url` begins with ldap://. `authorities` is a PEM file; NULL trusts what ldap.conf names. */
 int cldap_open(struct cldap **connection, const char *url, const char *authorities, int timeout_seconds);
-int cldap_start_tls(struct cldap *connection);
+
+enum cldap_security { CLDAP_PLAIN, CLDAP_START_TLS, CLDAP_TLS };
+
+int cldap_connect(struct cldap *connection, enum cldap_security security);
 int cldap_bind(struct cldap *connection, const char *name, const void *password, size_t length);
 
 /* Receives the name of each entry as the attribute "dn", and then its values. */

@@ -25,9 +25,15 @@ final class DirectoryConnection {
 
     init(_ url: String, authorityFile: String?, startsTLS: Bool) throws(DirectoryFailure) {
         guard cldap_load() else { throw DirectoryFailure(Directory.missingLibrary) }
-        let code = cldap_open(&handle, url, authorityFile, Self.timeoutSeconds)
-        try check(code, "cannot use \(url)")
-        if startsTLS { try check(cldap_start_tls(handle), "StartTLS with \(url) failed") }
+        let isSecure = url.hasPrefix("ldaps:")
+        let server = url.split(separator: "/")[1]
+        let port = isSecure && server.firstMatch(of: /:[0-9]+$/) == nil ? ":636" : ""
+        let code = cldap_open(&handle, "ldap://\(server)\(port)", authorityFile, Self.timeoutSeconds)
+        try check(code, "cannot set up TLS")
+        try check(
+            cldap_connect(handle, isSecure ? CLDAP_TLS : startsTLS ? CLDAP_START_TLS : CLDAP_PLAIN),
+            "cannot connect"
+        )
     }
 
     deinit { cldap_close(handle) }
