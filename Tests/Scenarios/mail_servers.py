@@ -24,11 +24,13 @@ USER, PASSWORD = "ada", "sécret pass"
 class SMTPServer:
     """aiosmtpd; see smtp_server.py."""
 
-    def __init__(self, add_cleanup):
+    def __init__(self, add_cleanup, certificate=None, login=None):
         if not list(PYTHON.parents[1].glob("lib/*/site-packages/aiosmtpd")):
             raise unittest.SkipTest("aiosmtpd is not installed; run scripts/setup --tests")
         self.folder = temporary_folder(add_cleanup)
-        self.certificate, key = make_certificate(self.folder)
+        self.certificate, key = certificate or make_certificate(self.folder)
+        if login:
+            (self.folder / "login.json").write_text(json.dumps(login))
         self.ports = {name: free_port() for name in ("starttls", "tls", "plain", "old")}
         (self.folder / "mails.jsonl").touch()
         command = [PYTHON, Path(__file__).with_name("smtp_server.py"), self.folder, self.certificate, key]

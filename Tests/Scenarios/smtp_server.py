@@ -21,7 +21,8 @@ tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 tls.load_cert_chain(*sys.argv[2:4])
 mail_numbers, session_numbers = itertools.count(), itertools.count()
 attempts = collections.Counter()
-USER, PASSWORD = "ada", "sécret pass"
+login_file = folder / "login.json"
+USER, PASSWORD = json.loads(login_file.read_text()) if login_file.exists() else ("ada", "sécret pass")
 
 
 class Handler:

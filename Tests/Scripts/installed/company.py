@@ -1,0 +1,174 @@
+"""The packages in a company's network: the guide under systemd, and the image as Compose and Helm would run it.
+
+scripts/package.d/check runs this in namespaces of its own. It names a Debian root, the image's files, the packages
+and a work folder in the environment.
+"""
+
+import os
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import threading
+import unittest
+from contextlib import suppress
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "Scenarios"))
+
+import directories
+from connectors import Echo
+from containers import Engine, from_compose, from_helm, run
+from databases import Postgres
+from harness import PROJECT, wait_for
+from mail_servers import SMTPServer
+
+HERE = Path(__file__).parent
+ROOT, IMAGE, PACKAGES, WORK = (Path(os.environ[f"CHECK_{name}"]) for name in ("ROOT", "IMAGE", "PACKAGES", "WORK"))
+# The bridge's own address.
+SERVERS = "10.77.0.9"
+HOSTS = f"127.0.0.1 localhost apps.example.com\n{SERVERS} ldap.example.com db.example.com mail.example.com web.example.com\n"
+PASSWORD = "my own password"
+
+
+def publish(port, target):
+    """Makes a server on loopback reachable over the bridge."""
+    listener = socket.create_server((SERVERS, port))
+
+    def copy(source, sink):
+        with suppress(OSError):
+            while data := source.recv(1 << 16):
+                sink.sendall(data)
+            sink.shutdown(socket.SHUT_WR)
+
+    def serve():
+        while True:
+            ends = [listener.accept()[0], socket.create_connection(("127.0.0.1", target))]
+            for pair in (ends, ends[::-1]):
+                threading.Thread(target=copy, args=pair, daemon=True).start()
+
+    threading.Thread(target=serve, daemon=True).start()
+
+
+def put_checks(folder):
+    shutil.copytree(HERE, folder, dirs_exist_ok=True)
+    shutil.copy(PROJECT / "docs/examples/one-task.bpmn", folder)
+
+
+class Company(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        run(
+            "ip",
+            "-batch",
+            "-",
+            input=f"link set lo up\nlink add bridge0 type bridge\naddress add {SERVERS}/24 dev bridge0\nlink set bridge0 up\n",
+        )
+        # A bridge otherwise takes its address from a port, and neighbours would keep the old one.
+        run("ip", "link", "set", "bridge0", "address", "02:00:00:00:00:09")
+        run("mkdir", "-p", "/run/netns")
+        run("mount", "-t", "tmpfs", "none", "/run/netns")
+        cls.home = WORK / "guide/homes/10.77.0.1"
+        cls.home.mkdir(parents=True)
+        certificate = cls.home / "apps.pem", cls.home / "apps.key"
+        key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", certificate[1]]
+        names = ["-subj", "/CN=Example", "-addext", "subjectAltName=DNS:*.example.com"]
+        run("openssl", "req", "-x509", "-days", "2", *key, *names, "-out", certificate[0])
+        erp = Postgres(cls.addClassCleanup).database("erp")
+        erp.sql("create table sale (id int primary key, region text, amount int)")
+        erp.sql("insert into sale values (1, 'North', 1200), (2, 'Süd', 70), (3, 'North', 34)")
+        erp.sql(f"create user reports password '{PASSWORD}'; grant select on sale to reports")
+        cls.mail = SMTPServer(cls.addClassCleanup, certificate, login=("reports", PASSWORD))
+        publish(5432, erp.server.port)
+        publish(636, directories.OpenLDAP(cls.addClassCleanup, certificate).secure_port)
+        publish(587, cls.mail.ports["starttls"])
+        publish(25, cls.mail.ports["plain"])
+        publish(80, int(Echo(cls.addClassCleanup).host.split(":")[1]))
+
+    def test_the_checks_have_every_kind_of_job(self):
+        kinds = re.findall(r"^## ([a-z]+)$", (PROJECT / "docs/reference/jobs.md").read_text(), re.MULTILINE)
+        bundle = (HERE / "every-job.bundle.yaml").read_text()
+        self.assertEqual([kind for kind in kinds if not re.search(rf"[-,] {kind}: ", bundle)], [])
+
+    def test_the_guide_leads_to_a_mailed_report(self):
+        shutil.copy(self.home / "apps.pem", self.home / "company-ca.crt")
+        (self.home / "ldap-password").write_text(directories.SEARCHER_PASSWORD)
+        (self.home / "grace-password").write_text(directories.PASSWORD)
+        put_checks(self.home / "checks")
+        (ROOT / "etc/hosts").write_text(HOSTS)
+        documents = f"{PROJECT}/docs/getting-started/company-network.md:{HERE}/after-the-guide.md"
+        command = [
+            PROJECT / "Tests/Whole/EndToEndTests/Scripts/three-machines",
+            documents,
+            PACKAGES,
+            PROJECT,
+            WORK / "guide",
+        ]
+        settings = {"TUTORIAL": "company", "MACHINES": "1", "SYSTEM_ROOT": str(ROOT)}
+        output = run(
+            "unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", *command, env=os.environ | settings
+        )
+
+        self.assertIn("No findings.", output)
+        (report,) = self.mail.message(self.mail.mails("sales")[0]).iter_attachments()
+        text = subprocess.run(
+            ["pdftotext", "-layout", "-", "-"], input=report.get_content(), capture_output=True, check=True
+        ).stdout
+        self.assertRegex(text.decode(), r"North\s+1234\s+Süd\s+70")
+
+    def test_compose(self):
+        engine, nodes, login = self.start_containers(from_compose)
+        engine.execute(nodes[0], "/checks/every-job", "/var/lib/thalweg", **login)
+
+        # A node that has lost its volume waits until it is replaced under a new id.
+        self.processes[2].kill()
+        self.processes[2].wait()
+        shutil.rmtree(nodes[2].mounts["/var/lib/thalweg"] / "data")
+        waiting = engine.start(nodes[2], THALWEG_FIRST_MEMBERS="")
+        wait_for("the notice", lambda: "This volume is empty" in waiting.log.read_text())
+        certificates = nodes[2].mounts["/etc/thalweg/certs"] = WORK / "node4"
+        names = ["--ca", WORK / "from_compose/certs/ca", "--node", "4", "--host", "node3", "--host", "localhost"]
+        run(os.environ["THALWEG_BINARY"], "certs", "create-node", *names, "--out", certificates)
+        run("chown", "-R", "65532:65532", certificates)
+        replace = re.search("thalweg cluster replace.*", (PROJECT / "docs/guides/containers.md").read_text())[0]
+        engine.execute(nodes[2], "sh", "-c", replace, **login)
+        waiting.terminate()
+        self.assertEqual(waiting.wait(), 0)
+        engine.wait_until_healthy(nodes[2], engine.start(nodes[2], THALWEG_FIRST_MEMBERS=""))
+
+    if shutil.which("helm"):
+
+        def test_helm(self):
+            self.start_containers(from_helm)
+
+    def start_containers(self, read):
+        work = WORK / read.__name__
+        work.mkdir()
+        containers = list(read(work))
+        (runner,) = (container for container in containers if "runner" in container.command)
+        nodes = [container for container in containers if container is not runner]
+        put_checks(IMAGE / "checks")
+        engine = Engine(IMAGE, work, containers, HOSTS, self.addCleanup)
+        self.processes = [engine.start(node) for node in nodes]
+        for node, process in zip(nodes, self.processes):
+            engine.wait_until_healthy(node, process)
+        token_file = ["--setup-token-file", "/var/lib/thalweg/data/setup-token", "--url", "https://localhost:8080"]
+        engine.execute(nodes[0], "thalweg", "admin", "init", "root", *token_file, typed=PASSWORD + "\n")
+        login = {"THALWEG_USER": "root", "THALWEG_PASSWORD": PASSWORD}
+        guide = (PROJECT / "docs/getting-started/company-network.md").read_text()
+        account = re.search(r"thalweg users create runner[^`]*", guide)[0]
+        token = engine.execute(nodes[0], "sh", "-ec", account + "thalweg tokens create --user runner", **login).split()[
+            -1
+        ]
+        process = engine.start(
+            runner, "--allow-command", "/bin/sh", "--allow-host", "*.example.com", THALWEG_TOKEN=token
+        )
+        engine.wait_until_healthy(runner, process)
+        wait_for("the runner", lambda: "runner-" in engine.execute(nodes[0], "thalweg", "runners", **login))
+        self.assertEqual(len(nodes), 3)
+        return engine, nodes, login
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,28 @@
+name: every-job
+steps:
+  - {id: shell, shell: {script: "echo shell"}}
+  - {id: web, http: "http://web.example.com/page"}
+  - {id: rows, sql: {connection: erp, query: "select count(*) as sales from sale"}}
+  - sql: {connection: small, statement: "create table sale (id integer primary key, region text, amount integer)"}
+  - {id: copied, sync: {from: {connection: erp, table: sale}, to: {connection: small, table: sale}}}
+  - transform: {from: {connection: small, query: "select * from sale"}, to: {file: sales.xlsx}}
+  - {id: table, transform: {from: {file: sales.xlsx}, to: {file: sales.csv, encoding: windows-1252}}}
+  - file: {action: archive, path: sales.csv, to: sales.zip}
+  - pdf: {html: "<p>Grüße</p>", saveTo: one.pdf}
+  - {id: pdf, pdf: {merge: [one.pdf, one.pdf], saveTo: two.pdf}}
+  - mail: {connection: office, to: jobs@example.com, subject: Every job, text: Attached., attachments: [two.pdf]}
+  - object: {action: put, collection: checks, name: note, text: stored}
+  - message: {name: nobody-waits}
+  - emit: {type: check.made}
+  - start: {process: one-task}
+  - alarm: {name: check, action: clear}
+  - lock: {name: check}
+  - id: batch
+    accounting.export:
+      from: {rows: [{amount: 5, account: 1000, contraAccount: 8400, date: "2026-03-01"}]}
+      file: batch.csv
+      consultant: 29098
+      client: 55003
+      fiscalYearStart: "2026-01-01"
+outputs:
+  results: =[shell.output, web.status, rows.rows[1].sales, copied.inserted, pdf.pages, batch.bookings]

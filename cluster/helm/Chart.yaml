@@ -1,0 +1,7 @@
+apiVersion: v2
+name: thalweg
+description: A Thalweg cluster and its runners. The steps are in docs/guides/containers.md.
+type: application
+version: 0.3.0
+appVersion: "0.3.0"
+kubeVersion: ">=1.21.0-0"

@@ -1,0 +1,36 @@
+image:
+  # Where you have copied the image to.
+  repository: thalweg
+  # Default: the chart's appVersion.
+  tag: ""
+  pullSecrets: []
+
+# True only for the first start: nodes with empty volumes then found a cluster.
+found: false
+# The node of each pod. One whose volume was lost needs a new id.
+nodeIds: [1, 2, 3]
+# A Secret with ca.pem, secrets.key, and nodeN.pem and nodeN.key for each id.
+certificates: thalweg-certs
+
+node:
+  # Further options of "thalweg serve".
+  options: []
+  env: []
+  resources:
+    requests: {cpu: 500m, memory: 1Gi}
+  data: {size: 20Gi, storageClass: ""}
+  backups: {size: 40Gi, storageClass: ""}
+  # No two nodes share a value of this label. Empty allows that, for a trial on one machine.
+  spreadBy: kubernetes.io/hostname
+
+runner:
+  replicas: 1
+  # A Secret with the key "token". Runners start once it exists.
+  tokenSecret: thalweg-runner
+  # Further options of "thalweg runner", such as --allow-host.
+  options: []
+  env: []
+  resources:
+    requests: {cpu: 250m, memory: 512Mi}
+  # The folder that jobs may use. An emptyDir ends with its pod.
+  files: {emptyDir: {}}
