@@ -6,11 +6,14 @@ import unittest
 
 from reference_support import find, names, page, request, rows, server
 
-# A single server without a lake does not export these, so they are looked up in the sources.
+# A single server without a lake or a collector does not export these, so they are looked up in the sources.
 CLUSTER_ONLY = {
     "thalweg_site_lag_entries": r'"thalweg_site_lag_entries"',
     "thalweg_group_slots": r'"thalweg_group_slots"',
     "thalweg_lake_lag_seconds": r'"thalweg_lake_lag_seconds"',
+    "thalweg_trace_spans_total": r'"thalweg_trace_spans_total"',
+    "thalweg_trace_refused_spans_total": r'"thalweg_trace_refused_spans_total"',
+    "thalweg_trace_export_failures_total": r'"thalweg_trace_export_failures_total"',
     "thalweg_placement_replicas_to_move": r'(?s)\("replicas", ".*"thalweg_placement_\S+_to_move"',
     "thalweg_placement_slots_to_move": r'(?s)\("slots", ".*"thalweg_placement_\S+_to_move"',
     "thalweg_placement_leaders_to_move": r'(?s)\("leaders", ".*"thalweg_placement_\S+_to_move"',

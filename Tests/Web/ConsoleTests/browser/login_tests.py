@@ -1,11 +1,27 @@
 """Logging in, rights and accounts."""
 
-from playwright.sync_api import expect
+from types import SimpleNamespace
 
 from browser import BrowserTest, answer, choose_file, log_in, press
+from playwright.sync_api import expect
 from servers import PASSWORD, Client, Node, eventually, example
 
 DEFAULT = "tenants/%3Cdefault%3E"
+
+
+class BasePathTests(BrowserTest):
+    def test_every_request_stays_below_the_base_path(self):
+        node = self.enterContext(Node("--auth", "--base-path", "/flow"))
+        node.client.deploy(example("one-task"))
+        urls = []
+        below = SimpleNamespace(address=f"{node.address}/flow")
+        page = self.open(below, "processes", "ada", lambda page: page.on("request", lambda sent: urls.append(sent.url)))
+        expect(page.get_by_text("One task")).to_be_visible()
+        for path in ("", "instances", "cluster"):
+            self.go(page, path)
+        press(page, "Log out")
+        expect(page.get_by_label("User name")).to_be_visible()
+        self.assertEqual([url for url in urls if not url.startswith(f"{below.address}/")], [])
 
 
 class LoginTests(BrowserTest):

@@ -1,0 +1,110 @@
+"""What `thalweg doctor` finds, and what a runner inherits from its node."""
+
+import json
+import os
+import subprocess
+import unittest
+from pathlib import Path
+
+from harness import PROJECT, binary_under_test, start_thalweg, temporary_folder, wait_for
+
+needs_root = unittest.skipUnless(os.geteuid() == 0, "mounts need root")
+
+
+def findings(result):
+    found = json.loads(result.stdout)["findings"]
+    assert result.returncode == (1 if found else 0), result
+    assert all(finding["fix"] for finding in found), found
+    # These depend on the machine and its load.
+    return [finding for finding in found if finding["check"] not in ("sync", "sandbox")]
+
+
+def texts(found, check):
+    return [finding["problem"] + " " + finding["fix"] for finding in found if finding["check"] == check]
+
+
+def examine(thalweg):
+    return findings(thalweg.cli("doctor", "--json", check=False))
+
+
+class DoctorTests(unittest.TestCase):
+    def test_job_types_that_nobody_serves(self):
+        backups = temporary_folder(self.addCleanup)
+        thalweg = start_thalweg(self.addCleanup, options=["--backup-dir", str(backups)])
+        wait_for("a backup", lambda: thalweg.api.call("GET", "/thalweg/v1/backups")["items"])
+        wait_for("the runner", lambda: thalweg.api.search("/thalweg/v1/runners"))
+        self.assertEqual([finding for finding in examine(thalweg) if finding["check"] != "space"], [])
+        self.check_descriptors(thalweg.processes[1].pid)
+
+        steps = [{"shell": {"script": "true"}}, {"lock": {"name": "a"}}, {"lock": {"name": "a"}, "runner": "plant"}]
+        (thalweg.root / "night.bundle.yaml").write_text(json.dumps({"name": "night", "steps": steps}))
+        thalweg.cli("deploy", "night.bundle.yaml", PROJECT / "docs/examples/one-task.bpmn")
+        for _ in range(2):
+            thalweg.cli("start", "one-task")
+
+        def unserved():
+            return [text.split("'")[1] for text in texts(examine(thalweg), "jobs")]
+
+        self.assertEqual(unserved(), ["thalweg:lock@plant", "thalweg:shell", "work"])
+        thalweg.api.call("POST", "/v2/jobs/activation", {"type": "work", "timeout": 600_000, "maxJobsToActivate": 1})
+        self.assertNotIn("work", unserved())
+
+    def check_descriptors(self, node):
+        def sockets(process):
+            links = [os.path.realpath(path) for path in Path(f"/proc/{process}/fd").iterdir() if int(path.name) > 2]
+            return {link.rpartition("/")[2] for link in links if "socket:" in link}
+
+        children = [
+            child for path in Path(f"/proc/{node}/task").glob("*/children") for child in path.read_text().split()
+        ]
+        self.assertEqual(len(children), 1)
+        if os.geteuid() == 0:
+            self.assertEqual(sockets(node) & sockets(children[0]), set())
+
+    def test_peers_certificates_and_backups(self):
+        thalweg = start_thalweg(self.addCleanup, nodes=3, runner=False)
+        thalweg.run(
+            "certs",
+            "create-node",
+            "--ca",
+            "ca",
+            "--out",
+            "certs2",
+            "--node",
+            "2",
+            "--host",
+            "127.0.0.1",
+            "--days",
+            "3",
+            "--force",
+        )
+        thalweg.kill_node(2)
+        thalweg.restart_node(2)
+        thalweg.kill_node(3)
+        found = wait_for("node 2", lambda: texts(found := examine(thalweg), "certificates") and found)
+        self.assertRegex(*texts(found, "certificates"), "node 2.*certs renew")
+        self.assertRegex(*texts(found, "peers"), "Node 3 .* unreachable")
+        self.assertRegex(*texts(found, "backups"), "--backup-dir")
+        thalweg.kill()
+        self.assertRegex(*texts(examine(thalweg), "server"), "Start the server")
+
+    @needs_root
+    def test_a_machine_without_a_library_room_or_files(self):
+        folder = temporary_folder(self.addCleanup)
+        script = """mount -t tmpfs -o size=8m none "$1" && ulimit -n 1024 &&
+            mount --bind /dev/null "$(realpath /usr/lib/*-linux-gnu/libarchive.so.13)" && exec "$0" doctor --offline --json --data "$1" """
+        command = ["unshare", "--mount", "sh", "-c", script, binary_under_test(), folder]
+        found = findings(subprocess.run(command, capture_output=True, text=True, check=False))
+        self.assertRegex(*texts(found, "libraries"), "apt-get install libarchive13")
+        self.assertRegex(*texts(found, "space"), "only [78] MiB")
+        self.assertRegex(*texts(found, "open-files"), "1024")
+
+    @needs_root
+    def test_installing_a_plug_in_names_the_missing_library(self):
+        thalweg = start_thalweg(self.addCleanup, runner=False)
+        thalweg.stop()
+        script = 'mount --bind /dev/null "$(realpath /usr/lib/*-linux-gnu/libarchive.so.13)" && exec "$@"'
+        thalweg.launch(1, prefix=["unshare", "--mount", "sh", "-c", script, "sh"])
+        thalweg.api.url = wait_for("the node", lambda: thalweg._url(1))
+        thalweg.api.call("GET", "/thalweg/v1/ready")
+        self.assertIn("libarchive13", thalweg.cli("plugins", "install", "accounting", check=False).stderr)
