@@ -16,8 +16,8 @@ final class SimulatedHealth {
         let host: SimulatedHost
         let life: Int
         var monitor: HealthMonitor
-        var book = AlarmRegistry()
-        var bookRead: (index: LogIndex, generation: UInt64) = (.zero, 0)
+        var registry = AlarmRegistry()
+        var registryRead: (index: LogIndex, generation: UInt64) = (.zero, 0)
         /// The last term in which it led and had applied everything committed earlier.
         var ledTerm: Term?
         var links: [NodeID: NodeFacts.Link] = [:]
@@ -76,9 +76,9 @@ final class SimulatedHealth {
         guard group.number == .cluster, let watch = self.watches[group.host.id], watch.isRunning,
             !replica.hasOpenBatch, replica.damage == nil
         else { return }
-        if watch.bookRead != (replica.appliedIndex, group.generation) {
-            guard let book = try? AlarmRegistry(reading: group.state) else { return }
-            (watch.book, watch.bookRead) = (book, (replica.appliedIndex, group.generation))
+        if watch.registryRead != (replica.appliedIndex, group.generation) {
+            guard let registry = try? AlarmRegistry(reading: group.state) else { return }
+            (watch.registry, watch.registryRead) = (registry, (replica.appliedIndex, group.generation))
         }
         if replica.isReady { watch.ledTerm = replica.term }
     }
@@ -89,7 +89,7 @@ final class SimulatedHealth {
         self.world.plan(on: watch.host, after: Int(HealthMonitor.tickInterval)) { [unowned self] in
             guard let replica = watch.host.group(.cluster)?.replica else { return }
             let isCurrent = replica.term == watch.ledTerm && replica.damage == nil
-            let shared = SharedAlarms(book: watch.book, isCurrent: isCurrent)
+            let shared = SharedAlarms(registry: watch.registry, isCurrent: isCurrent)
             let facts = self.measure(watch)
             let actions = watch.monitor.tick(facts, shared: shared, now: self.now)
             self.checkNobodyIsWronged(by: watch)
@@ -197,7 +197,7 @@ final class SimulatedHealth {
         let isSilent = self.world.random.next(below: 2) == 0
         self.endings[victim.id] = (victim.life, isSilent)
         let limit = Self.detectionTime + (isSilent ? Self.longestPatience : 0)
-        guard self.await("\(alarm) is on record", within: limit, { self.book?[alarm]?.isOpen == true }),
+        guard self.await("\(alarm) is on record", within: limit, { self.registry?[alarm]?.isOpen == true }),
             self.await("\(alarm) is told", within: Self.restTime, { self.told[alarm] == .raised })
         else { return }
         self.world.heldDown = nil
@@ -206,14 +206,14 @@ final class SimulatedHealth {
     }
 
     /// The alarms according to the leader of group 0.
-    private var book: AlarmRegistry? {
-        self.world.newestLeader(of: .cluster).flatMap { self.watches[$0.host.id]?.book }
+    private var registry: AlarmRegistry? {
+        self.world.newestLeader(of: .cluster).flatMap { self.watches[$0.host.id]?.registry }
     }
 
     private func awaitRest() -> Bool {
         self.await("all alarms clear, and whoever heard of one hears of its end", within: Self.restTime) {
             let members = self.world.newestLeader(of: .cluster)?.replica.configuration.allMembers ?? []
-            return self.book?.alarms.contains(where: \.isOpen) == false
+            return self.registry?.alarms.contains(where: \.isOpen) == false
                 && members.allSatisfy { self.watches[$0].map { Self.isAtRest($0.monitor) } ?? false }
                 && self.told.values.allSatisfy { $0 == .cleared }
         }
@@ -227,7 +227,7 @@ final class SimulatedHealth {
     private func await(_ claim: String, within time: Int, _ holds: () -> Bool) -> Bool {
         if self.world.run(until: self.world.now + time, holds) { return true }
         guard !self.world.hasViolation else { return false }
-        let open = self.book?.alarms.filter(\.isOpen).map(\.name) ?? []
+        let open = self.registry?.alarms.filter(\.isOpen).map(\.name) ?? []
         let untold = self.told.filter { $0.value != .cleared }.keys.sorted()
         self.world.violation("liveness: \(claim); open: \(open), not told as cleared: \(untold); \(self.world.summary)")
         return false

@@ -199,7 +199,7 @@ import Testing
         for node in 1...3 { world[node].condition = .running }
         world.run(seconds: 400, tick: 2_000)
 
-        #expect(world.open.isEmpty && (1...3).allSatisfy { world[$0].monitor.ownBook == nil })
+        #expect(world.open.isEmpty && (1...3).allSatisfy { world[$0].monitor.ownRegistry == nil })
         let lastWords = Dictionary(world.delivered.flatMap { $0.notice.alarms }.map { ($0.record.name, $0.state) }) {
             $1
         }

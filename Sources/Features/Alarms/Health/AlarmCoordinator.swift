@@ -11,7 +11,7 @@ struct AlarmCoordinator: Sendable {
     private static let retryInterval: Int64 = 250
 
     /// This node's local alarms, used while the cluster cannot record any.
-    private(set) var ownBook: AlarmRegistry?
+    private(set) var ownRegistry: AlarmRegistry?
     private(set) var dispatchers: [ChannelDispatcher] = []
     /// The local alarms that are being submitted to the cluster.
     private var handedIn: AlarmRegistry?
@@ -38,31 +38,31 @@ struct AlarmCoordinator: Sendable {
         guard let rank = picture.nodes.firstIndex(where: { $0.node == picture.observer }) else { return [] }
         let leader = picture.leaders[.cluster]
         let isLeader = leader == picture.observer
-        let registry = ownBook ?? shared.registry
+        let registry = ownRegistry ?? shared.registry
         var wanted = dispatchers.indices.flatMap { dispatchers[$0].changes(to: registry) }
         if isLeader || leader == nil { wanted += changes }
 
         let isStuck = isLeader ? !wanted.isEmpty || !shared.isCurrent : leader == nil && Self.isLeaderless(picture)
         stuckSince = isStuck ? stuckSince ?? awake : nil
-        if let stuckSince, awake - stuckSince >= Self.patience + Self.stagger * Int64(rank) { ownBook = registry }
-        if var own = ownBook {
+        if let stuckSince, awake - stuckSince >= Self.patience + Self.stagger * Int64(rank) { ownRegistry = registry }
+        if var own = ownRegistry {
             // Only what operators ask for can be rejected.
             for change in wanted { try? own.apply(change, at: GroupTime(by: now), isWithoutQuorum: true) }
-            ownBook = own
+            ownRegistry = own
             let known = Set(shared.registry.alarms)
             wanted = own.alarms.filter { !known.contains($0) }.map { .adopt($0) }
         }
 
         var actions: [HealthAction] = []
-        if leader != nil, !isRecording, now >= nextAttempt, !wanted.isEmpty || ownBook != nil {
-            (isRecording, handedIn) = (true, ownBook)
+        if leader != nil, !isRecording, now >= nextAttempt, !wanted.isEmpty || ownRegistry != nil {
+            (isRecording, handedIn) = (true, ownRegistry)
             actions.append(.record(wanted))
         }
-        guard ownBook == nil ? isLeader && shared.isCurrent : isLeader || isStuck else {
+        guard ownRegistry == nil ? isLeader && shared.isCurrent : isLeader || isStuck else {
             for index in dispatchers.indices { dispatchers[index].rest() }
             return actions
         }
-        let (current, isAlone) = (ownBook ?? registry, ownBook != nil)
+        let (current, isAlone) = (ownRegistry ?? registry, ownRegistry != nil)
         for index in dispatchers.indices {
             let isServing = !isAlone && picture.hasQuorum == true && picture.leaderlessGroups.isEmpty
             let notice = dispatchers[index].next(
@@ -90,8 +90,8 @@ struct AlarmCoordinator: Sendable {
             return
         }
         stuckSince = nil
-        guard ownBook != nil, ownBook == handedIn else { return }
-        ownBook = nil
+        guard ownRegistry != nil, ownRegistry == handedIn else { return }
+        ownRegistry = nil
         for index in dispatchers.indices { dispatchers[index].rest() }
     }
 

@@ -63,7 +63,7 @@ package struct HealthMonitor: Sendable {
     }
 
     /// The alarms that this node keeps on its own; nil while the cluster keeps them.
-    package var ownBook: AlarmRegistry? { keeper.ownBook }
+    package var ownRegistry: AlarmRegistry? { keeper.ownRegistry }
     /// How long the oldest open write to the log has taken so far.
     package var diskWaitMilliseconds: Int64 { watchdog.wait }
 
@@ -89,7 +89,7 @@ package struct HealthMonitor: Sendable {
         let actions = observe(facts) + guardDisk()
         if awake >= commits.next { commits = (commits.later, picture.commitIndexes, awake + Self.lagLimit) }
         if facts.backlog != engine.backlog { engine = (facts.backlog, facts.backlog?.findings(policy) ?? []) }
-        let registry = keeper.ownBook ?? shared.registry
+        let registry = keeper.ownRegistry ?? shared.registry
         let checks = ClusterChecks(
             picture: picture,
             policy: policy,

@@ -71,7 +71,7 @@ final class HealthRunner: Sendable {
     func receive(_ heartbeat: Heartbeat, from node: NodeID) { arrived.withLock { $0[node] = (heartbeat, clock.now) } }
 
     var board: AlarmSnapshot {
-        let own = monitor.withLock { $0.ownBook }
+        let own = monitor.withLock { $0.ownRegistry }
         let settings = notifier.withLock { $0.settings }
         return AlarmSnapshot(
             registry: own ?? shared.registry,
@@ -116,7 +116,7 @@ final class HealthRunner: Sendable {
             let (heartbeats, shared) = (arrived.withLock { exchange(&$0, with: [:]) }, shared)
             let (actions, own) = monitor.withLock { monitor in
                 for (node, (heartbeat, time)) in heartbeats { monitor.receive(heartbeat, from: node, now: time) }
-                return (monitor.tick(facts, shared: shared, now: clock.now), monitor.ownBook)
+                return (monitor.tick(facts, shared: shared, now: clock.now), monitor.ownRegistry)
             }
             for action in actions where !signal.isStopping { perform(action) }
             logged = log(own ?? shared.registry, after: logged)

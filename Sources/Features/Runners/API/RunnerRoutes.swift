@@ -183,7 +183,7 @@ enum RunnerRoutes {
         )
         var changes = [AlarmChange.gone(alarm: finding.id), .clear(alarm: finding.id)]
         if try body.word("action", of: ["raise", "clear"]) != "clear" {
-            let others = try call.health().board.book.alarms.filter {
+            let others = try call.health().board.registry.alarms.filter {
                 $0.isOpen && $0.finding.kind == finding.kind && $0.name != finding.id
             }
             try checkRoom(forAlarm: finding.source, beside: others.map(\.finding.source))

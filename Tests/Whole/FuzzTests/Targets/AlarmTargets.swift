@@ -30,7 +30,7 @@ extension FuzzTarget {
             var monitor = HealthMonitor(node: NodeID(1), policy: AlarmPolicy(), now: 0)
             for now in (1...20).map({ WallTime($0 * 300) }) {
                 monitor.receive(heartbeat, from: NodeID(2), now: now)
-                _ = monitor.tick(facts, shared: SharedAlarms(book: AlarmRegistry(), isCurrent: false), now: now)
+                _ = monitor.tick(facts, shared: SharedAlarms(registry: AlarmRegistry(), isCurrent: false), now: now)
             }
             var writer = ByteWriter()
             heartbeat.write(to: &writer)
@@ -56,12 +56,12 @@ extension FuzzTarget {
             return [writer.bytes]
         },
         run: { input in
-            var (reader, book) = (ByteReader(input), AlarmRegistry())
+            var (reader, registry) = (ByteReader(input), AlarmRegistry())
             while let change = try? AlarmChange(from: &reader) {
-                try? book.apply(change, at: 1)
-                let once = book
-                try? book.apply(change, at: 1)
-                if book != once { return "a change that does more when it is repeated" }
+                try? registry.apply(change, at: 1)
+                let once = registry
+                try? registry.apply(change, at: 1)
+                if registry != once { return "a change that does more when it is repeated" }
             }
             return nil
         }
