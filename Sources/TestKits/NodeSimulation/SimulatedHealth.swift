@@ -220,7 +220,7 @@ final class SimulatedHealth {
     }
 
     private static func isAtRest(_ monitor: HealthMonitor) -> Bool {
-        monitor.ownBook == nil && monitor.picture.hasQuorum == true
+        monitor.ownRegistry == nil && monitor.picture.hasQuorum == true
             && monitor.picture.nodes.allSatisfy { $0.liveness == .up }
     }
 
