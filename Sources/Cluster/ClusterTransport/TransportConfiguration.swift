@@ -55,6 +55,7 @@ package struct TransportConfiguration: Sendable {
     package var featureLevel: UInt32
     /// What others must support to take part, asked for each connection: the cluster's feature level, which may rise.
     package var neededFeatureLevel: @Sendable () -> UInt32
+    package var epoch = TransportEpoch()
     package var limits: TransportLimits
 
     package init(
@@ -90,9 +91,21 @@ package struct TransportConfiguration: Sendable {
             directoryID: self.directoryID,
             featureLevel: self.featureLevel,
             oldestFeatureLevel: self.neededFeatureLevel(),
-            processID: self.processID
+            processID: self.processID,
+            epoch: self.epoch.number,
+            groups: self.epoch.groups()
         )
     }
+}
+
+/// Keeps the nodes from before a takeover apart from those after it.
+package struct TransportEpoch: Sendable {
+    /// Nodes with different numbers refuse each other.
+    package var number: Int64 = 0
+    /// The cluster's number of groups, which a node of an earlier epoch needs to rejoin.
+    package var groups: @Sendable () -> Int = { 1 }
+    /// Called on the transport's thread whenever a peer has a later epoch.
+    package var superseded: @Sendable (_ peer: NodeID, _ epoch: Int64, _ groups: Int) -> Void = { _, _, _ in }
 }
 
 /// Bounds on what peers may make a node hold or wait for. Times are in milliseconds.

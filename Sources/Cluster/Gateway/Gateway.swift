@@ -140,6 +140,8 @@ package struct ClusterStatus: Hashable, Sendable {
     package var port: Int
     package var version: String
     package var groups: [GroupStatus]
+    /// When a standby site last took over, in milliseconds since 1970; 0 if none has.
+    package var epoch: Int64 = 0
     /// The feature level in use, which all members support.
     package var featureLevel: UInt32 = 1
     /// The feature level that this node's binary supports.

@@ -28,7 +28,7 @@ package struct PlacementView: Hashable, Sendable {
 
     package struct Node: Hashable, Sendable {
         package var node: NodeID
-        /// `active`, `absent`, `lost`, `full`, `draining` or `leaving`.
+        /// `active`, `absent`, `lost`, `full`, `draining`, `leaving` or `standby`.
         package var state: String
 
         package init(_ node: NodeID, state: String) {
@@ -109,4 +109,8 @@ package enum PlacementChange: Hashable, Sendable {
     /// Unpins all groups; nil leaves a setting as it is.
     case balance(replicationFactor: Int?, replaceAfterMilliseconds: Int64?)
     case pause(isOn: Bool)
+    /// Makes a learner a node of the standby site.
+    case addStandby(NodeID)
+    /// Moves all votes to the nodes of these sites. `done` means that they serve.
+    case switchOver(sites: [String])
 }

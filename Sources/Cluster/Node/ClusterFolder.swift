@@ -129,6 +129,7 @@ extension ClusterSettings {
         writer.endArray()
         // Omitted for one group, so that releases without groups can still read the settings.
         if groups > 1 { writer.member("groups", groups) }
+        if epoch > 0 { writer.member("epoch", epoch) }
         writer.endObject()
         return writer.bytes
     }
@@ -179,6 +180,7 @@ extension ClusterSettings {
             try member.end()
         }
         settings.groups = try fields.optionalInteger("groups").map { Int($0) } ?? 1
+        settings.epoch = try fields.optionalInteger("epoch") ?? 0
         try fields.end()
         return settings
     }

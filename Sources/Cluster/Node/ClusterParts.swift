@@ -81,6 +81,11 @@ struct ClusterParts: Sendable {
         var transport = settings.transportConfiguration(of: base.folder, catalogue: base.configuration.catalogue)
         transport.neededFeatureLevel = { base.groups.clusterLevel.rawValue }
         transport.clockAheadMilliseconds = base.configuration.clockAhead
+        transport.epoch.groups = { base.groups.placement.visibleCount }
+        transport.epoch.superseded = { [settings, traffic] peer, epoch, groups in
+            guard traffic.superseded(by: peer) else { return }
+            Task { await FolderReplacement.rejoin(settings, epoch: epoch, groups: groups, base) }
+        }
         try link.start(transport, traffic: traffic)
     }
 
@@ -94,7 +99,7 @@ struct ClusterParts: Sendable {
 extension ClusterSettings {
     /// The transport settings of this folder's node.
     func transportConfiguration(of folder: DataFolder, catalogue: Catalogue) -> TransportConfiguration {
-        TransportConfiguration(
+        var configuration = TransportConfiguration(
             node: NodeID(folder.identity.nodeID),
             clusterID: clusterID,
             directoryID: String(folder.identity.directoryID, radix: 16),
@@ -103,5 +108,7 @@ extension ClusterSettings {
             certificateFolder: certificates,
             featureLevel: catalogue.featureLevel.rawValue
         )
+        configuration.epoch.number = epoch
+        return configuration
     }
 }

@@ -1,5 +1,5 @@
 import Glibc
-package import Identifiers
+import Identifiers
 import RaftLog
 
 /// Why a data folder cannot be used, and what to do.

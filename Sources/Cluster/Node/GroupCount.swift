@@ -3,10 +3,11 @@ import InstanceRecords
 import StateMachine
 
 /// The number of groups of instances on a node. It is set when the folder is created: by `cluster init` in a cluster,
-/// and by the first start on a single server. A count of one is not stored. A cluster member also stores the count
-/// after groups are added.
+/// and by the first start on a single server. A count of one is not stored. The count rises when groups are added; a
+/// single server then keeps the first one in a second file.
 enum GroupCount {
     static let fileName = "groups"
+    static let foundedName = "groups-founded"
 
     /// - Parameters:
     ///   - settings: nil for a single server.
@@ -14,12 +15,12 @@ enum GroupCount {
     /// - Throws: `DataFolderError` if the option differs from the stored count.
     static func settle(_ folder: DataFolder, _ settings: ClusterSettings?, wanted: Int?) throws -> Int {
         if let wanted { try check(wanted) }
-        let settled = try settings?.groups ?? read(folder)
+        let settled = try settings?.groups ?? founded(in: folder.path) ?? read(folder)
         if let settled {
             guard let wanted, wanted != settled else { return settled }
             throw DataFolderError(
                 "The data folder '\(folder.path)' was created with a number of groups of \(settled), not \(wanted). "
-                    + "Leave --groups out; a cluster gets more with 'thalweg cluster groups add'"
+                    + "Leave --groups out, and add groups with 'thalweg cluster groups add'"
             )
         }
         let count = wanted ?? 1
@@ -32,6 +33,8 @@ enum GroupCount {
     /// - Parameter logged: the groups in its log.
     static func check(_ count: Int, against logged: [GroupID], in folder: DataFolder) throws {
         guard folder.hasLog, let highest = logged.max(), highest.rawValue > count else { return }
+        // Added groups are counted by the placement table.
+        guard founded(in: folder.path) == nil else { return }
         throw DataFolderError(
             "The log has \(highest) groups of instances, but the file '\(folder.path)/\(fileName)' is missing or has "
                 + "another number. Write \(highest) into it, or restore a backup"
@@ -40,6 +43,15 @@ enum GroupCount {
 
     static func keep(_ count: Int, in folder: DataFolder) throws {
         try DataFolder.writeDurably("\(count)\n", to: fileName, in: folder.path)
+    }
+
+    static func keepFounded(_ count: Int, in folder: DataFolder) throws {
+        try DataFolder.writeDurably("\(count)\n", to: foundedName, in: folder.path)
+    }
+
+    /// Nil unless a single server has added groups.
+    static func founded(in folder: String) -> Int? {
+        DataFolder.readText("\(folder)/\(foundedName)").flatMap { Int($0) }.flatMap { $0 > 0 ? $0 : nil }
     }
 
     static func check(_ count: Int) throws {

@@ -23,7 +23,7 @@ package final class GroupRunner: Sendable {
     /// Nil without a replica, and for a group without instances.
     let readers = Mutex<GroupReaders?>(nil)
     /// The replica's own view, and the view that overrides it while other nodes serve the group.
-    private let sights = Mutex<(own: GroupTopology, elsewhere: GroupTopology?)>((GroupTopology(), nil))
+    private let topologies = Mutex<(own: GroupTopology, elsewhere: GroupTopology?)>((GroupTopology(), nil))
     /// The history still needs the entries after this index; `.max` for a group without a history.
     let historyIndex = Mutex<LogIndex>(.max)
     /// The log entries that backups still need.
@@ -58,8 +58,8 @@ package final class GroupRunner: Sendable {
     /// Whether a replica runs here.
     package var isHosted: Bool { isStarted.load(ordering: .relaxed) }
     /// Whether requests are routed by other nodes' reports, and queries are forwarded.
-    package var isElsewhere: Bool { sights.withLock { $0.elsewhere != nil } }
-    package var topology: GroupTopology { sights.withLock { $0.elsewhere ?? $0.own } }
+    package var isElsewhere: Bool { topologies.withLock { $0.elsewhere != nil } }
+    package var topology: GroupTopology { topologies.withLock { $0.elsewhere ?? $0.own } }
 
     /// Nil without a replica, and for a group without instances.
     var history: HistoryRunner? { readers.withLock { $0?.history } }
@@ -74,10 +74,10 @@ package final class GroupRunner: Sendable {
     func update(elsewhere topology: GroupTopology?) { update { $0.elsewhere = topology } }
 
     private func update(_ change: (inout (own: GroupTopology, elsewhere: GroupTopology?)) -> Void) {
-        sights.withLock { sights in
-            let before = sights.elsewhere ?? sights.own
-            change(&sights)
-            let after = sights.elsewhere ?? sights.own
+        topologies.withLock { topologies in
+            let before = topologies.elsewhere ?? topologies.own
+            change(&topologies)
+            let after = topologies.elsewhere ?? topologies.own
             if after != before { requests.notify(.seen(leader: after.leader, after.members)) }
         }
     }

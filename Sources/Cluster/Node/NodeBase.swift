@@ -15,8 +15,7 @@ struct NodeBase: Sendable {
     let groups: NodeGroups
     /// How many groups of instances the data folder was made with.
     let formattedGroups: Int
-    /// Nil for a single server.
-    let reports: ReportExchange?
+    let reports: ReportExchange
     let log: any DurableLog
     let crashFile: CrashFile
     let blame: CrashTracker
@@ -38,8 +37,7 @@ struct NodeBase: Sendable {
         let count = try GroupCount.settle(folder, settings, wanted: configuration.groups)
         let placement = KnownPlacement(
             founded: settings?.origin == .joiner && count > 1 ? nil : count,
-            visible: max(count, try GroupCount.read(folder) ?? 1),
-            mayGrow: link != nil
+            visible: max(count, try GroupCount.read(folder) ?? 1)
         )
         let groups = NodeGroups(
             placement,
@@ -57,7 +55,7 @@ struct NodeBase: Sendable {
         self.link = link
         self.groups = groups
         formattedGroups = count
-        reports = link.map { ReportExchange(groups: groups, link: $0, clock: clock) }
+        reports = ReportExchange(groups: groups, node: node, link: link, clock: clock)
         self.crashFile = crashFile
         self.logger = logger
         blame = CrashTracker(file: crashFile) { groups.post($0, $1) }

@@ -29,7 +29,7 @@ package struct NodeGroups: Sendable {
         logger: Logger
     ) {
         threads = GroupThreads(count: threadCount, clock: clock)
-        possible = (0...UInt32(placement.limit)).map { number in
+        possible = (0...UInt32(GroupCounts.limit)).map { number in
             GroupRunner(group: GroupID(number), node: node, link: link, clock: clock, logger: logger)
         }
         cluster = possible[Int(EngineGroups.cluster.rawValue)]
@@ -65,7 +65,7 @@ package struct NodeGroups: Sendable {
     var clusterLevel: FeatureLevel { cluster.view.withLock { $0.featureLevel } }
 
     /// Who leads a group, as far as this node knows.
-    func leader(of group: GroupID) -> NodeID? { self[group]?.sight.leader }
+    func leader(of group: GroupID) -> NodeID? { self[group]?.topology.leader }
 
     /// Gives a replica of this node an input.
     func post(_ group: GroupID, _ input: ReplicaInput) { self[group]?.post(input) }

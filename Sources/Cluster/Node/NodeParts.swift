@@ -17,8 +17,7 @@ struct NodeParts: Sendable {
     /// Nil for a single server.
     let cluster: ClusterParts?
     let ticker: RequestTicker
-    /// Nil for a single server.
-    private let placement: PlacementController?
+    private let placement: PlacementController
     let context: NodeContext
     let services: [any NodeService]
     let scan: FileScan
@@ -93,9 +92,8 @@ struct NodeParts: Sendable {
             time: timeWatch,
             onLoss: base.configuration.onFailure
         )
-        placement = cluster.map {
-            PlacementController(base, keeper: ReplicaLifecycle(base, starter, files, $0, connections, right))
-        }
+        let replicaLifecycle = ReplicaLifecycle(base, starter, files, cluster, connections, right)
+        placement = PlacementController(base, keeper: replicaLifecycle)
         undo.add { for runner in runners { runner.stopReaders() } }
         try mapGroups(replicas.filter { $0.1.source.history != nil }) {
             try NodeParts.attachReaders(base, $0.0, $0.1.source, files)
@@ -133,7 +131,7 @@ struct NodeParts: Sendable {
         }
         for runner in base.groups.instances { files.reportDamage(of: runner.group) }
         scan.start()
-        if let placement { Task { await placement.run() } }
+        Task { [placement] in await placement.run() }
         for service in services { service.start() }
         base.expiry.start(services)
     }
@@ -142,7 +140,7 @@ struct NodeParts: Sendable {
 
     /// Shuts down gracefully: commands, the current batch, the history, the connections, the files.
     func stop() async {
-        await placement?.stop()
+        await placement.stop()
         base.expiry.stop()
         for service in services { service.stop() }
         scan.stop()
@@ -181,7 +179,7 @@ struct NodeParts: Sendable {
             repair: { cluster?.repairer.begin($1, for: $0) },
             clusterLevel: { base.groups.clusterLevel },
             noteLevel: { try FolderLevel($0, version: base.configuration.version).note(in: base.folder.path) },
-            sightChanged: { base.reports?.hurry() },
+            sightChanged: { base.reports.hurry() },
             briefing: base.briefing,
             placement: base.groups.placement,
             coordinator: base.groups.coordinator,

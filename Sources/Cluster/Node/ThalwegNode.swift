@@ -75,6 +75,7 @@ package final class ThalwegNode: Sendable {
         guard let link = base.link, let settings = parts.cluster?.settings else { return own }
         return own + [
             Task { await ClusterOpening.announce(settings, administration) },
+            Task { await Takeover.serve(settings, parts.replicaAccess) },
             Task { await link.sites.run(link: link, folder: base.folder.path) },
             Task { await SelfPromotion.run(folder: base.folder, administration: administration, logger: base.logger) },
         ]

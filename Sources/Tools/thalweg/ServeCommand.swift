@@ -266,6 +266,7 @@ struct ServeCommand: AsyncParsableCommand {
         configuration.moveBytesPerSecond = moveRate << 20
         configuration.recentLog = LineLogHandler.recent
         try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
+        try FolderReplacement.complete(folder: data, logger: logger)
         // After the options are checked, since an import cannot be undone; before signals are caught, since it can be
         // ended at any point.
         try LegacyFolder.importIfNeeded(data, schema: Installation.installed.schema, retention: retention) { [logger] in
@@ -407,7 +408,7 @@ struct ServeCommand: AsyncParsableCommand {
                 stop.serverListens()
             }
         )
-        let opening = node.isSingle ? ClusterOpenMonitor(node: node, data: data, stop: stop, logger: logger) : nil
+        let restartMonitor = RestartMonitor(node: node, data: data, stop: stop, logger: logger)
         // Services stop in reverse order: leadership is transferred while clients are still served.
         var services: [(any Service)?] = [
             LastAuditEntries(gate: gate), server, grpc.service(beside: server, logger: logger),
@@ -416,7 +417,7 @@ struct ServeCommand: AsyncParsableCommand {
             plugins.watcher(backend: server.backend, logger: logger),
         ]
         services += ownRunner.map { $0 as any Service }
-        services.append(opening)
+        services.append(restartMonitor)
         // Unless it is given, a service's name is a dump of all its properties.
         let named = services.compactMap { $0 }.map {
             ServiceGroupConfiguration.ServiceConfiguration(service: $0, serviceName: "\(type(of: $0))")
@@ -433,7 +434,7 @@ struct ServeCommand: AsyncParsableCommand {
             await node.stop()
             throw listenFailure("\(error)")
         }
-        try opening?.restart?.perform()
+        try restartMonitor.restart?.perform()
     }
 
     private func apiConfiguration(_ logger: Logger) throws -> HTTPAPIConfiguration {

@@ -434,7 +434,7 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
                 promotionTimeout: promotes ? .seconds(30) : nil
             )
             do {
-                try await options.join(wish, dataFolder: "/d") { members, _ in
+                try await options.join(wish, dataFolder: "/d") { members, _, _ in
                     if failsToFormat { throw FormatFailure() }
                     formatted = members.map(\.node)
                 }

@@ -38,8 +38,6 @@ import Tiers
             try await Self.until("one replica of each group per site", at: cluster[1]) { members in
                 members.map { $0["votesIn"].arrayValue?.count } == [1, 1, 2, 2]
             }
-            let standby = ["cluster", "join", "--standby"] + (try await Self.newcomer(cluster, 5))
-            try await cluster[1].expectRefusal(standby, "requires a single instance group")
             try await cluster[1].insist(
                 .post("/thalweg/v1/cluster/placement/drain", #"{"nodeId":1,"isDraining":true}"#)
             )

@@ -293,6 +293,9 @@ final class Connection {
         guard let name = self.certificate else { return }
         switch envelope.body {
         case .hello(let hello):
+            if hello.epoch > self.core.identity.epoch {
+                self.core.configuration.epoch.superseded(name.node, hello.epoch, Int(hello.groups))
+            }
             let stream = try self.core.currentIdentity.stream(openedBy: hello, certificate: name)
             if let expected = self.stream, expected != stream {
                 throw Refusal(.malformed, "Expected the stream \(expected), but got \(stream)")

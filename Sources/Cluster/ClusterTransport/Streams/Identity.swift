@@ -18,6 +18,8 @@ struct Identity: Hashable, Sendable {
     var oldestProtocolVersion = Self.oldestProtocolVersion
     /// Random for each start of a process; zero where it does not matter.
     var processID: UInt64 = 0
+    var epoch: Int64 = 0
+    var groups = 1
 
     /// The hello that opens a stream of this kind.
     func hello(for stream: StreamKind) -> WireHello {
@@ -30,6 +32,7 @@ struct Identity: Hashable, Sendable {
         hello.node = self.node.rawValue
         hello.directoryID = self.directoryID
         hello.processID = self.processID
+        if self.epoch > 0 { (hello.epoch, hello.groups) = (self.epoch, UInt32(clamping: self.groups)) }
         switch stream {
         case .consensus: hello.stream = .consensus
         case .requests: hello.stream = .requests
@@ -70,6 +73,10 @@ struct Identity: Hashable, Sendable {
                     + (hello.directoryID == self.directoryID
                         ? ": an address leads back to the node itself" : " and another data folder")
             )
+        }
+        guard hello.epoch == self.epoch else {
+            let stale = hello.epoch < self.epoch ? hello.node : self.node.rawValue
+            throw Refusal(.epoch, "Node \(stale) has data from before a takeover, and must rejoin without it")
         }
         guard self.oldestFeatureLevel <= hello.featureLevel, hello.oldestFeatureLevel <= self.featureLevel else {
             throw Refusal(
@@ -123,6 +130,8 @@ struct Refusal: Error, Hashable, Sendable {
         case refusedByPeer = 10
         /// Another process with the same identity and the same data folder is connected and alive.
         case duplicateProcess = 11
+        /// One of the two nodes has missed a takeover.
+        case epoch = 12
     }
 
     var code: Code

@@ -339,6 +339,12 @@ nonisolated struct WireHello: Sendable {
   /// one data folder and its copy are told apart by it.
   var processID: UInt64 = 0
 
+  /// When a standby site last took over, in milliseconds since 1970; zero if none has.
+  var epoch: Int64 = 0
+
+  /// The number of groups of instances; only with an epoch.
+  var groups: UInt32 = 0
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -1209,7 +1215,7 @@ nonisolated extension WireEnvelope: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Hello"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}protocol_version\0\u{3}oldest_protocol_version\0\u{3}feature_level\0\u{3}oldest_feature_level\0\u{3}cluster_id\0\u{1}node\0\u{3}directory_id\0\u{1}stream\0\u{3}process_id\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}protocol_version\0\u{3}oldest_protocol_version\0\u{3}feature_level\0\u{3}oldest_feature_level\0\u{3}cluster_id\0\u{1}node\0\u{3}directory_id\0\u{1}stream\0\u{3}process_id\0\u{1}epoch\0\u{1}groups\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1226,6 +1232,8 @@ nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 7: try { try decoder.decodeSingularStringField(value: &self.directoryID) }()
       case 8: try { try decoder.decodeSingularEnumField(value: &self.stream) }()
       case 9: try { try decoder.decodeSingularFixed64Field(value: &self.processID) }()
+      case 10: try { try decoder.decodeSingularInt64Field(value: &self.epoch) }()
+      case 11: try { try decoder.decodeSingularUInt32Field(value: &self.groups) }()
       default: break
       }
     }
@@ -1259,6 +1267,12 @@ nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if self.processID != 0 {
       try visitor.visitSingularFixed64Field(value: self.processID, fieldNumber: 9)
     }
+    if self.epoch != 0 {
+      try visitor.visitSingularInt64Field(value: self.epoch, fieldNumber: 10)
+    }
+    if self.groups != 0 {
+      try visitor.visitSingularUInt32Field(value: self.groups, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1272,6 +1286,8 @@ nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.directoryID != rhs.directoryID {return false}
     if lhs.stream != rhs.stream {return false}
     if lhs.processID != rhs.processID {return false}
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.groups != rhs.groups {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

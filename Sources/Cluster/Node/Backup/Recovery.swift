@@ -22,6 +22,8 @@ package struct Recovery: Sendable {
     package var patience = Duration.seconds(10)
     /// The first node of the new cluster; nil for a single server.
     package var founder: ClusterSettings?
+    /// For a takeover, the nodes that stay members.
+    var returning = ReturningNodes()
     private let survivor: NodeConfiguration
     private let data: String
     private let progress: Restore.Progress
@@ -54,6 +56,13 @@ package struct Recovery: Sendable {
             await parts.stop()
             throw error
         }
+    }
+
+    /// Recovers through a node that is running.
+    func run(on access: ReplicaAccess) async throws -> [UInt8] {
+        let target = try RestoreTarget(path: data, survivor.installation)
+        defer { target.discard() }
+        return try await recover(access, target) { _ in }
     }
 
     private func recover(
@@ -104,7 +113,7 @@ package struct Recovery: Sendable {
             // Each group may have lost what followed its own last change.
             let ends = restored.groups.filter { $0.group != .cluster }.map { WallTime(reaching: $0.position.time) }
             try restored.announce(lostFrom: ends.filter { $0 > 0 }.min() ?? restored.time, knownUntil: nil, in: data)
-            try target.finish(restored.groups, as: founder, noting: &report)
+            try target.finish(restored.groups, as: founder, with: returning, noting: &report)
             return JSONValue.object(report).serialized()
         }
     }

@@ -1,10 +1,13 @@
 import Foundation
 import Gateway
 import Identifiers
+import InstanceRecords
 import JSON
 import RaftCore
 import RaftLog
 import ReplicaCore
+import StateMachine
+import StateStore
 
 /// The data folder that a restore fills. It gets its identity last, so no server starts from half a restore.
 final class RestoreTarget: Sendable {
@@ -58,7 +61,12 @@ final class RestoreTarget: Sendable {
     }
 
     /// Turns the folder into a single server or the first node of a new cluster.
-    func finish(_ groups: [RestoredGroup], as cluster: ClusterSettings?, noting report: inout JSONObject) throws {
+    func finish(
+        _ groups: [RestoredGroup],
+        as cluster: ClusterSettings?,
+        with returning: ReturningNodes = ReturningNodes(),
+        noting report: inout JSONObject
+    ) throws {
         let identity = FolderIdentity(
             clusterID: cluster?.clusterID ?? String(UInt64.random(in: 1 << 60 ... .max), radix: 16),
             nodeID: cluster?.nodeID ?? 1,
@@ -69,11 +77,20 @@ final class RestoreTarget: Sendable {
             configuration: ClusterConfiguration(voters: [node]),
             addresses: cluster.map { [.init(node: node, text: $0.address.description)] } ?? []
         )
+        let all = Membership(
+            configuration: ClusterConfiguration(voters: [node], learners: returning.addresses.map(\.node)),
+            addresses: members.addresses + returning.addresses
+        )
+        // With a placement table, the planner chooses the members of the groups of instances.
+        let isPlaced = try groups.first?.state.clusterLayout() != nil
         do {
             let owner = LogIdentity(node: node, directory: identity.directoryID)
             let log = try SegmentRaftLog(path: "\(path)/log", identity: owner, options: RaftLogOptions())
             defer { log.close() }
-            for group in groups { try group.refound(with: members, in: log) }
+            for group in groups {
+                let own = group.group == .cluster || !isPlaced ? all : members
+                try group.refound(with: own, standby: returning.standby, in: log)
+            }
         }
         try DataFolder.writeFormatIfMissing(path)
         let count = groups.count - 1

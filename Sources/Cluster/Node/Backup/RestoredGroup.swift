@@ -194,7 +194,7 @@ final class RestoredGroup {
 
     /// Removes the old nodes from the placement table, because new nodes may reuse their ids. The group counts stay,
     /// since they decide which group has the receipt of an idempotency key.
-    private func placeAllGroups(on nodes: [NodeID]) throws {
+    private func placeAllGroups(on nodes: [NodeID], standby: Set<NodeID>) throws {
         guard var layout = try state.clusterLayout() else { return }
         let old = try PlacementTable(version: layout.version, counts: layout.counts, content: layout.content)
         var table = PlacementTable(voters: old.rows.map { _ in nodes })
@@ -202,13 +202,13 @@ final class RestoredGroup {
             old.counts, old.replicationFactor, old.replaceAfter
         )
         (table.drainedGroups, table.retiredGroups) = (old.drainedGroups, old.retiredGroups)
-        table.slotMove = old.slotMove
+        (table.slotMove, table.standby) = (old.slotMove, standby)
         layout.content = table.content
         try state.rows(ClusterLayoutRecord.self).put(layout)
     }
 
     /// Starts the group's new incarnation: new members, new keys, and a log that begins where the state ends.
-    func refound(with members: Membership, in log: any DurableLog) throws {
+    func refound(with members: Membership, standby: Set<NodeID>, in log: any DurableLog) throws {
         guard let counter = KeyJump.counter(after: position.keyCounter, now: NodeClock.wall) else {
             throw NodeFailure("Group \(group) has run out of keys. Check the clock")
         }
@@ -217,12 +217,12 @@ final class RestoredGroup {
         try state.endSaving()
         try state.begin()
         try state.setMembership(members.encoded())
-        if group == .cluster { try placeAllGroups(on: members.configuration.voters) }
+        if group == .cluster { try placeAllGroups(on: members.configuration.voters, standby: standby) }
         state.requestDurableCommit()
         try save()
         let (index, term) = (position.appliedIndex, position.appliedTerm)
         let start = SnapshotMetadata(index: index, term: term, configuration: members.configuration)
-        // The new cluster id already keeps the old nodes out, so Raft's own incarnation need not change.
+        // The new cluster id or epoch keeps the old nodes out, so Raft's own incarnation need not change.
         try log.createGroup(group, incarnation: IncarnationID(1), snapshot: start)
         try log.append(LogWrite(group: group, incarnation: IncarnationID(1), stateGeneration: Self.generation))
     }

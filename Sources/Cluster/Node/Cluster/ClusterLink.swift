@@ -19,12 +19,22 @@ package final class ClusterLink: Sendable {
     /// The data folder id of each peer.
     private let directories: PeerDirectories
     let node: NodeID
+    /// See `ClusterSettings.epoch`.
+    let epoch: Int64
     /// Decodes the states, commands and responses that other nodes send.
     let schema: Schema
     private let logger: Logger
 
     /// - Parameter seeds: the addresses to dial until the membership is known.
-    init(node: NodeID, directories: PeerDirectories, seeds: [NodeID: PeerAddress], schema: Schema, logger: Logger) {
+    init(
+        node: NodeID,
+        epoch: Int64 = 0,
+        directories: PeerDirectories,
+        seeds: [NodeID: PeerAddress],
+        schema: Schema,
+        logger: Logger
+    ) {
+        self.epoch = epoch
         self.schema = schema
         self.directories = directories
         self.addresses = Mutex(([:], seeds))
@@ -40,8 +50,8 @@ package final class ClusterLink: Sendable {
         for member in settings.members {
             seeds[NodeID(member.node)] = PeerAddress(host: member.address.host, port: UInt16(member.address.port))
         }
-        let directories = try PeerDirectories(folder: folder.path, logger: logger)
-        self.init(node: node, directories: directories, seeds: seeds, schema: schema, logger: logger)
+        let peers = try PeerDirectories(folder: folder.path, logger: logger)
+        self.init(node: node, epoch: settings.epoch, directories: peers, seeds: seeds, schema: schema, logger: logger)
     }
 
     /// Binds the node's address and starts to listen and to dial.

@@ -18,7 +18,8 @@ package enum ClusterOpening {
     package static func request(_ settings: ClusterSettings, folder: String) async throws {
         var wish = settings
         wish.origin = .single
-        wish.groups = DataFolder.readText("\(folder)/\(GroupCount.fileName)").flatMap { Int($0) } ?? 1
+        let count = DataFolder.readText("\(folder)/\(GroupCount.fileName)").flatMap { Int($0) }
+        wish.groups = GroupCount.founded(in: folder) ?? count ?? 1
         try checkOwner(of: folder)
         if access("\(folder)/\(wishName)", F_OK) != 0, let present = try ClusterSettings.load(folder: folder) {
             guard present != wish else { return }
@@ -118,7 +119,7 @@ package enum ClusterOpening {
     }
 
     /// The server could not read files that another user creates in its folder.
-    private static func checkOwner(of folder: String) throws {
+    static func checkOwner(of folder: String) throws {
         var facts = stat()
         guard stat("\(folder)/\(IdentityFile.name)", &facts) == 0, facts.st_uid != geteuid() else { return }
         let name = getpwuid(facts.st_uid).map { String(cString: $0.pointee.pw_name) } ?? "\(facts.st_uid)"

@@ -7,10 +7,12 @@ import Synchronization
 /// be stale and its messages would be attributed to the other.
 final class IdentityConflict: Sendable {
     private struct State {
+        var isSuperseded = false
         var final: String?
         var refusals: [NodeID: String] = [:]
 
         var reason: String? {
+            if isSuperseded { return "another site has taken over, so this node serves nothing until it has rejoined" }
             if let final {
                 return "another process with this node's identity is connected, so this one serves nothing until it is "
                     + "started again (\(final))"
@@ -34,6 +36,11 @@ final class IdentityConflict: Sendable {
             return isFirst
         }
     }
+
+    /// Records that a standby site has taken over, which makes this node's data obsolete.
+    ///
+    /// - Returns: whether that is new.
+    func supersede() -> Bool { state.withLock { !exchange(&$0.isSuperseded, with: true) } }
 
     /// Drops the rejections of nodes that are no longer members.
     ///

@@ -21,7 +21,7 @@ struct PeerRequests: Sendable {
     let catalogue: Catalogue
     /// The features' handlers, by request kind.
     let handlers: [UInt8: PeerHandler]
-    let reports: ReportExchange?
+    let reports: ReportExchange
     let clock: NodeClock
     let logger: Logger
 
@@ -82,13 +82,13 @@ struct PeerRequests: Sendable {
             groups.post(group, .stateReported(incoming.peer, report))
             incoming.reply(ForwardedAnswer.encode(.done))
         case .signOfLife:
-            reports?.presence.heard(incoming.peer)
+            reports.presence?.heard(incoming.peer)
             incoming.reply([])
         case .wake(let group):
             groups.post(group, .wake)
             incoming.reply([])
         case .nodeReported(let report):
-            reports?.heard(report, from: incoming.peer)
+            reports.heard(report, from: incoming.peer)
             incoming.reply(ForwardedAnswer.encode(.done))
         case .query(let group, let query, let isStale):
             guard let runner = groups[group] else { return incoming.refuse() }

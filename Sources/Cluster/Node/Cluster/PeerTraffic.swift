@@ -58,7 +58,7 @@ final class PeerTraffic: TransportHandler {
 
     func peerRefused(_ peer: NodeID) {
         logger.notice("a node's process is gone", metadata: ["node": "\(peer)"])
-        requests.reports?.died(peer)
+        requests.reports.died(peer)
         let news = groups.hosted.map { runner in
             (mailbox: runner.mailbox, input: ReplicaInput.peerDied(peer, random: .random(in: 0 ... .max)))
         }
@@ -74,7 +74,7 @@ final class PeerTraffic: TransportHandler {
                 right.set(.identity, isRaised: false)
             }
         } else {
-            requests.reports?.presence.disconnected(peer)
+            requests.reports.presence?.disconnected(peer)
         }
         logger.notice(
             isConnected ? "connected with a node" : "lost the connection with a node",
@@ -83,7 +83,7 @@ final class PeerTraffic: TransportHandler {
     }
 
     func unreachable(_ peer: NodeID) {
-        guard requests.reports?.presence.noteLoss(to: peer) ?? true else { return }
+        guard requests.reports.presence?.noteLoss(to: peer) ?? true else { return }
         // A sleeping group has no messages in flight.
         for runner in groups.hosted where !runner.view.withLock({ $0.isAsleep }) { runner.post(.unreachable(peer)) }
     }
@@ -94,6 +94,20 @@ final class PeerTraffic: TransportHandler {
             "another node or process has this node's identity; this one serves nothing",
             metadata: ["node": "\(peer)", "reason": "\(reason)"]
         )
+        stopServing()
+    }
+
+    /// Called when a peer shows that a standby site has taken over.
+    ///
+    /// - Returns: whether this node has not heard of that before.
+    func superseded(by peer: NodeID) -> Bool {
+        guard link.conflict.supersede() else { return false }
+        logger.critical("another site has taken over; this node serves nothing", metadata: ["node": "\(peer)"])
+        stopServing()
+        return true
+    }
+
+    private func stopServing() {
         right.set(.identity, isRaised: true)
         for runner in groups.all { runner.requests.notify(.conflict(link.conflict.reason)) }
     }

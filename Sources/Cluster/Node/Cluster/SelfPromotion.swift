@@ -1,25 +1,41 @@
 import Gateway
 import Glibc
+import Identifiers
 import Logging
 import Outcomes
+import RaftCore
+import ReplicaCore
 
-/// Lets a joined node request its own promotion to voter, so that the operator need not wait for it to catch up.
+/// Requests the promotion of joined nodes to voters, so that the operator need not wait for them to catch up.
 package enum SelfPromotion {
-    /// This marker file exists until the node is a voter.
-    private static let fileName = "promote"
+    /// This file exists until the nodes are voters. It lists them, or is empty for the folder's own node.
+    static let fileName = "promote"
 
     /// Marks a folder that was just formatted.
-    package static func request(folder: String) throws { try DataFolder.writeDurably("", to: fileName, in: folder) }
+    package static func request(folder: String) throws { try request([], folder: folder) }
 
-    /// Retries until the leaders accept, which they do once the node has caught up.
+    static func request(_ nodes: [NodeID], folder: String) throws {
+        try DataFolder.writeDurably(nodes.map { "\($0)" }.joined(separator: " "), to: fileName, in: folder)
+    }
+
+    /// Retries until the leaders accept, which they do once a node has caught up.
     static func run(folder: DataFolder, administration: NodeAdministration, logger: Logger) async {
         let path = "\(folder.path)/\(fileName)"
         guard access(path, F_OK) == 0 else { return }
-        let node = folder.identity.nodeID
-        while (try? await Task.sleep(for: .milliseconds(500))) != nil {
-            guard await administration.change(.promote(node: node), timeout: .seconds(10)) == .done else { continue }
-            unlink(path)
-            return logger.notice("caught up and promoted to voter")
+        let listed = DataFolder.readText(path)?.split(separator: " ").compactMap { UInt64($0) } ?? []
+        var open = listed.isEmpty ? [administration.node] : listed.map { NodeID($0) }
+        while !open.isEmpty, (try? await Task.sleep(for: .milliseconds(500))) != nil {
+            for node in open {
+                let members = administration.groups.membership.configuration.allMembers
+                if node == administration.node || members.isEmpty || members.contains(node) {
+                    let outcome = await administration.change(.promote(node: node.rawValue), timeout: .seconds(10))
+                    guard outcome == .done else { continue }
+                    logger.notice("caught up and promoted to voter", metadata: ["node": "\(node)"])
+                }
+                open.removeAll { $0 == node }
+                // A node must not be promoted again after a later switch-over.
+                if open.isEmpty { unlink(path) } else { try? request(open, folder: folder.path) }
+            }
         }
     }
 }

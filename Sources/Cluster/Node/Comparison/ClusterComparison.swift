@@ -84,7 +84,7 @@ final class ClusterComparison: Sendable {
         until deadline: ContinuousClock.Instant
     ) async -> ComparisonResult {
         let group = runner.group
-        let members = runner.sight.members
+        let members = runner.topology.members
         let voters = members.allVoters.map(\.rawValue)
         var limits = StateComparison.Limits()
         limits.shownRows = wish.rows

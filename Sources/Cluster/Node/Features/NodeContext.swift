@@ -54,8 +54,8 @@ package struct NodeContext: Sendable {
 
     /// The other nodes that are up and have a group, its leader first.
     package func peers(having runner: GroupRunner) -> [NodeID] {
-        let (sight, directory) = (runner.sight, groups.placement.directory.withLock { $0 })
-        let nodes = (sight.leader.map { [$0] } ?? []) + sight.members.voters.filter { $0 != sight.leader }
+        let (topology, directory) = (runner.topology, groups.placement.directory.withLock { $0 })
+        let nodes = (topology.leader.map { [$0] } ?? []) + topology.members.voters.filter { $0 != topology.leader }
         return nodes.filter { $0 != node && directory.isPresent($0) }
     }
 

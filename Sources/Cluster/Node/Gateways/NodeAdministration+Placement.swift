@@ -7,17 +7,17 @@ import StateMachine
 
 /// Shows and changes the placement for operators.
 extension NodeAdministration {
-    private static let pause = Duration.milliseconds(50)
+    static let pause = Duration.milliseconds(50)
 
     package func placement() async -> PlacementView {
         var view = PlacementView()
-        let survey = link == nil ? nil : groups.survey
+        let survey = groups.survey
         let count = max(survey?.table.rows.count ?? 0, groups.placement.visibleCount)
         let shares = (survey?.slots ?? SlotTable(founded: groups.placement.counts?.founded ?? count)).shares
         view.groups = groups.possible[1...count].map { runner in
-            let members = survey?.directory[runner.group]?.members ?? runner.sight.members
+            let members = survey?.directory[runner.group]?.members ?? runner.topology.members
             var group = PlacementView.Group(runner.group)
-            (group.leader, group.voters, group.learners) = (runner.sight.leader, members.allVoters, members.learners)
+            (group.leader, group.voters, group.learners) = (runner.topology.leader, members.allVoters, members.learners)
             group.state = survey.map { Self.state(ofGroup: runner.group, $0.table) } ?? .serving
             group.slots = shares[runner.group] ?? 0
             group.isPinned = survey?.table[runner.group]?.isPinned ?? false
@@ -74,16 +74,17 @@ extension NodeAdministration {
         if survey.table.leaving.contains(node) { return "leaving" }
         if survey.table.draining.contains(node) { return "draining" }
         guard let report = survey.directory.report(of: node) else { return survey.isLost(node) ? "lost" : "absent" }
-        return report.isFull ? "full" : "active"
+        return report.isFull ? "full" : survey.table.standby.contains(node) ? "standby" : "active"
     }
 
     package func changePlacement(_ change: PlacementChange, timeout: Duration) async -> RequestOutcome {
-        guard let link else {
-            return .impossible(reason: "this server runs alone: its groups are settled by its first start")
-        }
         let deadline = ContinuousClock.now + timeout
-        if !groups.placement.isInUse {
-            let outcome = await beginPlacing(for: change, link.reach, until: deadline)
+        if let refusal = refusal(ofStandbyChange: change) { return refusal }
+        if case .switchOver(let sites) = change { return await switchOver(to: sites, until: deadline) }
+        // With one group, every learner follows it.
+        if case .addStandby = change, !groups.placement.isInUse { return .done }
+        if link == nil ? groups.placement.table == nil : !groups.placement.isInUse {
+            let outcome = await beginPlacing(for: change, link?.reach ?? MemberReach(node: node), until: deadline)
             guard outcome == .done else { return outcome }
         }
         return await edit(until: deadline) { survey throws(PlacementRefusal) in
@@ -96,6 +97,8 @@ extension NodeAdministration {
             case .drainGroup(let group): try survey.drain(group: group)
             case .balance(let factor, let delay): try survey.balance(replicationFactor: factor, replaceAfter: delay)
             case .pause(let isOn): survey.table.isPaused = isOn
+            case .addStandby(let node): try survey.setStandby(node, isOn: true)
+            case .switchOver: break
             }
             return true
         }
@@ -109,22 +112,19 @@ extension NodeAdministration {
     ) async -> RequestOutcome {
         guard case .grow(let total) = change, total > 1 else {
             return .impossible(
-                reason: "this cluster has one group of instances, which is on every member; add more with "
-                    + "'thalweg cluster groups add' first"
+                reason: "every group of instances is on every member; add more with 'thalweg cluster groups add' first"
             )
         }
-        if let learner = groups.membership.configuration.learners.first {
-            return .impossible(
-                reason: "node \(learner) is a learner, and with several groups it would be given voting replicas: a "
-                    + "standby site is not supported then. Promote the node or remove it first"
-            )
-        }
+        let learners = groups.membership.configuration.learners
+        if !learners.isEmpty, let refusal = refusalBelowStandbyLevel { return refusal }
         let members = groups.membership.configuration.allMembers
         guard members.allSatisfy(reach.includes), var table = groups.presentPlacement else {
             return .impossible(reason: "all nodes must run while groups are added; see 'thalweg cluster status'")
         }
         // An operator who chose five voters wants to survive the loss of two.
         if table.rows[0].voters.count >= 5 { table.replicationFactor = 5 }
+        table.standby = Set(learners)
+        for place in table.rows.indices { table.rows[place].learners = Array(learners.prefix(table.replicationFactor)) }
         let outcome = await groups.store(table, timeout: .seconds(10))
         guard outcome == .done || outcome.isOutdated else { return outcome }
         _ = await wait(until: deadline) { members.allSatisfy($0.directory.isPresent) }
@@ -158,7 +158,7 @@ extension NodeAdministration {
     /// Changes the table, and retries on the new version after a concurrent change.
     ///
     /// - Parameter change: returns whether the change is complete.
-    private func edit(
+    func edit(
         until deadline: ContinuousClock.Instant,
         _ change: (inout PlacementSurvey) throws(PlacementRefusal) -> Bool
     ) async -> RequestOutcome {

@@ -58,8 +58,8 @@ package struct NodeAdministration: ClusterAdministration {
     private func place(_ node: NodeID, _ status: inout MemberStatus) {
         status.roles = status.roles.filter { $0.key == .cluster }
         status.role = status.roles[.cluster] ?? MemberRole.none.rawValue
-        status.leads = groups.all.filter { $0.sight.leader == node }.map(\.group)
-        let roles = groups.instances.map { ($0.group, MemberRole.of(node, in: $0.sight.members)) }
+        status.leads = groups.all.filter { $0.topology.leader == node }.map(\.group)
+        let roles = groups.instances.map { ($0.group, MemberRole.of(node, in: $0.topology.members)) }
         status.replicas = Dictionary(uniqueKeysWithValues: roles.filter { $1 != .none }).mapValues(\.rawValue)
     }
 
@@ -112,7 +112,14 @@ package struct NodeAdministration: ClusterAdministration {
         }
         guard isPlaced else { return await ask(groups.all, .changeMembers(memberChange), timeout: timeout) }
         // The other groups follow by the placement table.
-        return await ask([groups.cluster], .changeMembers(memberChange), timeout: timeout)
+        let outcome = await ask([groups.cluster], .changeMembers(memberChange), timeout: timeout)
+        guard outcome == .done, case .promote(let node) = memberChange,
+            groups.placement.table?.standby.contains(node) == true
+        else { return outcome }
+        return await edit(until: .now + timeout) { survey throws(PlacementRefusal) in
+            try survey.setStandby(node, isOn: false)
+            return true
+        }
     }
 
     package func chooseState(of node: UInt64, timeout: Duration) async -> RequestOutcome {
@@ -128,7 +135,7 @@ package struct NodeAdministration: ClusterAdministration {
 
     package func transferLeadership(to node: UInt64?, timeout: Duration) async -> RequestOutcome {
         let target = node.map { NodeID($0) }
-        let own = groups.all.filter { target.map($0.sight.members.voters.contains) ?? true }
+        let own = groups.all.filter { target.map($0.topology.members.voters.contains) ?? true }
         let runners = groups.placement.isInUse && !own.isEmpty ? own : groups.all
         return await ask(runners, .transferLeadership(to: target), timeout: timeout)
     }

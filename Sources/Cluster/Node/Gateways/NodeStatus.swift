@@ -40,6 +40,7 @@ package struct NodeStatus: StatusGateway {
             groups: groups.all.map { self.status(of: $0) }
         )
         let cluster = groups.cluster.view.withLock { $0 }
+        status.epoch = link?.epoch ?? 0
         status.featureLevel = cluster.featureLevel.rawValue
         status.supportedFeatureLevel = cluster.supportedLevel.rawValue
         status.heldBackBy = cluster.levelHolders.map(\.rawValue)
@@ -73,22 +74,22 @@ package struct NodeStatus: StatusGateway {
 
     /// The status of a group on other nodes, from its leader's report.
     static func status(ofOthers runner: GroupRunner, report: GroupReport?, node: NodeID) -> GroupStatus {
-        let sight = runner.sight
+        let topology = runner.topology
         // A removed replica makes no progress until it is released.
-        let isMember = sight.members.allMembers.contains(node)
+        let isMember = topology.members.allMembers.contains(node)
         let applied = runner.view.withLock { $0.appliedIndex }
         var status = GroupStatus(
             group: runner.group,
             isLeader: false,
-            isHealthy: sight.leader != nil,
+            isHealthy: topology.leader != nil,
             term: report?.term ?? .zero,
             commitIndex: report?.index ?? .zero,
             appliedIndex: isMember ? applied : .zero
         )
-        status.leader = sight.leader?.rawValue
+        status.leader = topology.leader?.rawValue
         status.role =
-            sight.members.learners.contains(node)
-            ? "learner" : sight.members.allVoters.contains(node) ? "follower" : "none"
+            topology.members.learners.contains(node)
+            ? "learner" : topology.members.allVoters.contains(node) ? "follower" : "none"
         return status
     }
 
@@ -119,7 +120,7 @@ package struct NodeStatus: StatusGateway {
             groups.instances.contains(where: { directory.leader(of: $0.group) != nil })
         else { return [] }
         return Set(
-            groups.all.filter { directory.isDown($0.group, members: $0.sight.members, reach: reach) }.map(\.group)
+            groups.all.filter { directory.isDown($0.group, members: $0.topology.members, reach: reach) }.map(\.group)
         )
     }
 

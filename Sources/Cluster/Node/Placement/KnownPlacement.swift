@@ -13,8 +13,6 @@ final class KnownPlacement: Sendable {
     let copies = Mutex<[GroupID: CopyProgress]>([:])
     /// The group count stored in the data folder, which this node searches at least after a restart.
     let keptCount: Atomic<Int>
-    /// How many groups of instances there may ever be.
-    let limit: Int
     private let visible: Atomic<Int>
     private let stored = Mutex<PlacementTable?>(nil)
     private let storedSlots = Mutex<SlotTable?>(nil)
@@ -24,9 +22,7 @@ final class KnownPlacement: Sendable {
     /// - Parameters:
     ///   - founded: how many groups the cluster began with; nil for a node that learns that from the table.
     ///   - visible: how many the data folder says there are.
-    ///   - mayGrow: false for a single server.
-    init(founded: Int?, visible: Int, mayGrow: Bool = true) {
-        limit = mayGrow ? GroupCounts.limit : visible
+    init(founded: Int?, visible: Int) {
         self.founded = founded
         self.visible = Atomic(visible)
         keptCount = Atomic(visible)
@@ -68,7 +64,7 @@ final class KnownPlacement: Sendable {
         }
     }
 
-    func update(groups count: Int) { visible.max(min(count, limit), ordering: .relaxed) }
+    func update(groups count: Int) { visible.max(min(count, GroupCounts.limit), ordering: .relaxed) }
 
     func isBehind(_ group: GroupID) -> Bool { backlog.withLock { $0.isBehind(group) } }
 

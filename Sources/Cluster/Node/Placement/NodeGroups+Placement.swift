@@ -17,6 +17,7 @@ extension NodeGroups {
         let members = membership.configuration.allMembers
         var survey = PlacementSurvey(table, members: members, directory: directory, slots: placement.slots)
         survey.sites = sites?.labels.compactMapValues(\.site) ?? [:]
+        survey.isSingleServer = sites == nil
         return survey
     }
 
@@ -30,7 +31,7 @@ extension NodeGroups {
 
     /// An initial table that leaves every group where it is; nil until their members are known.
     var presentPlacement: PlacementTable? {
-        let voters = instances.map(\.sight.members.voters)
+        let voters = instances.map(\.topology.members.voters)
         return voters.contains { $0.isEmpty } ? nil : PlacementTable(voters: voters)
     }
 

@@ -45,7 +45,7 @@ actor PlacementController {
 
     func run() async {
         while !isStopped {
-            if base.groups.placement.isInUse { reconcile() }
+            if base.reports.isActive { reconcile() }
             // A pass takes longer with more groups.
             try? await Task.sleep(for: base.groups.areMany ? Self.interval * 5 : Self.interval)
         }
@@ -78,7 +78,7 @@ actor PlacementController {
         if groups.placement.visibleCount > groups.placement.keptCount.load(ordering: .relaxed) {
             begin(.count) { [keeper] in try await keeper.keepCount() }
         }
-        reconcileBacklog()
+        if base.link != nil { reconcileBacklog() }
         let survey = groups.survey
         if groups.cluster.view.withLock({ $0.isReady }) {
             let tables =
@@ -173,12 +173,16 @@ actor PlacementController {
 
     private func reconcileMembers(_ runner: GroupRunner, _ survey: PlacementSurvey) {
         let (isReady, members) = runner.view.withLock { ($0.isReady, $0.membership.configuration) }
-        guard isReady, let wanted = survey.table[runner.group]?.voters else { return }
+        guard isReady, let row = survey.table[runner.group] else { return }
         let reach = MemberReach(node: base.node, connected: Set(survey.members.filter(survey.directory.isPresent)))
-        let cluster = base.groups.membership
-        guard let step = MemberReconciler.step(from: members, to: wanted, reach: reach, address: cluster.address) else {
-            return
-        }
+        let step = MemberReconciler.step(
+            from: members,
+            to: row.voters,
+            standby: row.learners,
+            reach: reach,
+            address: base.groups.membership.address
+        )
+        guard let step else { return }
         begin(.members(runner.group)) {
             let outcome = await runner.requests.ask(step, timeout: Self.patience)
             // A group takes no commands while it hands over, so one that finds no successor must not try all the time.

@@ -13,7 +13,8 @@ final class ReplicaLifecycle: Sendable {
     private let base: NodeBase
     private let starter: GroupStarter
     private let files: GroupFiles
-    private let cluster: ClusterParts
+    /// Nil for a single server, which only starts replicas.
+    private let cluster: ClusterParts?
     private let connections: GroupConnections
     private let right: LeadershipGate
     /// Held while files and threads change.
@@ -23,7 +24,7 @@ final class ReplicaLifecycle: Sendable {
         _ base: NodeBase,
         _ starter: GroupStarter,
         _ files: GroupFiles,
-        _ cluster: ClusterParts,
+        _ cluster: ClusterParts?,
         _ connections: GroupConnections,
         _ right: LeadershipGate
     ) {
@@ -57,10 +58,14 @@ final class ReplicaLifecycle: Sendable {
         let (group, log) = (runner.group, base.log)
         if try !log.groups().contains(group) {
             // A group never leaves the log, so no node founds one twice. Non-founders wait for a snapshot.
-            let founders = survey.table[group]?.founders ?? []
-            let founding = Founding.snapshot(Membership(configuration: ClusterConfiguration(voters: founders)))
-            let snapshot = founders.contains(base.node) ? founding : SnapshotMetadata()
-            try await change { try log.createGroup(group, incarnation: IncarnationID(1), snapshot: snapshot) }
+            let row = survey.table[group]
+            let founders = ClusterConfiguration(voters: row?.founders ?? [], learners: row?.foundingLearners ?? [])
+            let founding = Founding.snapshot(Membership(configuration: founders))
+            let snapshot = founders.allMembers.contains(base.node) ? founding : SnapshotMetadata()
+            try await change { [base] in
+                if base.link == nil { try GroupCount.keepFounded(base.formattedGroups, in: base.folder) }
+                try log.createGroup(group, incarnation: IncarnationID(1), snapshot: snapshot)
+            }
         } else if try ReleaseMark.isSet(log.status(of: group), in: base.folder) {
             guard let report = survey.directory.current(group), report.members.allMembers.contains(base.node) else {
                 return
@@ -83,15 +88,15 @@ final class ReplicaLifecycle: Sendable {
         files.change(to: opened.source, group: runner.group)
         runner.mailbox.open()
         right.remind(runner)
-        base.reports?.presence.remind(runner)
-        try starter.start(runner, opened, connections, cluster.snapshots)
+        base.reports.presence?.remind(runner)
+        try starter.start(runner, opened, connections, cluster?.snapshots)
         try NodeParts.attachReaders(base, runner, opened.source, files)
         base.logger.notice("started a replica", metadata: ["group": "\(runner.group)"])
     }
 
     /// Fetches the leader's state for a released replica that returns.
     private func fetchState(_ report: GroupReport) async throws {
-        guard let transport = cluster.link.files else { throw NodeFailure("the node is starting") }
+        guard let cluster, let transport = cluster.link.files else { throw NodeFailure("the node is starting") }
         let status = try base.log.status(of: report.group)
         let states = try starter.states(of: report.group, hasHistory: true)
         // The log may end with uncommitted entries, at an index that an idle group never reaches.
@@ -139,10 +144,10 @@ final class ReplicaLifecycle: Sendable {
     private func end(_ runner: GroupRunner) {
         runner.stopReaders()
         runner.endReplica()
-        cluster.repairer.stop(runner.group)
+        cluster?.repairer.stop(runner.group)
         files.remove(runner.group)
-        cluster.snapshots.forget(runner.group)
+        cluster?.snapshots.forget(runner.group)
         base.damages.replaced(group: runner.group)
-        if cluster.link.membersChanged(runner.group, nil) { right.set(.identity, isRaised: false) }
+        if cluster?.link.membersChanged(runner.group, nil) == true { right.set(.identity, isRaised: false) }
     }
 }

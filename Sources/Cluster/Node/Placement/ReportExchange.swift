@@ -10,25 +10,31 @@ final class ReportExchange: Sendable {
     /// Milliseconds between two reports; twice as many with many groups.
     private static let interval: Int64 = 500
 
-    /// Node heartbeats, which are smaller and more frequent than reports.
-    let presence: PresenceExchange
+    /// Node heartbeats, which are smaller and more frequent than reports; nil for a single server.
+    let presence: PresenceExchange?
     private let groups: NodeGroups
-    private let link: ClusterLink
+    private let node: NodeID
+    /// Nil for a single server, which reports only to itself.
+    private let link: ClusterLink?
     private let clock: NodeClock
     /// Locked while a report is built and sent, so that reports stay in order.
     private let nextReport = Mutex(WallTime.min)
     /// Whether the groups that do not exist yet have been marked as remote. They stay so until they are created.
     private let areAllSeen = Atomic<Bool>(false)
 
-    init(groups: NodeGroups, link: ClusterLink, clock: NodeClock) {
+    init(groups: NodeGroups, node: NodeID, link: ClusterLink?, clock: NodeClock) {
         self.groups = groups
+        self.node = node
         self.link = link
         self.clock = clock
-        presence = PresenceExchange(groups: groups, link: link, clock: clock)
+        presence = link.map { PresenceExchange(groups: groups, link: $0, clock: clock) }
     }
 
+    /// A single server has a placement table only once groups have been added.
+    var isActive: Bool { link == nil ? groups.placement.table != nil : groups.placement.isInUse }
+
     func tick() {
-        presence.tick()
+        presence?.tick()
         if clock.now >= nextReport.withLock({ $0 }) { report() }
     }
 
@@ -40,7 +46,7 @@ final class ReportExchange: Sendable {
 
     func report() {
         let placement = groups.placement
-        guard placement.isInUse else { return }
+        guard isActive else { return }
         nextReport.withLock { next in
             let now = clock.now
             next = now + (groups.areMany ? 2 * Self.interval : Self.interval)
@@ -53,9 +59,10 @@ final class ReportExchange: Sendable {
             )
             let members = groups.membership.configuration.allMembers
             update { directory in
-                directory.note(report, from: link.node, now: now)
+                directory.note(report, from: node, now: now)
                 directory.tick(members: members, now: now)
             }
+            guard let link else { return }
             let payload = ForwardedRequest.nodeReported(report).encoded()
             for peer in link.reach.connected {
                 link.ask(payload, of: peer, timeout: .seconds(2), as: RequestTicket()) { _ in }
@@ -83,8 +90,8 @@ final class ReportExchange: Sendable {
     }
 
     private func update(_ change: (inout GroupDirectory) -> Void) {
-        guard groups.placement.isInUse else { return }
-        let (table, node) = (groups.placement.table, link.node)
+        guard isActive else { return }
+        let table = groups.placement.table
         groups.placement.directory.withLock { directory in
             change(&directory)
             let existing = max(table?.rows.count ?? 0, groups.placement.visibleCount, groups.threads.highestGroup)

@@ -57,7 +57,7 @@ final class HealthSensors: Sendable {
         var listed = groupMembers.withLock { $0 }
         if !base.groups.areMany || base.clock.now >= listed.until {
             listed = ([:], base.clock.now + 1_000)
-            for runner in base.groups.instances { listed.lists[runner.group] = list(runner.sight.members) }
+            for runner in base.groups.instances { listed.lists[runner.group] = list(runner.topology.members) }
             groupMembers.withLock { [listed] in $0 = listed }
         }
         facts.groups = listed.lists

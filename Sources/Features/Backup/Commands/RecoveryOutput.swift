@@ -4,7 +4,7 @@ import JSON
 import ProcessKit
 import Synchronization
 
-/// What `backup list`, `backup verify`, `restore` and `recover` print. Their reports arrive as JSON.
+/// What `backup list`, `backup verify`, `restore`, `recover` and `take-over` print, from reports in JSON.
 final class RecoveryOutput: Sendable {
     private let isJSON: Bool
     private let terminal = Terminal.current()
@@ -84,6 +84,38 @@ final class RecoveryOutput: Sendable {
         }
     }
 
+    /// Throws unless the operator confirms with the cluster's id.
+    func confirmTakeover(of id: String, answer: String?) throws {
+        let question = "Whatever the standby site has not received will be lost. To take over, type \(id): "
+        guard answer ?? (isJSON ? nil : Console.answer(to: question)) == id else {
+            throw ClientFailure.usage("not confirmed, so nothing was changed; type the id, or add --confirm \(id)")
+        }
+    }
+
+    /// Prints what a takeover has kept and lost.
+    func tookOver(_ report: [UInt8]) throws {
+        try show(report) { report in
+            func nodes(_ name: String) -> String {
+                (report[name].arrayValue ?? []).compactMap(\.integerValue).map(String.init).joined(separator: ", ")
+            }
+            return ["This site has taken over. Each group continues after this entry:", ""] + groupLines(report) + [
+                "", "Whatever the old main site acknowledged after these entries is lost. Its nodes keep",
+                "it in the subfolder \(report.text("keptIn")) when they rejoin; see 'thalweg log show'.",
+            ] + Self.transferLines(report) + [
+                "", "No response from nodes \(nodes("lostNodes")). If they still run, keep clients away from them.",
+                "Nodes \(nodes("voters")) vote once they have the data; follow that with 'thalweg cluster plan'.",
+            ]
+        }
+    }
+
+    private static func transferLines(_ report: JSONValue) -> [String] {
+        guard let broken = report["brokenTransfers"].int64Value, broken > 0 else { return [] }
+        return [
+            "Messages, subscriptions or signals that only one of two groups has recorded: \(broken).",
+            "The instances involved may miss a message or get it twice.",
+        ]
+    }
+
     private func planLines(_ plan: JSONValue) -> [String] {
         var table = Table([
             .number("GROUP"), .number("SURVIVOR"), .number("TERM"), .number("ENTRY"), .key("LAST CHANGE"),
@@ -100,13 +132,7 @@ final class RecoveryOutput: Sendable {
             "Whatever was acknowledged after these entries will be lost. If those nodes are",
             "only partitioned, two clusters will do the same work: shut them down.",
         ]
-        if let broken = plan["brokenTransfers"].int64Value, broken > 0 {
-            lines += [
-                "Messages, subscriptions or signals that only one of two groups has recorded: \(broken).",
-                "The instances involved may miss a message or get it twice.",
-            ]
-        }
-        return lines + [""]
+        return lines + Self.transferLines(plan) + [""]
     }
 
     private func groupLines(_ report: JSONValue) -> [String] {

@@ -129,7 +129,7 @@ struct RecoverCommand: AsyncParsableCommand {
         commandName: "recover",
         abstract: "Create a new cluster from the surviving nodes after losing a majority.",
         discussion: """
-            Use this when most voters are permanently lost, or to fail over to a standby site. Stop one surviving \
+            Use this when most voters are permanently lost and no standby site can take over. Stop one surviving \
             node, leave the others running, and run this on the stopped one. It shows each survivor's progress and \
             what may be lost, asks for confirmation, and copies each group from its most up-to-date survivor. It \
             refuses to run while a majority responds. The old data folder stays usable.

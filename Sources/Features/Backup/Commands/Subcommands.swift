@@ -1,3 +1,5 @@
 package import CommandLineClient
 
-package var backupCommands: Subcommands { [.data: [BackupCommand.self, RestoreCommand.self, RecoverCommand.self]] }
+package var backupCommands: Subcommands {
+    [.data: [BackupCommand.self, RestoreCommand.self, RecoverCommand.self, TakeOverCommand.self]]
+}

@@ -12,7 +12,7 @@ enum AdministrationRoutes {
     static let nodeIDs: ClosedRange<UInt64> = 1...UInt64(Int32.max)
 
     private static let statusShape: Shape = [
-        "clusterId version state": .text, "nodeId featureLevel supportedFeatureLevel": .integer,
+        "clusterId version state": .text, "nodeId epoch featureLevel supportedFeatureLevel": .integer,
         "notReadyReason lagReason stateReason": .text.orNull, "heldBackBy": [.integer],
         "groups": [
             [
@@ -97,6 +97,7 @@ enum AdministrationRoutes {
         var writer = JSONWriter()
         writer.beginObject()
         writer.member("clusterId", status.clusterID)
+        writer.member("epoch", status.epoch)
         writer.member("nodeId", status.nodeID)
         writer.member("version", status.version)
         writer.optionalMember("notReadyReason", await call.backend.status.notReadyReason())

@@ -101,6 +101,26 @@ enum PlacementRoutes {
             let body = try call.object(isRequired: false)
             return try await change(.pause(isOn: body.bool("isPaused") ?? true), call)
         },
+        Route(
+            .POST,
+            "/thalweg/v1/cluster/placement/standby",
+            "Make a learner a node of the standby site",
+            needs: .cluster(.updateSystem),
+            takes: ["nodeId": .node]
+        ) { try await change(.addStandby(node("nodeId", $0.object())), $0) },
+        Route(
+            .POST,
+            "/thalweg/v1/cluster/placement/switch-over",
+            "Switch over to the standby site",
+            needs: .cluster(.updateSystem),
+            takes: ["sites": [.text]],
+            note: "Responds when that site serves; repeat it after a 503"
+        ) { call in
+            guard let sites = try call.object().strings("sites", limit: 64), !sites.isEmpty else {
+                throw Problem.invalid("'sites' is empty. Name the standby site")
+            }
+            return try await change(.switchOver(sites: sites), call)
+        },
     ]
 
     private static func node(_ name: String, _ body: RequestObject) throws -> NodeID {

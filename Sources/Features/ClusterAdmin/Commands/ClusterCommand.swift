@@ -25,7 +25,7 @@ struct ClusterCommand: ParsableCommand {
             ClusterGroupsCommand.self, ClusterPlanCommand.self, ClusterPauseMovesCommand.self,
             ClusterResumeMovesCommand.self, ClusterCompareCommand.self, ClusterChooseStateCommand.self,
             ClusterInitCommand.self, ClusterOpenCommand.self, ClusterJoinCommand.self, ClusterReplaceCommand.self,
-            ClusterLocalCommand.self, ClusterResetStateCommand.self,
+            ClusterLocalCommand.self, ClusterResetStateCommand.self, ClusterSwitchOverCommand.self,
         ]
     )
 }
@@ -152,7 +152,7 @@ struct ClusterJoinCommand: AsyncParsableCommand {
     @Flag(help: "Let the node promote itself to voter once it has caught up.")
     var voter = false
 
-    @Flag(help: "Join a standby site as a permanent learner. Requires a single instance group.")
+    @Flag(help: "Join the standby site, which follows all groups without a vote.")
     var standby = false
 
     func validate() throws {
@@ -185,10 +185,15 @@ struct ClusterReplaceCommand: AsyncParsableCommand {
 
     @OptionGroup var options: JoinOptions
 
-    @Flag(help: "Remain a learner, as in a standby site.")
+    @Flag(help: "Remain a learner in the groups that every member holds.")
     var learner = false
 
-    func run() async throws { try await options.join(asVoter: !learner, replacing: lost) }
+    @Flag(help: "Join the standby site, which follows all groups without a vote.")
+    var standby = false
+
+    func run() async throws {
+        try await options.join(asVoter: !learner && !standby, asStandby: standby, replacing: lost)
+    }
 }
 
 /// What `join` and `replace` have in common.
@@ -222,8 +227,8 @@ struct JoinOptions: ParsableArguments {
             )
         }
         (wish.promotesItself, wish.isStandby, wish.replaces) = (asVoter, asStandby, lost)
-        try await common.join(wish, dataFolder: format.data) { members, groups in
-            let settings = try ClusterSettings(
+        try await common.join(wish, dataFolder: format.data) { members, groups, epoch in
+            var settings = try ClusterSettings(
                 joiner: identity.nodeID,
                 clusterID: identity.clusterID.description,
                 certificates: try ClusterSettings.absolute(format.certs),
@@ -234,6 +239,7 @@ struct JoinOptions: ParsableArguments {
                 listen: listen,
                 groups: groups
             )
+            settings.epoch = epoch
             try ClusterSettings.initialize(folder: format.data, settings: settings)
             if asVoter { try SelfPromotion.request(folder: format.data) }
         }

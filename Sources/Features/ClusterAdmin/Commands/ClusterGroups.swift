@@ -35,11 +35,11 @@ struct ClusterGroupsCommand: ParsableCommand {
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Add groups to a running cluster.",
+            abstract: "Add groups to a running cluster or single server.",
             discussion: """
                 New groups receive all definitions, then their share of new instances and of the message slots, with \
                 the messages in them. Running instances stay where they are. All nodes must be running. You cannot go \
-                back to one group, and a cluster with several groups does not support a standby site yet.
+                back to one group.
 
                 \(example("groups add --total 6"))
                 """

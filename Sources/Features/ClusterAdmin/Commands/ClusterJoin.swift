@@ -31,11 +31,11 @@ extension CommonOptions {
     ///
     /// - Parameters:
     ///   - dataFolder: for the advice how to start the node.
-    ///   - format: gets the members the cluster has, and how many groups of instances; makes the node's data folder.
+    ///   - format: gets the members the cluster has, and its number of groups and its epoch; makes the data folder.
     func join(
         _ wish: ClusterJoin,
         dataFolder: String,
-        format: (_ members: [(node: UInt64, address: String)], _ groups: Int) throws -> Void
+        format: (_ members: [(node: UInt64, address: String)], _ groups: Int, _ epoch: Int64) throws -> Void
     ) async throws {
         try await perform { session in
             guard let node = NodeArgument(String(wish.node)) else {
@@ -55,8 +55,15 @@ extension CommonOptions {
                     try await session.connection.send(.addMember(node, address: wish.address))
                 }
             }
+            // A cluster with one group does not tell standby nodes from other learners.
+            if wish.isStandby, Self.instanceGroups(view) > 1 {
+                var body = JSONFields()
+                body["nodeId"] = .integer(node.number)
+                _ = try await session.connection.send(.changePlacement("standby", body))
+            }
             do {
-                try format(members.map { (UInt64($0.node), $0.address) }, Self.instanceGroups(view))
+                let epoch = view.status.member("epoch")?.int64Value ?? 0
+                try format(members.map { (UInt64($0.node), $0.address) }, Self.instanceGroups(view), epoch)
             } catch {
                 throw ClientFailure.usage("\(error)")
             }
@@ -78,7 +85,8 @@ extension CommonOptions {
     private static func learnerText(_ wish: ClusterJoin, _ view: ClusterView, start: String, at server: String)
         -> String
     {
-        let replicas = instanceGroups(view) > 1 ? " in group 0; it will be given voting replicas of other groups" : ""
+        let getsVotes = instanceGroups(view) > 1 && !wish.isStandby
+        let replicas = getsVotes ? " in group 0; it will be given voting replicas of other groups" : ""
         let text = "node \(wish.node) is a learner now\(replicas). Start it with: \(start)"
         guard !wish.isStandby, wish.replaces.isEmpty else { return text }
         return "\(text), then promote it with: thalweg cluster promote \(wish.node) --server \(server)"
@@ -129,12 +137,6 @@ extension CommonOptions {
         guard view.members.contains(where: { $0.hasVote && !$0.address.isEmpty }) else {
             throw .refused(
                 "\(server) is a single node, not a cluster; run 'thalweg cluster open' there first"
-            )
-        }
-        guard !wish.isStandby || instanceGroups(view) == 1 else {
-            throw .refused(
-                "a standby site requires a single instance group, but the cluster has \(instanceGroups(view)). Keep "
-                    + "backups at that site, or give it voters"
             )
         }
         guard let known = view.members.first(where: { $0.node == Int(wish.node) }) else { return view.members }

@@ -25,7 +25,7 @@ struct ChunkExchange: Sendable {
 
     var holders: ChunkHolders {
         guard base.link != nil else { return ChunkHolders(voters: [base.node]) }
-        let members = base.groups[ObjectUpkeep.home]?.sight.members ?? ClusterConfiguration()
+        let members = base.groups[ObjectUpkeep.home]?.topology.members ?? ClusterConfiguration()
         return ChunkHolders(voters: members.voters, outgoing: members.votersOutgoing, learners: members.learners)
     }
 

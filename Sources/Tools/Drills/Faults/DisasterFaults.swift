@@ -20,7 +20,7 @@ extension FaultInjector {
         self.last(plan.lasting)
         for node in targets {
             try self.certifyAnew(node)
-            let role = self.cluster.member(node).isStandby ? ["--learner"] : []
+            let role = self.cluster.member(node).isStandby ? ["--standby"] : []
             try self.cluster.operate(["replace"] + lost + role + self.cluster.formatOptions(node), at: helper)
             try self.cluster.start(node)
         }

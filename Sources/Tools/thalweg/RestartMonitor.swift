@@ -4,8 +4,8 @@ import Node
 import ServiceLifecycle
 import Synchronization
 
-/// Shuts a single server down gracefully when `cluster open` asks for it, so that it can restart as a cluster node.
-final class ClusterOpenMonitor: Service {
+/// Shuts the server down gracefully when its data folder has to be converted: by `cluster open`, or after a takeover.
+final class RestartMonitor: Service {
     private let node: ThalwegNode
     private let data: String
     private let stop: StopRequest
@@ -32,10 +32,12 @@ final class ClusterOpenMonitor: Service {
     }
 
     private func inspect() async {
-        guard state.withLock({ $0 == nil }), ClusterOpening.isDue(folder: data),
+        guard state.withLock({ $0 == nil }),
+            node.isSingle ? ClusterOpening.isDue(folder: data) : FolderReplacement.isDue(folder: data),
             let restart = RestartInPlace(port: await node.status.clusterStatus().port)
         else { return }
-        logger.notice("becoming the first node of a cluster; requests are delayed briefly")
+        let purpose = node.isSingle ? "becoming the first node of a cluster" : "restarting after a takeover"
+        logger.notice("\(purpose); requests are delayed briefly")
         state.withLock { $0 = restart }
         stop.endServing()
     }

@@ -1,0 +1,39 @@
+import ArgumentParser
+import CommandLineClient
+import JSON
+
+/// `cluster switch-over`: swaps the roles of the main site and the standby site.
+struct ClusterSwitchOverCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "switch-over",
+        abstract: "Move the cluster to its standby site, without loss.",
+        discussion: """
+            The standby nodes get the votes of all groups, and the other nodes become the standby. Both sites must be \
+            running, and all nodes keep serving clients. Repeat the command if it was interrupted. If the main site is \
+            lost, use "thalweg take-over".
+
+            Example:
+              thalweg cluster switch-over --to south
+            """
+    )
+
+    @Option(
+        name: .customLong("to"),
+        help: ArgumentHelp("The standby nodes' --site; repeat it if they are at several.", valueName: "site")
+    )
+    var sites: [String]
+
+    @OptionGroup var common: CommonOptions
+
+    func run() async throws {
+        var fields = JSONFields()
+        fields["sites"] = .array(sites.map { .string($0) })
+        let (body, names) = (fields, sites.joined(separator: " and "))
+        try await common.perform { session in
+            _ = try await session.withProgress({ "switching over to \(names)" }) {
+                try await session.connection.send(.changePlacement("switch-over", body))
+            }
+            try session.show(body.value) { ["The cluster runs at \(names) now. The other nodes are its standby."] }
+        }
+    }
+}

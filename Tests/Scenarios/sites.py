@@ -1,0 +1,151 @@
+"""A cluster at two sites, with a link between them that a test can cut."""
+
+import asyncio
+import json
+import os
+import threading
+from contextlib import suppress
+from itertools import count
+from pathlib import Path
+
+from harness import PROJECT, Api, Installation, binary_under_test, free_port, temporary_folder, wait_for
+
+PLACEMENT = "/thalweg/v1/cluster/placement"
+MODEL = {"one-task.bpmn": (PROJECT / "docs/examples/one-task.bpmn").read_text()}
+
+
+class Link:
+    """Relays the connections between nodes, and drops those between the sites while it is cut."""
+
+    def __init__(self, sites, add_cleanup):
+        self.sites, self.is_cut, self.crossing = sites, False, set()
+        self.loop = asyncio.new_event_loop()
+        threading.Thread(target=self.loop.run_forever, daemon=True).start()
+        add_cleanup(self.loop.call_soon_threadsafe, self.loop.stop)
+
+    def relay(self, node, port, target):
+        async def serve(reader, writer):
+            with suppress(OSError):
+                crosses = self.site_of(writer.get_extra_info("peername")[1], port) != self.sites.site(node)
+                if not (crosses and self.is_cut):
+                    other_reader, other_writer = await asyncio.open_connection("127.0.0.1", target)
+                    self.crossing |= {writer, other_writer} if crosses else set()
+                    await asyncio.gather(self.copy(reader, other_writer), self.copy(other_reader, writer))
+            writer.close()
+
+        asyncio.run_coroutine_threadsafe(asyncio.start_server(serve, "127.0.0.1", port), self.loop).result()
+
+    async def copy(self, reader, writer):
+        with suppress(OSError):
+            while (data := await reader.read(1 << 16)) and not (self.is_cut and writer in self.crossing):
+                writer.write(data)
+                await writer.drain()
+        self.crossing.discard(writer)
+        writer.close()
+
+    def site_of(self, source, port):
+        """The site of the process that has connected from one loopback port to another."""
+        rows = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()]
+        own = {f"socket:[{row[9]}]" for row in rows if (row[1][-4:], row[2][-4:]) == (f"{source:04X}", f"{port:04X}")}
+        for node, process in list(self.sites.processes.items()):
+            with suppress(OSError):
+                for descriptor in os.scandir(f"/proc/{process.pid}/fd"):
+                    with suppress(OSError):
+                        if os.readlink(descriptor) in own:
+                            return self.sites.site(node)
+        return None
+
+
+class Sites(Installation):
+    """The first half of the nodes founds the cluster at `north`. The others join as the standby site `south`."""
+
+    def __init__(self, add_cleanup, nodes, groups):
+        addresses = {node: ("127.0.0.1", free_port()) for node in range(1, nodes + 1)}
+        super().__init__(binary_under_test(), temporary_folder(add_cleanup), nodes, addresses)
+        self.north, self.south = list(self.nodes[: nodes // 2]), list(self.nodes[nodes // 2 :])
+        self.link, self.apis = Link(self, add_cleanup), {}
+        add_cleanup(self.kill)
+        self.issue_certificates()
+        founders = ",".join(f"{node}={self.address(node)}" for node in self.north)
+        for node in self.north:
+            self.add(node, "init", "--members", founders, "--groups", str(groups))
+        self.apis[1].deploy(MODEL)
+        for node in self.south:
+            self.add(node, "join", "--standby", "--address", self.address(node), "--server", self.apis[1].url)
+
+    def site(self, node):
+        return "north" if node in self.north else "south"
+
+    def address(self, node):
+        return "{}:{}".format(*self.members[node])
+
+    def add(self, node, *command):
+        port = free_port()
+        self.link.relay(node, self.members[node][1], port)
+        self.run("cluster", *command, "--data", f"node{node}", "--certs", f"certs{node}", "--listen", f"127.0.0.1:{port}")
+        self.serve(node)
+
+    def serve(self, node):
+        self.launch(node, ["--site", self.site(node)])
+        self.apis[node] = Api(wait_for(f"node {node}", lambda: self._url(node)))
+
+    def cluster(self, node, *arguments):
+        return self.run("cluster", *arguments, "--server", self.apis[node].url)
+
+    def take_over(self, node):
+        cluster = self.apis[node].call("GET", "/thalweg/v1/cluster/status")["clusterId"]
+        return json.loads(self.run("take-over", "--data", f"node{node}", "--confirm", cluster, "--json"))
+
+    def wait_for_roles(self, voters, learners):
+        """Waits until these nodes vote in all groups, and the others have caught up with all of them."""
+
+        def holds():
+            with suppress(OSError):
+                api = self.apis[voters[0]]
+                placement, members = api.call("GET", PLACEMENT), api.call("GET", "/thalweg/v1/cluster/members")["items"]
+                roles = {member["nodeId"]: member["role"] for member in members if member["isConnected"]}
+                return (
+                    placement["isSettled"]
+                    and all((group["voters"], group["learners"]) == (voters, learners) for group in placement["groups"])
+                    and roles == dict.fromkeys(voters, "voter") | dict.fromkeys(learners, "learner")
+                    and all(self.apis[node].send("GET", "/thalweg/v1/ready")[0] == 200 for node in learners)
+                )
+
+        wait_for(f"voters {voters} and learners {learners}", holds)
+
+
+class Load:
+    """Creates instances through some nodes, and notes the business ids that were acknowledged."""
+
+    numbers = count()
+
+    def __init__(self, apis):
+        self.apis, self.acknowledged, self.unknown = apis, set(), set()
+        self.stopped = threading.Event()
+        self.thread = threading.Thread(target=self.run)
+
+    def __enter__(self):
+        self.thread.start()
+        return self
+
+    def __exit__(self, *_):
+        self.stopped.set()
+        self.thread.join()
+
+    def run(self):
+        while not self.stopped.wait(0.1):
+            number = next(self.numbers)
+            body, status = {"processDefinitionId": "one-task", "businessId": f"order-{number}"}, None
+            with suppress(OSError):
+                status, _ = self.apis[number % len(self.apis)].send("POST", "/v2/process-instances", body)
+            (self.acknowledged if status == 200 else self.unknown).add(body["businessId"])
+
+    def wait_for_more(self, more=10):
+        goal = len(self.acknowledged) + more
+        wait_for("more instances", lambda: len(self.acknowledged) >= goal)
+
+
+def business_ids(api):
+    found = [item["businessId"] for item in api.search("/v2/process-instances")]
+    assert len(found) == len(set(found)), "an instance exists twice"
+    return set(found)

@@ -1,0 +1,116 @@
+"""A standby site follows all groups, and takes their place with and without the main site. A single server grows."""
+
+import json
+import time
+import unittest
+
+from harness import free_port, start_thalweg, wait_for
+from sites import MODEL, PLACEMENT, Load, Sites, business_ids
+
+
+class StandbyTests(unittest.TestCase):
+    def assert_has(self, api, *loads):
+        """The cluster has every acknowledged instance of these loads, and none of any other."""
+        acknowledged = set().union(*(load.acknowledged for load in loads))
+        self.assertEqual(business_ids(api).difference(*(load.unknown for load in loads)), acknowledged)
+
+    def switch_over(self, sites, node, name):
+        with Load(list(sites.apis.values())) as load:
+            load.wait_for_more()
+            began = time.monotonic()
+            sites.cluster(node, "switch-over", "--to", name)
+            print(f"The switch-over to {name} took {time.monotonic() - began:.1f} s.")
+            load.wait_for_more()
+        return load
+
+    def lose_and_regain(self, sites, before):
+        """The main site `south` is cut off but alive. `north` takes over, and hands back when the link returns."""
+        north, south = sites.apis[1], sites.apis[sites.south[0]]
+        with self.assertRaisesRegex(AssertionError, "still responds"):
+            sites.take_over(1)
+        with self.assertRaisesRegex(AssertionError, "not a standby node"):
+            sites.take_over(sites.south[0])
+
+        def indexes(node):
+            groups = sites.apis[node].call("GET", "/thalweg/v1/cluster/status")["groups"]
+            return [group["appliedIndex"] for group in groups]
+
+        reached = indexes(sites.south[0])
+        wait_for("the standby", lambda: all(own >= goal for own, goal in zip(indexes(1), reached, strict=True)))
+        sites.link.is_cut = True
+        with Load([south]) as lost:
+            lost.wait_for_more()
+            report = sites.take_over(1)
+            with Load([north]) as after:
+                after.wait_for_more()
+            lost.wait_for_more()
+        self.assertEqual((report["lostNodes"], report["voters"]), (sites.south, sites.north))
+        self.assert_has(north, *before, after)
+
+        sites.link.is_cut = False
+        sites.wait_for_roles(sites.north, sites.south)
+        self.assert_has(south, *before, after)
+        kept = f"node{sites.south[0]}/{report['keptIn']}"
+        entries = "".join(
+            sites.run("log", "show", "--data", kept, "--group", str(group["group"]), "--from", str(group["index"] + 1), "--events")
+            for group in report["groups"][1:]
+        )
+        self.assertIn(min(lost.acknowledged), entries)
+
+        back = self.switch_over(sites, 1, "south")
+        sites.wait_for_roles(sites.south, sites.north)
+        self.assert_has(south, *before, after, back)
+
+    def test_four_groups(self):
+        sites = Sites(self.addCleanup, nodes=6, groups=2)
+        with Load([sites.apis[1]]) as growing:
+            sites.wait_for_roles(sites.north, sites.south)
+            sites.cluster(1, "groups", "add", "--total", "4")
+            sites.wait_for_roles(sites.north, sites.south)
+        with self.assertRaisesRegex(AssertionError, "no member runs with '--site west'"):
+            sites.cluster(1, "switch-over", "--to", "west")
+        moved = self.switch_over(sites, 2, "south")
+        sites.cluster(5, "switch-over", "--to", "south")
+        sites.wait_for_roles(sites.south, sites.north)
+        self.assert_has(sites.apis[4], growing, moved)
+        self.lose_and_regain(sites, [growing, moved])
+
+    def test_one_group_and_then_two(self):
+        sites = Sites(self.addCleanup, nodes=2, groups=1)
+        sites.wait_for_roles([1], [2])
+        moved = self.switch_over(sites, 1, "south")
+        sites.wait_for_roles([2], [1])
+        self.lose_and_regain(sites, [moved])
+        sites.cluster(2, "groups", "add", "--total", "2")
+        wait_for(
+            "the standby's replicas",
+            lambda: [(group["voters"], group["learners"]) for group in sites.apis[2].call("GET", PLACEMENT)["groups"]]
+            == [([2], [1])] * 2,
+        )
+
+
+class SingleServerTests(unittest.TestCase):
+    def test_it_gets_more_groups_and_then_becomes_a_cluster(self):
+        def groups_with_instances():
+            return {int(item["processInstanceKey"]) >> 51 for item in server.api.search("/v2/process-instances")}
+
+        server = start_thalweg(self.addCleanup, options=["--groups", "1"], runner=False)
+        server.api.deploy(MODEL)
+        with Load([server.api]) as before:
+            before.wait_for_more()
+            server.cli("cluster", "groups", "add", "--total", "3", "--no-wait")
+        server.kill_node(1)
+        server.restart_node(1)
+        with Load([server.api]) as after:
+            wait_for("the new groups", lambda: server.api.call("GET", PLACEMENT)["isSettled"])
+            wait_for("instances in all groups", lambda: groups_with_instances() == {1, 2, 3})
+        server.kill_node(1)
+        server.restart_node(1)
+        self.assertEqual(business_ids(server.api) - before.unknown - after.unknown, before.acknowledged | after.acknowledged)
+
+        server.cli("certs", "create-ca", "--out", "ca", "--cluster-id", server.cli("cluster", "id").stdout.strip())
+        server.cli("certs", "create-node", "--ca", "ca", "--node", 1, "--host", "127.0.0.1", "--out", "certs1")
+        server.cli("cluster", "open", "--data", "node1", "--certs", "certs1", "--address", f"127.0.0.1:{free_port()}")
+        placement = json.loads(server.cli("cluster", "groups", "add", "--total", "4", "--json").stdout)
+        self.assertEqual([group["state"] for group in placement["groups"]], ["serving"] * 4)
+        self.assertLessEqual(before.acknowledged | after.acknowledged, business_ids(server.api))
