@@ -6,8 +6,8 @@ package import OutboundHTTP
 package struct WebhookOptions: ParsableArguments, Sendable {
     @Option(
         help: ArgumentHelp(
-            "Allow webhooks of subscriptions, and the 'jwkUrl' of connectors, in this private network, like 10.0.0.0/8 "
-                + "or 127.0.0.1. May be repeated.",
+            "Allow webhooks of subscriptions, health probes of providers, and the 'jwkUrl' of connectors in this "
+                + "private network, like 10.0.0.0/8 or 127.0.0.1. May be repeated.",
             valueName: "network"
         )
     )

@@ -55,7 +55,8 @@ function request(console, nodes) {
     const body = { allowPast: Boolean(text('past')) };
     if (operation === 'MODEL') return { ...body, model: entered(console, 'model') };
     const node = entered(console, 'node', nodes[0]?.[0]);
-    const task = operation === 'REMOVE' ? {} : { name: text('name'), jobType: text('jobType') };
+    const settings = { name: text('name'), jobType: text('jobType'), service: text('service') };
+    const task = operation === 'REMOVE' ? {} : settings;
     const place = operation === 'INSERT' ? { elementId: text('id'), after: node } : { elementId: node };
     return { ...body, edits: [{ operation, ...place, ...task }] };
 }
@@ -66,7 +67,7 @@ function fields(console, nodes) {
     const chosen = async ({ target }) => enter(console, { model: await target.files[0]?.text() });
     const keyed = (key, content) => content && { ...content, key };
     const isTask = ['INSERT', 'REPLACE'].includes(operation);
-    const file = h('input', { type: 'file', accept: '.bpmn,.xml', required: true, onchange: chosen });
+    const file = h('input', { type: 'file', accept: '.bpmn,.xml,.yaml', required: true, onchange: chosen });
     return h(
         'div',
         { class: 'filters', key: 'fields' },
@@ -79,6 +80,7 @@ function fields(console, nodes) {
             id: operation === 'INSERT' && textField(console, 'id', t('edit.id'), { required: true }),
             name: isTask && textField(console, 'name', t('column.name')),
             jobType: isTask && textField(console, 'jobType', t('edit.job-type')),
+            service: isTask && textField(console, 'service', t('edit.service')),
             past: pastField(console),
             reason: textField(console, 'reason', t('edit.reason')),
         }).map(([key, content]) => keyed(key, content)),

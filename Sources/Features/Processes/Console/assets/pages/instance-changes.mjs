@@ -71,7 +71,8 @@ export function withEarlierFlows({ elements, flows }, model, changed) {
 
 /** Buttons for a node that the instance has reached. */
 export function stateChanges(console, instance, element, counts) {
-    if (!element || !(counts?.active || counts?.completed || counts?.canceled || counts?.incidents)) return undefined;
+    const isReached = Boolean(counts?.active || counts?.completed || counts?.canceled || counts?.incidents);
+    if (!element || !(isReached || element.isServiceNode)) return undefined;
     const form = (name, title, text, fields, body) =>
         formButton(console, {
             title,
@@ -81,27 +82,26 @@ export function stateChanges(console, instance, element, counts) {
                 command('POST', `/thalweg/v1/process-instances/${instance.processInstanceKey}/${name}`, body(values)),
             done: t('change.done'),
         });
-    const compensation = {
-        name: 'compensate',
-        label: t('edit.compensation'),
-        options: [
-            ['', t('edit.compensation-no')],
-            ['yes', t('edit.compensation-yes')],
-        ],
-    };
     const provider = { name: 'provider', label: t('edit.provider'), isOptional: true };
+    const rewind = ({ compensate, reason }) => ({ to: element.id, compensate: Boolean(compensate), reason });
     const withElement = values => ({ ...filled(values), elementId: element.id });
     return [
-        form('rewind', t('edit.rewind'), t('edit.rewind-hint'), [compensation], ({ compensate, reason }) => ({
-            to: element.id,
-            compensate: Boolean(compensate),
-            reason,
-        })),
-        !/Gateway$|Event$/.test(element.type) &&
+        isReached && form('rewind', t('edit.rewind'), t('edit.rewind-hint'), [compensationField()], rewind),
+        isReached &&
+            !/Gateway$|Event$/.test(element.type) &&
             form('repetition', t('edit.repeat'), t('edit.repeat-hint'), [], withElement),
-        counts.active > 0 &&
-            element.isServiceNode &&
+        element.isServiceNode &&
             mayOnInstances(console, 'UPDATE', instance.processDefinitionId) &&
             form('rebinding', t('edit.rebind'), t('edit.rebind-hint'), [provider], withElement),
     ];
 }
+
+/** Asks whether completed work is undone. */
+export const compensationField = () => ({
+    name: 'compensate',
+    label: t('edit.compensation'),
+    options: [
+        ['', t('edit.compensation-no')],
+        ['yes', t('edit.compensation-yes')],
+    ],
+});

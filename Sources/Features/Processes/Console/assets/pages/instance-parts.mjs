@@ -62,7 +62,8 @@ export function waits({ now }, data) {
                 {
                     href: linkTo('tasks', task.userTaskKey),
                 },
-                task.assignee ?? (task.candidateGroups.join(', ') || t('waits.anybody')),
+                task.assignee ??
+                    ([...task.candidateGroups, ...(task.candidateRoles ?? [])].join(', ') || t('waits.anybody')),
             ),
         ]),
         ...messages.items.map(message => [

@@ -6,7 +6,7 @@ import { h } from '../element.mjs';
 import { dateTime, duration } from '../figures.mjs';
 import { formButton } from '../forms.mjs';
 import { modelOf } from '../models.mjs';
-import { button, card, columns, dialog, heading, moment, nothing, stateSign } from '../parts.mjs';
+import { button, card, columns, heading, moment, nothing, stateSign } from '../parts.mjs';
 import { may, mayForMany, mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
@@ -15,7 +15,14 @@ import { bindings } from './bindings.mjs';
 import { askToMigrate, askToModify } from './changes.mjs';
 import { decisions, loadDecisions } from './decisions.mjs';
 import { forecast, refreshForecast } from './forecast.mjs';
-import { changes, loadChanges, privateVersion, stateChanges, withEarlierFlows } from './instance-changes.mjs';
+import {
+    changes,
+    compensationField,
+    loadChanges,
+    privateVersion,
+    stateChanges,
+    withEarlierFlows,
+} from './instance-changes.mjs';
 import { calls, elements, incidents, jobs, waits } from './instance-parts.mjs';
 import { arrived } from './messages.mjs';
 import { loadRegions, regions } from './regions.mjs';
@@ -98,18 +105,17 @@ async function load(reader, console) {
 
 // MARK: What can be done
 
-const cancelDialog = instance => console =>
-    dialog(console, {
-        title: t('instance.cancel'),
-        kind: 'danger',
-        confirm: t('instance.cancel'),
-        body: h('p', null, t('instance.cancel-question', { key: instance.processInstanceKey })),
-        onconfirm: () =>
-            console.act(
-                () => command('POST', `/v2/process-instances/${instance.processInstanceKey}/cancellation`, {}),
-                t('instance.canceled'),
-            ),
-    });
+const cancellation = ({ processInstanceKey: key }) => ({
+    title: t('instance.cancel'),
+    kind: 'danger',
+    text: t('instance.cancel-question', { key }),
+    fields: [compensationField()],
+    send: ({ compensate }) =>
+        compensate
+            ? command('POST', `/thalweg/v1/process-instances/${key}/termination`, { compensate: true })
+            : command('POST', `/v2/process-instances/${key}/cancellation`, {}),
+    done: t('instance.canceled'),
+});
 
 const deletion = (console, { processInstanceKey: key }) => ({
     title: t('instance.delete'),
@@ -142,7 +148,7 @@ function actions(console, { instance, drawn }) {
         allows('MODIFY') && button(t('edit.title'), () => console.go(linkTo('change', instance.processInstanceKey))),
         isRoot &&
             allows('CANCEL') &&
-            button(t('instance.cancel'), () => console.ask(cancelDialog(instance)), { kind: 'danger' }),
+            formButton(console, cancellation(instance)),
     ];
 }
 

@@ -20,6 +20,7 @@ export const changeTexts = {
     'edit.after-node': ['Insert after', 'Einfügen nach'],
     'edit.id': ['Id of the task', 'ID der Aufgabe'],
     'edit.job-type': ['Job type', 'Job-Typ'],
+    'edit.service': ['Or a service', 'Oder ein Dienst'],
     'edit.past': ['If already past a new step', 'Wenn schon hinter einem neuen Schritt'],
     'edit.past-refuse': ['Do not change', 'Nicht ändern'],
     'edit.past-allow': ['Change, and skip the step', 'Ändern, Schritt auslassen'],
@@ -46,8 +47,8 @@ export const changeTexts = {
     ],
     'edit.rebind': ['Bind another provider', 'Anderen Anbieter binden'],
     'edit.rebind-hint': [
-        'The current job is cancelled. Without a name, the next candidate is bound.',
-        'Der laufende Job wird abgebrochen. Ohne Namen wird der nächste Kandidat gebunden.',
+        'The current job is cancelled. Without a name, the next candidate is bound. An inactive node needs a name.',
+        'Der laufende Job wird abgebrochen. Ohne Namen folgt der nächste Kandidat. Inaktive Knoten brauchen einen.',
     ],
     'edit.provider': ['Provider', 'Anbieter'],
     'changed.MODEL': ['Model changed', 'Modell geändert'],

@@ -93,8 +93,8 @@ export const instanceTexts = {
     'instance.lasted': ['took {duration}, until {end}', 'dauerte {duration}, bis {end}'],
     'instance.cancel': ['Cancel instance', 'Instanz abbrechen'],
     'instance.cancel-question': [
-        'Instance {key} ends immediately, including the instances it called. This cannot be undone.',
-        'Instanz {key} endet sofort, mit allem, was sie aufgerufen hat. Das ist nicht umkehrbar.',
+        'Instance {key} ends for good, including the instances it called: at once, or after compensating.',
+        'Instanz {key} endet endgültig, mit allem, was sie aufgerufen hat: sofort oder nach der Kompensation.',
     ],
     'instance.canceled': ['The instance is cancelled.', 'Die Instanz ist abgebrochen.'],
     'instance.resolve': ['Resolve incidents', 'Störungen beheben'],

@@ -121,6 +121,8 @@ const providers = ({ providers: all }) =>
         columns: [
             resources.textColumn(t('column.name'), provider => provider.name),
             { title: t('column.state'), cell: one => stateSign(one.healthy ? 'healthy' : 'UNHEALTHY', 'candidate') },
+            all.some(one => one.healthUrl) &&
+                resources.textColumn(t('services.probe'), one => one.healthNote ?? one.healthUrl),
             { title: t('column.type'), cell: provider => provider.protocol },
             codeColumn(t('side.target'), 'target'),
             ...offerColumns(),
@@ -129,7 +131,7 @@ const providers = ({ providers: all }) =>
                     .map(([name, value]) => `${name}: ${JSON.stringify(value)}`)
                     .join(', '),
             ),
-        ],
+        ].filter(Boolean),
     });
 
 const portType = ({ type, required }) => (required ? type : t('form.optional', { label: type }));

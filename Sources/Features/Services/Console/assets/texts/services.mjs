@@ -23,6 +23,7 @@ export const serviceTexts = {
     'services.provider': ['Provider', 'Anbieter'],
     'services.priority': ['Priority', 'Priorität'],
     'services.price': ['Price', 'Preis'],
+    'services.probe': ['Health probe', 'Verfügbarkeitsprüfung'],
     'services.attributes': ['Attributes', 'Attribute'],
     'services.outputs': ['Outputs', 'Ausgaben'],
     'services.try': ['Try a rule', 'Regel ausprobieren'],
