@@ -95,7 +95,8 @@ int cldap_search(struct cldap *connection, const char *base, const char *filter,
                  cldap_receiver *receive, void *context)
 {
     LDAPMessage *result = NULL;
-    int code = l_search_ext_s(HANDLE, base, LDAP_SCOPE_SUBTREE, filter, attributes, 0, NULL, NULL, NULL, limit, &result);
+    int code = l_search_ext_s(HANDLE, base, LDAP_SCOPE_SUBTREE, filter, attributes, 0, NULL, NULL, NULL, limit,
+                              &result);
     LDAPMessage *entry = code == LDAP_SUCCESS ? l_first_entry(HANDLE, result) : NULL;
     for (; entry; entry = l_next_entry(HANDLE, entry)) {
         char *name = l_get_dn(HANDLE, entry);

@@ -16,7 +16,8 @@ package final class RoutingClient: Sendable {
 
     private let configuration: HTTPClient.Configuration
     private let proxies: ProxySettings
-    private let clients = Mutex<[Route: HTTPClient]>([:])
+    /// Nil after `shutDown`.
+    private let clients = Mutex<[Route: HTTPClient]?>([:])
 
     /// - Parameter configuration: a name in its `dnsOverride` reaches that address through a proxy too.
     package init(_ configuration: HTTPClient.Configuration, proxies: ProxySettings = .current) {
@@ -24,7 +25,7 @@ package final class RoutingClient: Sendable {
     }
 
     package func shutDown() async {
-        for client in clients.withLock({ exchange(&$0, with: [:]) }).values { try? await client.shutdown() }
+        for client in (clients.withLock { $0.take() } ?? [:]).values { try? await client.shutdown() }
     }
 
     package func execute(_ request: HTTPClientRequest, deadline: NIODeadline) async throws -> HTTPClientResponse {
@@ -42,21 +43,22 @@ package final class RoutingClient: Sendable {
         guard let target = WebTarget(url), let parts = URLComponents(string: url) else {
             throw HTTPClientError.invalidURL
         }
-        guard let proxy = try proxies.server(for: target) else { return (client(for: .direct), false) }
+        guard let proxy = try proxies.server(for: target) else { return (try client(for: .direct), false) }
         guard !target.isSecure, configuration.dnsOverride[target.host] == nil else {
-            return (client(for: .tunnel(proxy)), false)
+            return (try client(for: .tunnel(proxy)), false)
         }
         let host = target.port == 80 ? String(target.authority.dropLast(":80".count)) : target.authority
         if !headers.contains(name: "Host") { headers.add(name: "Host", value: host) }
         headers.replaceOrAdd(name: AbsoluteForm.hostField, value: host)
         if let login = proxy.login { headers.replaceOrAdd(name: "Proxy-Authorization", value: login.headerValue) }
         url = proxy.url + parts.percentEncodedPath + (parts.percentEncodedQuery.map { "?" + $0 } ?? "")
-        return (client(for: .forward(proxy)), true)
+        return (try client(for: .forward(proxy)), true)
     }
 
-    private func client(for route: Route) -> HTTPClient {
-        clients.withLock { clients in
-            if let known = clients[route] { return known }
+    private func client(for route: Route) throws -> HTTPClient {
+        try clients.withLock { clients in
+            guard clients != nil else { throw HTTPClientError.alreadyShutdown }
+            if let known = clients?[route] { return known }
             var configuration = configuration
             switch route {
             case .direct: break
@@ -65,7 +67,7 @@ package final class RoutingClient: Sendable {
             case .forward: configuration.http1_1ConnectionDebugInitializer = { AbsoluteForm.add(to: $0) }
             }
             let client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
-            clients[route] = client
+            clients?[route] = client
             return client
         }
     }
