@@ -34,6 +34,10 @@ package struct ServiceWarnings {
                 guard let reason else { continue }
                 add(file, "'\(element.id)': The requirement '\(name)' is ignored, because \(reason)")
             }
+            for name in node.child("selection")?.children("in").compactMap({ $0["target"] }) ?? [] {
+                guard let reason = try whyUnread(name, by: node, among: offered, isRequirement: false) else { continue }
+                add(file, "'\(element.id)': The parameter '\(name)' is ignored, because \(reason)")
+            }
             for mapping in node.children("mapping") {
                 let fault =
                     isFixed
@@ -43,25 +47,30 @@ package struct ServiceWarnings {
         }
     }
 
-    /// Nil if the requirement is read, or if that cannot be known.
-    private func whyUnread(_ name: String, by node: ExtensionElement, among offered: [ServiceDescription]) throws
-        -> String?
-    {
+    /// Nil if the parameter is read, or if that cannot be known.
+    private func whyUnread(
+        _ name: String,
+        by node: ExtensionElement,
+        among offered: [ServiceDescription],
+        isRequirement: Bool = true
+    ) throws -> String? {
         guard (node["broker"] ?? "default") == "default" else { return nil }
         let selection = node.child("selection")
         if let id = selection?["decision"] {
             guard let text = try decisionText(id), text.firstRange(of: name.utf8) == nil else { return nil }
             return "the decision '\(id.prefix(200))' does not read it. Use it there, or remove it"
         }
-        // Without a rule, it is compared with the attribute of its name.
-        guard let rule = selection?.child("rule")?.text.drop(while: { $0 == "=" }), !rule.isEmpty else { return nil }
+        // Without a rule, a requirement is compared with the attribute of its name.
+        guard let rule = selection?.child("rule")?.text.drop(while: { $0 == "=" }), !rule.isEmpty else {
+            return isRequirement ? nil : "the node has no rule. Add one, or remove it"
+        }
         guard let names = (try? FEELExpression(String(rule)))?.variableNames else { return nil }
         guard names.contains(name) else { return "the rule does not read it. Use it in the rule, or remove it" }
         let isAttribute =
             ServiceOffer.ownNames.contains(name)
             || offered.contains { $0.offers.contains { $0.attributes[name] != nil } }
         guard isAttribute, rule.drop(while: \.isWhitespace).hasPrefix("services[") else { return nil }
-        return "in the rule's filter that name means the provider's attribute. Give the requirement another name"
+        return "in the rule's filter that name means the provider's attribute. Give it another name"
     }
 
     private func fault(of mapping: ExtensionElement, in node: ExtensionElement, _ offered: [ServiceDescription])

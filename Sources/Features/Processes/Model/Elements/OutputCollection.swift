@@ -47,6 +47,13 @@ struct OutputCollections: EnginePart, UsesVariables {
         return try state.loop(record.key).map { try results(of: $0, in: holder) }
     }
 
+    /// The output collection of a loop that has not ended; nil for other elements.
+    func resultsSoFar(of active: ActiveElement) throws -> VariableDocument.Entry? {
+        guard active.record.kind.isHolder, let name = active.outputCollection, let loop = try state.loop(active.key)
+        else { return nil }
+        return .init(name: name, value: try results(of: loop, in: active))
+    }
+
     /// The results so far as a JSON list. A loop has null for each item that has none yet.
     private func results(of loop: LoopRecord, in holder: ActiveElement) throws -> [UInt8] {
         var json = [UInt8(ascii: "[")] + loop.results

@@ -37,17 +37,21 @@ extension Regions {
         }
     }
 
-    /// An activity in a region is about to be terminated. It is compensated anyway if its work is done and only its
-    /// result waits, or if it is a loop in which some work is done.
+    /// An activity is about to be terminated, and its region's handlers are shown what it has done. In an instance from
+    /// before feature level 3, it is compensated if only its result waits, or if it is a loop with some work done.
     func keepFinishedWork(of active: ActiveElement) throws {
-        if active.instance.process.isCompensable(active.index), try undoLog.hasCurrentRules(active.instance) {
-            return try undoLog.keepFinishedWork(of: active)
-        }
-        guard let plan = active.instance.process.regions, plan.region(around: active.index) != nil,
-            plan.definitions[active.index] == nil, active.record.state != .terminating
-        else { return }
-        try regionVariables.showDeferredResults(of: active)
-        guard active.element.boundaryEvents.contains(where: { active.model.elements[$0].isCompensationEvent })
+        let process = active.instance.process
+        guard process.isCompensable(0), active.record.state != .terminating else { return }
+        let isCurrent = try undoLog.hasCurrentRules(active.instance)
+        let isInRegion =
+            process.regions.map { $0.region(around: active.index) != nil && $0.definitions[active.index] == nil }
+            == true
+        if isCurrent { try undoLog.keepFinishedWork(of: active) }
+        guard isInRegion else { return }
+        let collected = isCurrent ? try outputCollections.resultsSoFar(of: active) : nil
+        try regionVariables.showDeferredResults(of: active, collected: collected)
+        guard !isCurrent,
+            active.element.boundaryEvents.contains(where: { active.model.elements[$0].isCompensationEvent })
         else { return }
         var isDone = active.record.state == .completing
         if !isDone, active.record.kind == .multiInstanceBody {

@@ -5,7 +5,7 @@ import Records
 ///
 /// The hooks for regions and locks in an element's life cycle. Each returns immediately in a process without regions.
 struct Regions: EnginePart, EmitsEvents, QueuesSteps, UsesCompensations, UsesDataTypes, UsesIncidents, UsesLifecycle,
-    UsesRegionVariables, UsesTriggers, UsesUndo, UsesUndoLog, UsesVariableLocks, UsesVariables
+    UsesOutputCollections, UsesRegionVariables, UsesTriggers, UsesUndo, UsesUndoLog, UsesVariableLocks, UsesVariables
 {
     let core: Core<Self>
 

@@ -95,8 +95,13 @@ struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariable
     }
 
     /// Lets the handlers of an aborting region see a result that was still waiting for a lock.
-    func showDeferredResults(of active: ActiveElement) throws {
-        let rows = try state.regionVariables(of: active.key)
+    ///
+    /// - Parameter collected: the output collection of an unfinished loop.
+    func showDeferredResults(of active: ActiveElement, collected: VariableDocument.Entry?) throws {
+        var rows = try state.regionVariables(of: active.key).map {
+            VariableDocument.Entry(name: $0.name, value: $0.value)
+        }
+        if let collected { rows.append(collected) }
         guard !rows.isEmpty,
             let region = try scopeChain(active.record).first(where: { try state.region($0)?.isActive == true }),
             try state.elementInstance(region)?.state == .terminating

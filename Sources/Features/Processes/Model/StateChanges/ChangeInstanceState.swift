@@ -74,6 +74,9 @@ extension ChangeInstanceState: EngineCommand, FieldCoded {
         try visitor.field("variables", &variables)
         try visitor.field("compensate", &compensates)
         try visitor.field("provider", &provider)
+        // A leader of an earlier level would cancel without compensation, so the command must not reach one.
+        var undoesInstance: Bool? = kind == .termination && compensates ? true : nil
+        try visitor.field("undoesInstance", &undoesInstance, since: 3)
     }
 
     package var document: VariableDocument? { variables }
