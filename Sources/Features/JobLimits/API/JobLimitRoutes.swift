@@ -32,7 +32,10 @@ enum JobLimitRoutes {
                 note: "`reached` is `CONCURRENCY`, `RATE` or null"
             ) { call in
                 let tenantID = try call.queriedTenantID()
-                try call.authorize { try $0.require(tenant: tenantID) }
+                try call.authorize { access in
+                    try access.require(tenant: tenantID)
+                    if !access.allows(.updateSystem) { try access.require(.readInstance) }
+                }
                 return try await report(ReadJobLimits(tenantID: tenantID, job: nil), call)
             },
             Route(

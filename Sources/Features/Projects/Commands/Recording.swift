@@ -76,6 +76,8 @@ struct Recording {
     private mutating func read(at place: Int) {
         let event = history.events[place]
         if event.text("authtype") == "system" { hasTimePassed = true }
+        // A job-based user task has the events of a task too.
+        if event.detail("jobType") == "io.camunda.zeebe:userTask" { return }
         switch event.eventType {
         case "job.created": open[name(of: event), default: []].append(event.detail("jobKey"))
         case "task.created": open[name(of: event), default: []].append(event.detail("userTaskKey"))
@@ -87,12 +89,12 @@ struct Recording {
             if event.detail("elementInstanceKey") != event.detail("processInstanceKey") {
                 path.append(.string(event.detail("elementId")))
             }
-        case "element.completed": trigger(at: place)
+        case "element.completed" where event.detail("elementType") != "multiInstanceBody": trigger(at: place)
         case "variable.created", "variable.updated": change(at: place)
-        case "incident.created": incidents.append(event)
-        case "incident.resolved":
-            incidents.removeAll { $0.text("subject") == event.text("subject") }
-            if isFirstOfCommand(place) { add(["resolve": event.detail("elementId")], at: event) }
+        case "incident.created":
+            incidents.append(event)
+            open[name(of: event)]?.removeAll { $0 == event.detail("jobKey") }
+        case "incident.resolved": resolve(at: place)
         case "instance.terminated" where event.text("subject") == root: steps.append(.string("cancel"))
         case "instance.migrated", "instance.changed", "instance.suspended", "job.denied":
             warn("The event \(event.eventType) cannot be replayed, so the test may take another path.")
@@ -128,6 +130,21 @@ struct Recording {
         }
         if event.eventType != "job.failed" { open[name]?.removeAll { $0 == event.text("subject") } }
         step["variables"] = values.isEmpty ? nil : .object(values)
+        advance(to: event)
+        steps.append(step.value)
+    }
+
+    /// An incident also ends with its element, which is no step.
+    private mutating func resolve(at place: Int) {
+        let event = history.events[place]
+        let job = incidents.first { $0.text("subject") == event.text("subject") }?.detail("jobKey") ?? ""
+        incidents.removeAll { $0.text("subject") == event.text("subject") }
+        guard isFirstOfCommand(place) else { return }
+        var step = JSONFields(texts: ["resolve": event.detail("elementId")])
+        if let last = history.events[..<place].last(where: { $0.text("subject") == job }) {
+            open[name(of: last)] = (open[name(of: last), default: []] + [job]).sorted()
+            step["retries"] = last.member("data")?.member("retries").flatMap { $0.integerValue ?? 0 > 1 ? $0 : nil }
+        }
         advance(to: event)
         steps.append(step.value)
     }
@@ -228,7 +245,8 @@ struct Recording {
     }
 
     private func name(of event: JSONValue) -> String {
-        event.detail(jobs[event.detail("jobKey")]?.text("kind").hasSuffix("LISTENER") == true ? "jobType" : "elementId")
+        let job = jobs[event.detail("jobKey")] ?? .null
+        return job.text("kind").hasSuffix("LISTENER") ? job.text("type") : event.detail("elementId")
     }
 
     private mutating func value(of write: JSONValue) -> JSONValue {
@@ -262,7 +280,9 @@ struct Recording {
     }
 
     private mutating func changes(after place: Int, of event: JSONValue) -> JSONObject {
-        let rest = history.events[(place + 1)...].lazy.filter { !$0.eventType.hasPrefix("service.") }
+        let rest = history.events[(place + 1)...].lazy.filter {
+            !$0.eventType.hasPrefix("service.") && $0.text("subject") != event.text("subject")
+        }
         return result(
             in: Array(rest.prefix { Self.isWrite($0) && Self.entry(of: $0) == Self.entry(of: event) }),
             of: event

@@ -140,7 +140,7 @@ enum TestStep: Sendable {
     case advance(by: Int64)
     case advanceTo(Int64)
     case set(JSONObject, element: String?)
-    case resolve(String)
+    case resolve(String, retries: Int)
     case cancel
     case expect(Expectation)
 
@@ -174,8 +174,8 @@ enum TestStep: Sendable {
             try step.allow([kind])
             self = try value.text().contains(":") ? .advanceTo(value.time()) : .advance(by: value.duration())
         case "resolve":
-            try step.allow([kind])
-            self = .resolve(try value.text())
+            try step.allow([kind, "retries"])
+            self = .resolve(try value.text(), retries: try step["retries"]?.integer(in: 1...1 << 30) ?? 1)
         default:
             try step.allow([kind])
             self = .expect(try Expectation(value, isFinal: false, isDecision: false))

@@ -99,11 +99,11 @@ final class TestRun {
         case .set(let variables, let element):
             let scope = try element.map { try activeElement($0).key } ?? instance()
             try sandbox.send(.setVariables(scope: scope, variables: VariableDocument(variables), isLocal: true))
-        case .resolve(let element):
+        case .resolve(let element, let retries):
             let open = try sandbox.all(IncidentRecord.self).first { !$0.isResolved && $0.elementID == element }
             guard let open else { throw TestFailure("There is no incident at '\(element)'.") }
             if let job = try open.jobKey.flatMap({ try sandbox.state.job($0) }), job.retries == 0 {
-                try sandbox.send(.updateJob(job.key, .init(retries: 1), lease: nil))
+                try sandbox.send(.updateJob(job.key, .init(retries: Int32(retries)), lease: nil))
             }
             try sandbox.send(.resolveIncident(open.key))
         case .cancel: try sandbox.send(.cancelInstance(try instance()))

@@ -57,7 +57,7 @@ final class TestWorkers {
         let tasks = try sandbox.all(UserTaskRecord.self).filter { $0.state == .created && $0.elementID == name }
         if isTask, let task = tasks.dropFirst(position - 1).first { return try give(reply, to: task) }
         let jobs = try attempts.filter { try $0.names.contains(name) && isOpen($0) }.sorted { $0.key < $1.key }
-        guard let job = jobs.dropFirst(position - 1).first else {
+        guard !isTask, let job = jobs.dropFirst(position - 1).first else {
             let which = position == 1 ? "" : " at position \(position)"
             throw TestFailure("No \(isTask ? "user task" : "job") '\(name)' waits for an answer\(which).")
         }
@@ -84,7 +84,8 @@ final class TestWorkers {
     private func reply(to job: Answer.ActivatedJob) async throws -> Reply {
         if isLeftToStep(job.names) { return .wait }
         if let reply = next(of: test.jobs, job.names) { return reply }
-        if job.type == Self.userTaskType { return next(of: test.tasks, job.names) ?? .wait }
+        // It is a user task too, and is answered as one.
+        if job.type == Self.userTaskType { return .wait }
         let subject = "The job '\(job.type)' at '\(job.elementID)'"
         if let name = job.names.first(where: { test.jobs[$0] != nil }) {
             throw TestFailure("\(subject) has no answer for its call \(turns[name] ?? 1). Add one to 'jobs.\(name)'.")
@@ -107,8 +108,7 @@ final class TestWorkers {
             let document = VariableDocument(variables)
             let error = Command.ThrowJobError(errorCode: code, errorMessage: message, variables: document)
             try sandbox.send(.throwJobError(job.key, error, lease: nil))
-        case .submitForm: throw TestFailure("The task '\(job.elementID)' is a job. Answer it with 'variables'.")
-        case .wait: break
+        case .submitForm, .wait: break
         }
         activity = nil
     }
