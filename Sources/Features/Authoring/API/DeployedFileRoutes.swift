@@ -20,7 +20,10 @@ enum DeployedFileRoutes {
             needs: .login,
             audit: .resource,
             query: ["consistency?": .consistency],
-            gives: ["items": [["formKey": .key, "formId resourceName tenantId": .text, "version": .integer]]],
+            gives: [
+                "items": [["formKey": .key, "formId resourceName tenantId": .text, "version": .integer]],
+                "page": ["totalItems": .integer],
+            ],
             note: "Shows those that the caller may read as resources",
             handler: forms
         ),
@@ -56,7 +59,10 @@ enum DeployedFileRoutes {
                 "version": .int(row.integer("version", of: view) ?? 0),
             ])
         }
-        return .json(JSONValue(members: ["items": .array(latest.sorted { $0.key < $1.key }.map(\.value))]))
+        let page = JSONValue(members: ["totalItems": .int(Int64(latest.count))])
+        return .json(
+            JSONValue(members: ["items": .array(latest.sorted { $0.key < $1.key }.map(\.value)), "page": page])
+        )
     }
 
     @Sendable

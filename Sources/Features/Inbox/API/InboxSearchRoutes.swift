@@ -40,7 +40,9 @@ enum InboxSearchRoutes {
             audit: .userTask,
             takes: .search(.of(.userTask)),
             query: ["consistency?": .consistency],
-            gives: ["processes": [["processDefinitionId name": .text]], "groups": [.text]],
+            gives: [
+                "items": [["processDefinitionId name": .text]], "page": ["totalItems": .integer], "groups": [.text],
+            ],
             handler: choices
         ),
     ]
@@ -144,7 +146,10 @@ enum InboxSearchRoutes {
             JSONValue(members: ["processDefinitionId": .string($0.key), "name": .string($0.value)])
         }
         return .json(
-            JSONValue(members: ["processes": .array(named), "groups": .array(groups.sorted().map { .string($0) })])
+            JSONValue(members: [
+                "items": .array(named), "page": JSONValue(members: ["totalItems": .int(Int64(named.count))]),
+                "groups": .array(groups.sorted().map { .string($0) }),
+            ])
         )
     }
 }

@@ -106,22 +106,23 @@ package struct TakeBackTask: CommandKind, FieldCoded {
         Command.assignUserTask(key, assignee: person, allowOverride: true, action: "take back").content
     }
 
+    private var unknown: Rejection { Rejection(.notFound, "No user task with key \(key) exists. It may have ended") }
     private var refusal: Rejection {
-        Rejection(.notFound, "You have not delegated user task \(key), or your delegate no longer has it")
+        Rejection(.forbidden, "You have not delegated user task \(key), or your delegate no longer has it")
     }
 
     /// The note is the permission, because a delegator may have lost every other one with the task.
     package func authorize(_ access: Access, in state: any GroupState) throws {
-        guard person == access.userName ?? access.subject, let task = try state.userTask(key),
-            access.belongs(to: task.tenantID)
-        else { throw refusal }
+        guard let task = try state.userTask(key), access.belongs(to: task.tenantID) else { throw unknown }
+        guard person == access.userName ?? access.subject else { throw refusal }
     }
 
     /// The note stays, since a listener may deny the assignment.
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
-        guard let task = try transaction.state.userTask(key), let holder = task.assignee,
-            try transaction.note(of: person, at: task)?.delegate == holder
-        else { throw refusal }
+        guard let task = try transaction.state.userTask(key) else { throw unknown }
+        guard let holder = task.assignee, try transaction.note(of: person, at: task)?.delegate == holder else {
+            throw refusal
+        }
         return try assignment.execute(in: transaction, as: request)
     }
 
