@@ -44,6 +44,9 @@ static const void *const files[] = {
     "assets/css/upkeep.css", (const unsigned char[]){
 #embed "../Console/Site/assets/css/upkeep.css"
     , 0},
+    "assets/declared.mjs", (const unsigned char[]){
+#embed "../Console/Site/assets/declared.mjs"
+    , 0},
     "assets/element.mjs", (const unsigned char[]){
 #embed "../Console/Site/assets/element.mjs"
     , 0},
@@ -76,6 +79,9 @@ static const void *const files[] = {
     , 0},
     "assets/live.mjs", (const unsigned char[]){
 #embed "../Console/Site/assets/live.mjs"
+    , 0},
+    "assets/locale.mjs", (const unsigned char[]){
+#embed "../Console/Site/assets/locale.mjs"
     , 0},
     "assets/log.mjs", (const unsigned char[]){
 #embed "../Console/Site/assets/log.mjs"
@@ -127,6 +133,9 @@ static const void *const files[] = {
     , 0},
     "assets/texts/states.mjs", (const unsigned char[]){
 #embed "../Console/Site/assets/texts/states.mjs"
+    , 0},
+    "assets/variable-filter.mjs", (const unsigned char[]){
+#embed "../Console/Site/assets/variable-filter.mjs"
     , 0},
     "index.html", (const unsigned char[]){
 #embed "../Console/Site/index.html"

@@ -191,6 +191,17 @@ export class Reader {
         return this.ask(path, body);
     }
 
+    /** The items of all pages. */
+    async all(path, filter, sort) {
+        const [limit, found] = [2_000, []];
+        for (let after; ; ) {
+            const { items, page } = await this.search(path, filter, { limit, sort, after });
+            found.push(...items);
+            if (items.length < limit) return found;
+            after = page.endCursor;
+        }
+    }
+
     /** How many there are. */
     async count(path, filter) {
         return (await this.search(path, filter, { limit: 1 })).page;

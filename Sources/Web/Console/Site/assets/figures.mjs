@@ -1,20 +1,12 @@
 // Numbers, times and lengths of time as people read them.
 
-import { languageTag, t } from './text.mjs';
+import { format, localText, numberText, timeZone } from './locale.mjs';
+import { t } from './text.mjs';
 
 const second = 1000;
 const minute = 60 * second;
 const hour = 60 * minute;
 const day = 24 * hour;
-
-const formats = new Map();
-
-/** Formats are costly to make. */
-function format(kind, options) {
-    const key = `${kind.name} ${languageTag()} ${JSON.stringify(options)}`;
-    if (!formats.has(key)) formats.set(key, new kind(languageTag(), options));
-    return formats.get(key);
-}
 
 export const count = value => format(Intl.NumberFormat, {}).format(value);
 
@@ -27,14 +19,14 @@ export function shortCount(value) {
     ].find(([size]) => value >= size);
     if (!step) return String(value);
     const scaled = value / step[0];
-    return `${scaled < 10 ? Math.floor(scaled * 10) / 10 : Math.floor(scaled)}${step[1]}`;
+    return `${scaled < 10 ? numberText(String(Math.floor(scaled * 10) / 10)) : Math.floor(scaled)}${step[1]}`;
 }
 
 /** A total as the API gives it: it may stand for more. */
 export const total = page => `${count(page.totalItems)}${page.hasMoreTotalItems ? '+' : ''}`;
 
 /** A text with a total: `{number}` is as it is shown, `{count}` chooses the form. */
-export const counted = (key, page) => t(key, { number: total(page), count: page.totalItems });
+export const counted = (key, page, values) => t(key, { ...values, number: total(page), count: page.totalItems });
 
 /**
  * One of the counts of an element as a total.
@@ -80,15 +72,20 @@ export function distance(time, now) {
 }
 
 /** Date and time with seconds, in the reader's zone. */
-export function dateTime(time) {
-    return format(Intl.DateTimeFormat, { dateStyle: 'medium', timeStyle: 'medium' }).format(time);
+export function dateTime(time, timeStyle = 'medium') {
+    return format(Intl.DateTimeFormat, { dateStyle: 'medium', timeStyle, timeZone: timeZone() }).format(time);
 }
+
+/** A date such as `2030-01-02`, which is the same in every zone. */
+export const calendarDate = text =>
+    format(Intl.DateTimeFormat, { dateStyle: 'medium', timeZone: 'UTC' }).format(Date.parse(text));
 
 /** The time alone if it is of today. */
 export function shortTime(time, now) {
-    const isToday = new Date(time).toDateString() === new Date(now).toDateString();
-    return format(
-        Intl.DateTimeFormat,
-        isToday ? { timeStyle: 'medium' } : { month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit' },
-    ).format(time);
+    const [then, today] = [time, now].map(one => localText(Number(one)).slice(0, 10));
+    const parts =
+        then === today
+            ? { timeStyle: 'medium' }
+            : { month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit' };
+    return format(Intl.DateTimeFormat, { ...parts, timeZone: timeZone() }).format(time);
 }

@@ -2,15 +2,51 @@
 
 import { Reader } from './api.mjs';
 import { h } from './element.mjs';
-import { button, choice, dialog, field } from './parts.mjs';
+import { numberText, readNumber } from './locale.mjs';
+import { button, choice, dialog, field, suggested } from './parts.mjs';
 import { usualTenant } from './rights.mjs';
 import { t } from './text.mjs';
 
-function control(console, { name, label, hint, options, type, isOptional, isValid, isShown, ...props }) {
+/** A browser's own number input reads `1.500` as it pleases, whatever the console's language. */
+function withNumbers({ min = -Infinity, max = Infinity, step, ...one }) {
+    const fits = number => number >= min && number <= max && (step === 'any' || Number.isInteger(number));
+    return {
+        ...one,
+        type: 'text',
+        inputmode: 'decimal',
+        value: numberText(String(one.value ?? '')),
+        isValid: text => fits(Number(readNumber(text))),
+        invalid: t(step === 'any' ? 'declared.number' : 'declared.integer', { example: numberText('1234.5') }),
+    };
+}
+
+/** Its value has one line for each option that is chosen. */
+function ticks(label, value, options, typed, hint) {
+    const chosen = value.split('\n');
+    const tick = ([option, text]) => {
+        const stays = (other, isChecked) => (other === option ? isChecked : chosen.includes(other));
+        const onchange = ({ target }) =>
+            typed(options.flatMap(([other]) => (stays(other, target.checked) ? other : [])).join('\n'));
+        const box = h('input', { type: 'checkbox', checked: chosen.includes(option), onchange });
+        return h('label', { class: 'check' }, box, text);
+    };
+    return h(
+        'fieldset',
+        { class: 'ticks' },
+        h('legend', null, label),
+        options.map(tick),
+        hint && h('small', null, hint),
+    );
+}
+
+function control(console, one) {
+    const { name, label, hint, options, type, isOptional, isValid, isShown, invalid, suggestions, ...props } = one;
     const value = console.question.values[name];
     const typed = text => console.answer({ [name]: text });
     if (isShown?.(console.question.values) === false) return undefined;
-    if (options) return choice(label, value, options, typed);
+    if (type === 'heading') return h('h3', null, label);
+    if (type === 'ticks') return ticks(label, value, options, typed, hint);
+    if (options) return choice(label, value, options, typed, hint);
     if (type === 'checkbox') {
         const box = h('input', { type, checked: value, onchange: event => typed(event.target.checked) });
         return h('label', { class: 'check' }, box, label);
@@ -18,21 +54,26 @@ function control(console, { name, label, hint, options, type, isOptional, isVali
     if (type === 'file') {
         return field(label, h('input', { type, onchange: event => typed(event.target.files[0]) }), hint);
     }
+    const isInvalid = Boolean(value && isValid) && !isValid(value);
+    const list = suggestions && `suggested-${encodeURIComponent(name)}`;
     const common = {
         required: !isOptional,
         autocomplete: 'off',
         spellcheck: 'false',
-        'aria-invalid': value && isValid ? String(!isValid(value)) : undefined,
+        list,
+        'aria-invalid': value && isValid ? String(isInvalid) : undefined,
         oninput: event => typed(event.target.value),
         ...props,
         value,
     };
     const input = type === 'lines' ? h('textarea', { rows: 5, ...common }) : h('input', { type, ...common });
-    return field(isOptional ? t('form.optional', { label }) : label, input, hint);
+    const note = isInvalid && invalid ? h('span', { class: 'late' }, invalid) : hint;
+    return [field(isOptional ? t('form.optional', { label }) : label, input, note), suggested(list, suggestions)];
 }
 
 function isFilled(values, { name, options, type, isOptional, isValid, isShown }) {
-    if (options || type === 'checkbox' || isShown?.(values) === false) return true;
+    if (type === 'checkbox' || type === 'heading' || isShown?.(values) === false) return true;
+    if (options) return isOptional !== false || values[name] !== '';
     if (type === 'file') return Boolean(values[name]);
     return values[name].trim() ? (isValid?.(values[name]) ?? true) : isOptional;
 }
@@ -44,10 +85,11 @@ function isFilled(values, { name, options, type, isOptional, isValid, isShown })
  * @param {string} form.title also what the button says, without `confirm`
  * @param {string} [form.text] what will happen
  * @param {object[]} [form.fields] with `name` and `label`; perhaps `value`, `hint`, `isOptional`, `isValid`, `options`,
- *     `isShown` (a function of all values) or `type`, which may be `lines`. The rest are attributes.
+ *     `suggestions`, `invalid` (what to say then), `isShown` (a function of all values) or `type`, which may be
+ *     `lines`, `ticks` or `heading`. The rest are attributes. A `number` is sent as JSON writes it.
  * @param {string} [form.typed] what has to be typed first, for what cannot be undone
  * @param {(values: Record<string, string>) => Promise<*>} form.send
- * @param {string} form.done what to say then
+ * @param {string | ((result: *) => string)} form.done what to say then
  * @param {(result: *) => void} [form.then]
  */
 export function askForm(console, { title, confirm = title, kind, text, fields = [], typed, send, done, then }) {
@@ -56,11 +98,19 @@ export function askForm(console, { title, confirm = title, kind, text, fields = 
         label: t('bulk.type', { expected: typed }),
         isValid: text => text.trim() === typed,
     };
-    const all = [...fields, typed && word].filter(Boolean);
+    const asked = [...fields, typed && word].filter(Boolean);
+    const all = asked.map(one => (one.type === 'number' ? withNumbers(one) : one));
     const values = Object.fromEntries(all.map(one => [one.name, one.value ?? one.options?.[0]?.[0] ?? '']));
+    const numbers = () =>
+        asked.filter(one => one.type === 'number').map(({ name }) => [name, readNumber(values[name]) ?? '']);
+    const keyed = one => {
+        const shown = control(console, one);
+        return shown && h('div', { key: one.name }, shown);
+    };
     const onconfirm = async () => {
         let result;
-        const isDone = await console.act(async () => void (result = await send(values)), done);
+        const sent = { ...values, ...Object.fromEntries(numbers()) };
+        const isDone = await console.act(async () => (result = await send(sent)), done);
         if (isDone) then?.(result);
     };
     const view = () =>
@@ -70,7 +120,7 @@ export function askForm(console, { title, confirm = title, kind, text, fields = 
             kind,
             onconfirm,
             isReady: all.every(one => isFilled(values, one)),
-            body: [text && h('p', null, text), all.map(one => control(console, one))],
+            body: [text && h('p', null, text), all.map(keyed)],
         });
     console.ask(view, values);
 }

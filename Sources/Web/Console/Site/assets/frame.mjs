@@ -4,11 +4,13 @@ import { basePath, shownCluster } from './api.mjs';
 import { clusterState, clusterTag, colourOf, linkToCluster, otherNodes, shownName } from './clusters.mjs';
 import { h } from './element.mjs';
 import { shortTime } from './figures.mjs';
+import { askForm } from './forms.mjs';
+import { chooseZone, isZone, timeZone, zoneNames } from './locale.mjs';
 import { account } from './login.mjs';
 import { menu } from './menu.mjs';
 import { loadingProblemText, problemText } from './notices.mjs';
 import { isFor } from './pages.mjs';
-import { heading, nothing } from './parts.mjs';
+import { button, heading, nothing } from './parts.mjs';
 import { linkTo } from './route.mjs';
 import { languages, languageTag, t } from './text.mjs';
 
@@ -101,6 +103,24 @@ const notices = console =>
         ),
     );
 
+function askForZone(console) {
+    const zone = {
+        name: 'zone',
+        label: t('zone.title'),
+        value: localStorage.getItem('time zone') ?? '',
+        hint: t('zone.hint'),
+        isOptional: true,
+        isValid: text => isZone(text.trim()),
+        invalid: t('zone.unknown'),
+        suggestions: zoneNames(),
+    };
+    const send = async values => {
+        localStorage.setItem('time zone', values.zone.trim());
+        chooseZone(values.zone.trim());
+    };
+    askForm(console, { title: t('zone.title'), confirm: t('save'), fields: [zone], send });
+}
+
 function languageChoice(console) {
     return h(
         'p',
@@ -118,6 +138,10 @@ function languageChoice(console) {
                 languageNames[language],
             ),
         ),
+        button(timeZone().split('/').at(-1).replaceAll('_', ' '), () => askForZone(console), {
+            class: 'plain',
+            title: `${t('zone.title')}: ${timeZone()}`,
+        }),
     );
 }
 

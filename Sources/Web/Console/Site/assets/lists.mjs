@@ -2,7 +2,7 @@
 
 import { h } from './element.mjs';
 import { count } from './figures.mjs';
-import { field, moment, stateSign } from './parts.mjs';
+import { field, moment, stateSign, suggested } from './parts.mjs';
 import { linkTo, linkWith } from './route.mjs';
 import { t } from './text.mjs';
 
@@ -38,15 +38,18 @@ export function pager(route, { page, items, length = items.length }, [first, pre
 export const setFilter = (console, name) => value =>
     console.filter({ [name]: value, after: undefined, before: undefined });
 
-export const textFilter = (console, name, label, type = 'text') =>
+export const textFilter = (console, name, label, type = 'text', suggestions = undefined) => [
     field(
         label,
         h('input', {
             type,
+            list: suggestions && `filter-${name}`,
             value: console.route.query[name] ?? '',
             onchange: event => setFilter(console, name)(event.target.value.trim()),
         }),
-    );
+    ),
+    suggested(`filter-${name}`, suggestions),
+];
 
 /** The filter of a search that has the values of the address, by the names that these have there. */
 export const filterOf = (query, names) =>

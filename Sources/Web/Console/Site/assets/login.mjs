@@ -43,9 +43,19 @@ export async function finishSignOn() {
 }
 
 async function offerSignOn(console) {
-    console.hasSignOn = (await query(signOnPath, { cluster: null }).catch(() => ({}))).isEnabled;
-    if (console.hasSignOn) console.draw();
+    const { isEnabled, needsAdministrator } = await query(signOnPath, { cluster: null }).catch(() => ({}));
+    Object.assign(console, { hasSignOn: isEnabled, needsAdministrator });
+    console.draw();
 }
+
+const firstAdministrator = () =>
+    h(
+        'div',
+        { class: 'banner', role: 'status', key: 'first' },
+        h('p', null, t('login.first')),
+        h('p', null, h('code', null, 'thalweg admin init NAME')),
+        h('p', null, t('login.first-token')),
+    );
 
 function loginForm(console, heading) {
     const submitted = async event => {
@@ -69,6 +79,7 @@ function loginForm(console, heading) {
         'form',
         { onsubmit: submitted, mount: () => offerSignOn(console) },
         heading,
+        console.needsAdministrator && firstAdministrator(),
         input('username', { autocomplete: 'username', autocapitalize: 'none', mount: node => node.focus() }),
         input('password', { type: 'password', autocomplete: 'current-password' }),
         console.loginProblem && h('p', { class: 'problem', role: 'alert' }, console.loginProblem),

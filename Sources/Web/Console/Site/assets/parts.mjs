@@ -49,6 +49,7 @@ const kinds = {
     SUCCESS: 'done',
     FAIL: 'bad',
     RUNNING: 'active',
+    WAITING: 'held',
     PAUSED: 'held',
     MISSED: 'bad',
     BROKEN: 'bad',
@@ -187,7 +188,10 @@ export const columns = (...lists) =>
 export const field = (label, control, hint) =>
     h('label', { class: 'field' }, h('span', null, label), control, hint && h('small', null, hint));
 
-export function choice(label, value, options, onchange) {
+/** The suggestions for the input whose `list` is this id. */
+export const suggested = (id, texts) => texts && h('datalist', { id }, texts.map(value => h('option', { value })));
+
+export function choice(label, value, options, onchange, hint) {
     return field(
         label,
         h(
@@ -195,6 +199,7 @@ export function choice(label, value, options, onchange) {
             { value, onchange: event => onchange(event.target.value) },
             options.map(([option, text]) => h('option', { value: option, key: option }, text)),
         ),
+        hint,
     );
 }
 

@@ -5,6 +5,7 @@ import { h } from '../element.mjs';
 import { dateTime } from '../figures.mjs';
 import { filled, formButton } from '../forms.mjs';
 import { actionsColumn, codeColumn } from '../lists.mjs';
+import { utcText } from '../locale.mjs';
 import { button, card, heading, moment, nothing, stateSign, table, word } from '../parts.mjs';
 import { steersCluster } from '../rights.mjs';
 import { t } from '../text.mjs';
@@ -42,7 +43,7 @@ const silence = alarm => ({
         command('POST', `${path}/silence`, {
             ...filled(rest),
             seconds: Number(seconds),
-            startsAt: startsAt ? new Date(startsAt).toISOString() : undefined,
+            startsAt: startsAt ? utcText(startsAt) : undefined,
         }),
     done: t('alarms.silenced'),
 });

@@ -2,13 +2,14 @@
 
 import { h } from '../element.mjs';
 import { count } from '../figures.mjs';
+import { localeTag } from '../locale.mjs';
 import { table } from '../parts.mjs';
 import { linkWith } from '../route.mjs';
-import { languageTag, t } from '../text.mjs';
+import { t } from '../text.mjs';
 import { duration } from './forecast.mjs';
 
 export const percent = (share, signDisplay = 'auto') =>
-    new Intl.NumberFormat(languageTag(), { style: 'percent', signDisplay }).format(share);
+    new Intl.NumberFormat(localeTag(), { style: 'percent', signDisplay }).format(share);
 
 export const totalWaiting = report => report.elements.reduce((sum, item) => sum + item.waiting.total, 0);
 

@@ -1,6 +1,7 @@
 // What the ended instances of a process say about it: how long they take, where they wait, and which paths they take.
 
 import { allOf } from '../api.mjs';
+import { allProcesses } from '../bundles.mjs';
 import { drawing } from '../drawing.mjs';
 import { h } from '../element.mjs';
 import { count } from '../figures.mjs';
@@ -35,11 +36,7 @@ const analysisOf = (reader, definition, query) =>
 async function load(reader, console) {
     const { key, query } = console.route;
     const isReadable = definition => mayOnInstances(console, 'READ', definition.processDefinitionId);
-    if (!key) {
-        const byID = { limit: 500, sort: { field: 'processDefinitionId' } };
-        const { items } = await reader.search(definitions, { isLatestVersion: true }, byID);
-        return { processes: items.filter(isReadable) };
-    }
+    if (!key) return { processes: (await allProcesses(reader, console.kept)).filter(isReadable) };
     // Choosing an element or a path needs no new analysis.
     const asked = JSON.stringify([query.period, query.versions, query.compare]);
     if (console.data?.asked === asked && Date.now() - console.data.at < reloadTime / 2) return console.data;

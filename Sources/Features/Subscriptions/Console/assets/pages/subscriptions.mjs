@@ -5,6 +5,7 @@ import { h } from '../element.mjs';
 import { count, duration } from '../figures.mjs';
 import { filled, formButton } from '../forms.mjs';
 import { actionsColumn, codeColumn } from '../lists.mjs';
+import { utcText } from '../locale.mjs';
 import { button, card, facts, link, moment, word } from '../parts.mjs';
 import * as resources from '../resources.mjs';
 import { isAdministrator } from '../rights.mjs';
@@ -93,7 +94,7 @@ const seeking = subscription => ({
         { name: 'time', label: t('column.time'), type: 'datetime-local', isShown: ({ to }) => to === 'time' },
     ],
     send: ({ to, time }) =>
-        command('POST', pathOf(subscription, '/seek'), { to: to === 'time' ? new Date(time).toISOString() : to }),
+        command('POST', pathOf(subscription, '/seek'), { to: to === 'time' ? utcText(time) : to }),
     done: t('subscriptions.moved'),
 });
 

@@ -167,4 +167,43 @@ export const pageTexts = {
     'keep.28800': ['Eight hours', 'Acht Stunden'],
     'keep.86400': ['One day', 'Einen Tag'],
     'keep.604800': ['One week', 'Eine Woche'],
+    'login.first': [
+        'This server has no administrator yet. Create one on its machine, and then log in here:',
+        'Dieser Server hat noch keinen Administrator. Legen Sie ihn auf dem Rechner des Servers an, und ' +
+            'melden Sie sich dann hier an:',
+    ],
+    'login.first-token': [
+        'On a public address, add --setup-token-file with the file setup-token in the data folder.',
+        'Bei einer öffentlichen Adresse zusätzlich --setup-token-file mit der Datei setup-token im ' +
+            'Datenordner angeben.',
+    ],
+    'zone.title': ['Time zone', 'Zeitzone'],
+    'zone.hint': [
+        'Times are shown and entered in this zone. Leave it empty for that of the browser.',
+        'Zeiten werden in dieser Zone gezeigt und eingegeben. Leer gilt die des Browsers.',
+    ],
+    'zone.unknown': [
+        'Choose a zone from the list, such as Europe/Berlin.',
+        'Wählen Sie eine Zone aus der Liste, etwa Europe/Berlin.',
+    ],
+    'declared.number': ['Enter a number, such as {example}.', 'Geben Sie eine Zahl ein, etwa {example}.'],
+    'declared.integer': [
+        'Enter a whole number within the allowed range.',
+        'Geben Sie eine ganze Zahl im erlaubten Bereich ein.',
+    ],
+    'declared.duration': ['A duration, such as PT30S, PT2H or P1D', 'Eine Dauer, etwa PT30S, PT2H oder P1D'],
+    'declared.names': ['Separated by commas', 'Durch Kommas getrennt'],
+    'declared.list': ['A list in JSON, such as ["a", "b"]', 'Eine Liste in JSON, etwa ["a", "b"]'],
+    'declared.object': ['An object in JSON', 'Ein Objekt in JSON'],
+    'declared.any': ['A text, or JSON', 'Ein Text oder JSON'],
+    'declared.yes': ['Yes', 'Ja'],
+    'declared.no': ['No', 'Nein'],
+    'declared.default': ['default: {value}', 'Vorgabe: {value}'],
+    'condition.is': ['is', 'ist'],
+    'condition.is-not': ['is not', 'ist nicht'],
+    'condition.contains': ['contains', 'enthält'],
+    'condition.operator': ['Comparison', 'Vergleich'],
+    'condition.value': ['Value', 'Wert'],
+    'condition.add': ['Add', 'Hinzufügen'],
+    'condition.variable': ['Filter by a variable', 'Nach Variable filtern'],
 };
