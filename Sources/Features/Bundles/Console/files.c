@@ -23,6 +23,9 @@ static const void *const files[] = {
     "assets/pages/run-log.mjs", (const unsigned char[]){
 #embed "assets/pages/run-log.mjs"
     , 0},
+    "assets/pages/run-retry.mjs", (const unsigned char[]){
+#embed "assets/pages/run-retry.mjs"
+    , 0},
     "assets/pages/run-steps.mjs", (const unsigned char[]){
 #embed "assets/pages/run-steps.mjs"
     , 0},

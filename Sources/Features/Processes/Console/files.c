@@ -80,14 +80,14 @@ static const void *const files[] = {
     "assets/pages/comparison.mjs", (const unsigned char[]){
 #embed "assets/pages/comparison.mjs"
     , 0},
-    "assets/pages/decisions.mjs", (const unsigned char[]){
-#embed "assets/pages/decisions.mjs"
-    , 0},
     "assets/pages/incidents.mjs", (const unsigned char[]){
 #embed "assets/pages/incidents.mjs"
     , 0},
     "assets/pages/instance-changes.mjs", (const unsigned char[]){
 #embed "assets/pages/instance-changes.mjs"
+    , 0},
+    "assets/pages/instance-decisions.mjs", (const unsigned char[]){
+#embed "assets/pages/instance-decisions.mjs"
     , 0},
     "assets/pages/instance-parts.mjs", (const unsigned char[]){
 #embed "assets/pages/instance-parts.mjs"
@@ -145,6 +145,9 @@ static const void *const files[] = {
     , 0},
     "assets/pages/views.mjs", (const unsigned char[]){
 #embed "assets/pages/views.mjs"
+    , 0},
+    "assets/pages/waiting.mjs", (const unsigned char[]){
+#embed "assets/pages/waiting.mjs"
     , 0},
     "assets/texts/changes.mjs", (const unsigned char[]){
 #embed "assets/texts/changes.mjs"

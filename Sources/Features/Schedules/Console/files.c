@@ -11,6 +11,9 @@ static const void *const files[] = {
     "assets/pages/calendars.mjs", (const unsigned char[]){
 #embed "assets/pages/calendars.mjs"
     , 0},
+    "assets/pages/schedule-editor.mjs", (const unsigned char[]){
+#embed "assets/pages/schedule-editor.mjs"
+    , 0},
     "assets/pages/schedule-forms.mjs", (const unsigned char[]){
 #embed "assets/pages/schedule-forms.mjs"
     , 0},
@@ -19,6 +22,9 @@ static const void *const files[] = {
     , 0},
     "assets/panels/schedules.mjs", (const unsigned char[]){
 #embed "assets/panels/schedules.mjs"
+    , 0},
+    "assets/texts/schedule-settings.mjs", (const unsigned char[]){
+#embed "assets/texts/schedule-settings.mjs"
     , 0},
     "assets/texts/schedules.mjs", (const unsigned char[]){
 #embed "assets/texts/schedules.mjs"

@@ -16,7 +16,6 @@ steps:
   - {id: all, each: items, steps: [{id: one, shell: {script: 'exit $1', arguments: [=string(item)]}}]}
   - {id: last, set: 1}
 """
-OFTEN = '{"processDefinitionId": "loop", "every": "PT1S", "timeZone": "UTC", "variables": {"items": [4711]}}'
 
 
 def card(page, title):
@@ -120,7 +119,8 @@ class DeskTests(BrowserTest):
     def test_schedule_is_paused_backfilled_and_run(self):
         page = self.visit("schedules")
         press(page, "Add a schedule")
-        answer(page, "Add a schedule", Name="yearly", Bundle="nightly", Cron="0 2 1 1 *", Time_zone="Asia/Tokyo")
+        answer(page, "Continue", Name="yearly", Bundle="nightly")
+        answer(page, "Save", Cron="0 2 1 1 *", Time_zone="Asia/Tokyo")
         expect(card(page, "Next times").locator("tbody tr").first).to_contain_text(re.compile("January 1.*2:00:00"))
         press(page, "Pause")
         answer(page, "Pause", Reason=MARKUP)
@@ -184,7 +184,7 @@ class DeskTests(BrowserTest):
         expect(card(page, "Next 24 hours")).to_contain_text("often")
         self.go(page, "schedules/often")
         press(page, "Edit")
-        answer(page, "Save", Definition=OFTEN)
+        answer(page, "Save", items="[4711]")
         expect(card(page, "Runs").locator("tr", has_text="Skipped").first).to_contain_text(re.compile("run", re.IGNORECASE))
         expect(card(page, "Definition")).to_contain_text("4711")
         press(page, "Delete")

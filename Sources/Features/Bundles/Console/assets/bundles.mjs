@@ -13,7 +13,7 @@ export const newestFirst = { field: 'processInstanceKey', order: 'DESC' };
 /** The bundles by which syncs are inspected and repaired. */
 export const helperPrefix = 'thalweg-sync-';
 
-const bundleLimit = 10_000;
+const byID = { field: 'processDefinitionId' };
 const open = { $in: ['ACTIVE', 'SUSPENDED'] };
 
 /** A run has failed while it waits at an incident. */
@@ -45,10 +45,13 @@ export async function untilDeployment(reader, kept, name, load) {
 
 /** Only its definition says that an instance is a run, so searches for runs name all bundles. */
 export const allBundles = (reader, kept) =>
-    untilDeployment(reader, kept, 'bundles', async () => {
-        const page = { limit: bundleLimit, sort: { field: 'processDefinitionId' } };
-        return (await reader.search(definitionsPath, latestBundles, page)).items.filter(one => !isHelper(one));
-    });
+    untilDeployment(reader, kept, 'bundles', async () =>
+        (await reader.all(definitionsPath, latestBundles, byID)).filter(one => !isHelper(one)),
+    );
+
+/** The latest version of every process, for lists to choose from. */
+export const allProcesses = (reader, kept) =>
+    untilDeployment(reader, kept, 'processes', () => reader.all(definitionsPath, { isLatestVersion: true }, byID));
 
 export async function latestVersion(reader, { processDefinitionId, tenantId }) {
     const filter = { processDefinitionId, tenantId, isLatestVersion: true };

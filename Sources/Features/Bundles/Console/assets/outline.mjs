@@ -2,9 +2,10 @@
 
 import { command } from './api.mjs';
 import { latestVersion } from './bundles.mjs';
+import { declaredForm } from './declared.mjs';
 import { parseXML } from './diagram/xml.mjs';
 import { askLoaded } from './forms.mjs';
-import { isJSON, serialized, typedJSON } from './json.mjs';
+import { exactValue, isJSON, serialized } from './json.mjs';
 import { linkTo } from './route.mjs';
 import { t } from './text.mjs';
 
@@ -22,6 +23,33 @@ const stepsIn = (parent, depth) =>
         return [step, ...stepsIn(child, depth + 1)];
     });
 
+/** The types of bundles, by a part of the check that each is compiled to. The first that fits is the type. */
+const checks = {
+    datetime: 'date and time(value)',
+    date: 'date(value)',
+    duration: 'duration(value)',
+    integer: 'floor(value)',
+    string: 'of string',
+    number: 'of number',
+    boolean: 'of boolean',
+    list: 'of list',
+    object: 'of context',
+};
+
+/** @returns {import('./declared.mjs').Declaration} */
+function inputOf({ name, required, check = '', default: fallback, expected, type }) {
+    const [own, listed = ''] = check.split(/list contains\((.*), value\)$/s);
+    return {
+        name,
+        expected,
+        type: Object.keys(checks).find(key => own.includes(checks[key])),
+        description: type && expected,
+        isRequired: required === 'true',
+        values: isJSON(listed) ? exactValue(listed).map?.(serialized) : undefined,
+        fallback: fallback?.startsWith('=') ? fallback.slice(1) : JSON.stringify(fallback),
+    };
+}
+
 /** @returns {{description?: string, source?: string, inputs: object[], steps: object[]}} no `source` for a model */
 export function parseOutline(xml) {
     const process = parseXML(xml).child('process');
@@ -29,8 +57,9 @@ export function parseOutline(xml) {
     return {
         description: process.child('documentation')?.text,
         source: extensions?.child('bundle')?.text,
-        inputs: extensions?.all('input').map(input => Object.fromEntries(input.attributes)) ?? [],
+        inputs: extensions?.all('input').map(input => inputOf(Object.fromEntries(input.attributes))) ?? [],
         steps: stepsIn(process, 0),
+        hasUndo: Boolean(extensions?.child('undoInterrupted')),
     };
 }
 
@@ -40,45 +69,19 @@ export async function outlineOf(reader, definitionKey) {
         const xml = await reader.find(`/v2/process-definitions/${definitionKey}/xml`);
         if (!xml) return undefined;
         if (known.size >= keptOutlines) known.delete(known.keys().next().value);
-        known.set(definitionKey, parseOutline(xml));
+        const outline = parseOutline(xml);
+        if (outline.source !== undefined && outline.inputs.length > 0) {
+            const declared = (await reader.find(`/thalweg/v1/bundles/${definitionKey}/inputs`))?.inputs;
+            for (const input of outline.inputs)
+                input.description = declared?.[input.name]?.description ?? input.description;
+        }
+        known.set(definitionKey, outline);
     }
     return known.get(definitionKey);
 }
 
-const isText = input => input.check?.includes('instance of string') ?? false;
-
-/** @param {Record<string, string>} [given] values to begin with, as JSON */
-export const inputFields = (inputs, given = {}) =>
-    inputs.map(input => {
-        const text = Object.hasOwn(given, input.name) ? given[input.name] : '';
-        const value = isText(input) && text.startsWith('"') ? JSON.parse(text) : text === 'null' ? '' : text;
-        const isNested = input.type !== undefined || /instance of (list|context)/.test(input.check);
-        const fallback = input.default && t('runs.default', { value: input.default.replace(/^=/, '') });
-        return {
-            name: `input ${input.name}`,
-            label: input.name,
-            value,
-            isOptional: !input.required,
-            hint: [input.expected, fallback].filter(Boolean).join(' · '),
-            ...((isNested || value.includes('\n')) && { type: 'lines', rows: 3 }),
-            isValid: isNested && !input.type ? isJSON : undefined,
-        };
-    });
-
-/** What was filled into these fields, with all digits of its numbers. */
-export const inputValues = (inputs, values) =>
-    Object.fromEntries(
-        inputs.flatMap(input => {
-            const text = values[`input ${input.name}`];
-            return text === '' ? [] : [[input.name, isText(input) ? text : typedJSON(text)]];
-        }),
-    );
-
-/** The members of an object as JSON, for `inputFields`. */
-export const asGiven = object =>
-    Object.fromEntries(Object.entries(object ?? {}).map(([name, value]) => [name, serialized(value)]));
-
-async function inputsOf(reader, { processInstanceKey: key }, inputs) {
+/** The values that a run has for these inputs, as JSON by name. */
+export async function inputsOf(reader, { processInstanceKey: key }, inputs) {
     if (inputs.length === 0) return {};
     const filter = { processInstanceKey: key, scopeKey: key, name: { $in: inputs.map(input => input.name) } };
     const { items } = await reader.search('/v2/variables/search?truncateValues=false', filter);
@@ -88,7 +91,7 @@ async function inputsOf(reader, { processInstanceKey: key }, inputs) {
 async function loadStart(reader, bundle, run) {
     const latest = (await latestVersion(reader, bundle)) ?? bundle;
     const { inputs = [] } = (await outlineOf(reader, latest.processDefinitionKey)) ?? {};
-    return { latest, inputs, given: run && (await inputsOf(reader, run, inputs)) };
+    return { latest, inputs: declaredForm(inputs, run && (await inputsOf(reader, run, inputs))) };
 }
 
 /**
@@ -97,13 +100,13 @@ async function loadStart(reader, bundle, run) {
  */
 export function askToRun(console, bundle, { run, mayCancel } = {}) {
     const cancels = { name: 'cancels', label: t('runs.cancel-old'), type: 'checkbox', value: run?.hasIncident };
-    const form = ({ latest: { processDefinitionKey, tenantId, version }, inputs, given }) => ({
+    const form = ({ latest: { processDefinitionKey, tenantId, version }, inputs }) => ({
         title: t('runs.start-title', { name: bundle.processDefinitionId }),
         confirm: t('runs.start'),
         text: t('runs.start-version', { version }),
-        fields: [...inputFields(inputs, given), mayCancel && cancels],
+        fields: [...inputs.fields, mayCancel && cancels],
         async send(values) {
-            const body = { processDefinitionKey, tenantId, variables: inputValues(inputs, values) };
+            const body = { processDefinitionKey, tenantId, variables: inputs.read(values) };
             const started = await command('POST', '/v2/process-instances', body);
             // The new run exists, so the dialog must not stay to be confirmed again.
             if (values.cancels) await cancelRun(run).catch(error => console.tell(error.message, true));

@@ -2,6 +2,7 @@
 
 import { allOf } from '../api.mjs';
 import * as bundles from '../bundles.mjs';
+import { shownDefault } from '../declared.mjs';
 import { h } from '../element.mjs';
 import { actionsColumn, containing, pageAt } from '../lists.mjs';
 import { askToRun, outlineOf } from '../outline.mjs';
@@ -11,6 +12,7 @@ import * as resources from '../resources.mjs';
 import { mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
+import { retryAllButton } from './run-retry.mjs';
 
 const shownRuns = 10;
 const nameOf = bundle => bundle.processDefinitionId;
@@ -60,8 +62,10 @@ async function load(reader, console) {
     const own = { processDefinitionId: console.route.key, tenantId: resources.tenantOf(console) };
     const item = await bundles.latestVersion(reader, own);
     if (!item || !bundles.isBundle(item)) return {};
+    const earlier = { ...own, state: 'ACTIVE', hasIncident: true, processDefinitionVersion: { $lt: item.version } };
     return allOf({
         item,
+        failed: reader.count(bundles.runsPath, earlier),
         outline: outlineOf(reader, item.processDefinitionKey),
         runs: reader.search(bundles.runsPath, own, { limit: shownRuns, sort: bundles.newestFirst }),
         schedules: reader.search('/thalweg/v1/schedules/search', own, { sort: { field: 'name' } }),
@@ -89,7 +93,8 @@ const inputs = ({ outline }) =>
         columns: [
             { title: t('column.name'), cell: input => h('code', null, input.name) },
             resources.textColumn(t('column.type'), input => input.expected),
-            resources.textColumn(t('bundles.default'), input => input.default?.replace(/^=/, '')),
+            resources.textColumn(t('bundles.default'), input => input.fallback && shownDefault(input.fallback)),
+            resources.textColumn(t('bundles.about'), input => input.description),
         ],
     });
 
@@ -107,6 +112,7 @@ function view(console, bundle) {
         },
         resources.cardActions(link(t('bundles.all-runs'), all)),
     );
+    const mayRetry = ['UPDATE', 'MODIFY'].every(verb => mayOnInstances(console, verb, nameOf(bundle)));
     const source = card(t('bundles.source'), resources.codeBlock(t('bundles.source'), data.outline?.source));
     return {
         title: bundle.name ?? nameOf(bundle),
@@ -114,6 +120,7 @@ function view(console, bundle) {
         actions: [
             h('a', { class: 'button', href: linkTo('process', key) }, t('bundles.versions')),
             editorLink(console, t('edit'), key),
+            mayRetry && retryAllButton(console, bundle, data.failed),
             runButton(console, bundle, 'primary'),
         ],
         body: [runs, columns([source], [schedules(console), inputs(data)])],

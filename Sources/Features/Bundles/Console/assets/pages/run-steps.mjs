@@ -52,7 +52,7 @@ export function stepOf(id, { counts, elements }, run) {
 const stepName = ({ id, title }) => [id, title && title !== id && [' ', h('small', null, title)]];
 
 /** The steps of the run that is shown. One that has failed ends with its incident, and so does what encloses it. */
-function stepsOf({ outline, trace, run, incidents }) {
+function stepsOf({ outline, trace, run, incidents, waiting }) {
     const steps = outline.steps.map(step => ({ ...step, ...stepOf(step.id, trace, run) }));
     for (const [index, step] of [...steps.entries()].reverse()) {
         const end = steps.findIndex((other, place) => place > index && other.depth <= step.depth);
@@ -61,8 +61,19 @@ function stepsOf({ outline, trace, run, incidents }) {
         const failed = inside.every(one => one.state !== 'RUNNING') && inside.find(one => one.state === 'FAILED');
         const endDate = incident?.creationTime ?? (failed ? failed.endDate : undefined);
         if (endDate) Object.assign(step, { state: 'FAILED', endDate });
+        const active = inside.filter(one => ['RUNNING', 'WAITING'].includes(one.state));
+        const waits =
+            waiting.some(one => one.elementId === step.id && one.count >= trace.counts.get(step.id)?.active) ||
+            (active.length > 0 && active.every(one => one.state === 'WAITING'));
+        if (waits && step.state === 'RUNNING') step.state = 'WAITING';
     }
     return steps;
+}
+
+/** Whether all that the run could do now waits for a runner or a worker. */
+export function isWaiting(data) {
+    const states = stepsOf(data).map(step => step.state);
+    return states.includes('WAITING') && !states.includes('RUNNING') && !data.run.hasIncident;
 }
 
 const lengthText = (step, now) => (step.startDate ? duration(lengthOf(step, now)) : '–');

@@ -7,7 +7,7 @@ import { duration } from '../figures.mjs';
 import { formButton } from '../forms.mjs';
 import { spread } from '../json.mjs';
 import { askToRun, cancelRun, outlineOf } from '../outline.mjs';
-import { button, card, columns, heading, link, moment, nothing } from '../parts.mjs';
+import { button, card, columns, heading, link, moment, nothing, stateSign } from '../parts.mjs';
 import { codeBlock, linkToItem, pollTime } from '../resources.mjs';
 import { mayOnInstances } from '../rights.mjs';
 import { linkTo, linkWith } from '../route.mjs';
@@ -15,7 +15,9 @@ import { t } from '../text.mjs';
 import { editorLink } from './bundles.mjs';
 import { resolveIncident } from './resolution.mjs';
 import { loadLog, logCard } from './run-log.mjs';
-import { comparison, loadGoodRun, loadTrace, timeline } from './run-steps.mjs';
+import { askToRetry } from './run-retry.mjs';
+import { comparison, isWaiting, loadGoodRun, loadTrace, timeline } from './run-steps.mjs';
+import { explanation, loadWaiting } from './waiting.mjs';
 
 const shownIncidents = 5;
 
@@ -37,22 +39,12 @@ async function load(reader, console) {
         log: loadLog(reader, console, run),
         latest: latestVersion(reader, run),
         incidents: run.endDate ? [] : reader.search(incidents, { state: 'ACTIVE' }).then(found => found.items),
+        waiting: run.state === 'ACTIVE' ? loadWaiting(reader, console, key) : [],
         good: console.data?.good ?? (query.compare && loadGoodRun(reader, run)),
     });
 }
 
 const allows = (console, verb) => mayOnInstances(console, verb, console.data.run.processDefinitionId);
-
-/** Moves the run to another version, where steps of the same id are the same, and starts the step afresh. */
-async function retryWith({ run, trace }, { processDefinitionKey }, { elementId }) {
-    const path = `/process-instances/${run.processInstanceKey}`;
-    const active = [...trace.counts.values()].filter(item => item.active + item.incidents > 0);
-    await command('POST', `/v2${path}/migration`, {
-        targetProcessDefinitionKey: processDefinitionKey,
-        mappingInstructions: active.map(({ elementId: id }) => ({ sourceElementId: id, targetElementId: id })),
-    });
-    await command('POST', `/thalweg/v1${path}/repetition`, { elementId, reason: t('runs.retry-reason') });
-}
 
 function failure(console, incident) {
     const { run, latest } = console.data;
@@ -62,15 +54,8 @@ function failure(console, incident) {
     const isResolvable = Boolean(incident.jobKey) || incident.errorType !== 'UNHANDLED_ERROR_EVENT';
     const mayRetry = isResolvable && mayOnInstances(console, 'UPDATE', incident.processDefinitionId);
     const isOld = isOwn && latest?.version > run.processDefinitionVersion;
-    const newer = mayRetry &&
-        isOld &&
-        allows(console, 'MODIFY') && {
-            title: t('runs.retry-with', { version: latest.version }),
-            kind: 'primary',
-            text: t('runs.retry-with-hint', { version: latest.version, step }),
-            send: () => retryWith(console.data, latest, incident),
-            done: t('runs.retried'),
-        };
+    const mayMove = mayRetry && isOld && allows(console, 'MODIFY');
+    const move = () => askToRetry(console, run, latest, step);
     return h(
         'section',
         { class: 'card is-bad run-failure', key: incidentKey },
@@ -80,7 +65,7 @@ function failure(console, incident) {
         h(
             'div',
             { class: 'actions' },
-            newer && formButton(console, newer),
+            mayMove && button(t('runs.retry-with', latest), move, { kind: 'primary' }),
             mayRetry && button(t('runs.retry'), () => resolveIncident(console, incident), { disabled: console.isBusy }),
             isOwn
                 ? editorLink(console, t('runs.fix'), (latest ?? run).processDefinitionKey, { step })
@@ -91,11 +76,13 @@ function failure(console, incident) {
 
 function actions(console, run) {
     const mayCancel = !run.endDate && !run.parentProcessInstanceKey && allows(console, 'CANCEL');
+    const termination = `/thalweg/v1/process-instances/${run.processInstanceKey}/termination`;
     const cancellation = {
         title: t('runs.cancel'),
         kind: 'danger',
         text: t('runs.cancel-question'),
-        send: () => cancelRun(run),
+        fields: [console.data.outline.hasUndo && { name: 'undoes', label: t('runs.cancel-undo'), type: 'checkbox' }],
+        send: ({ undoes }) => (undoes ? command('POST', termination, { compensate: true }) : cancelRun(run)),
         done: t('runs.canceled'),
     };
     return [
@@ -108,6 +95,7 @@ function actions(console, run) {
 function head(console, run) {
     const { processDefinitionId: id, tenantId, parentProcessInstanceKey: parent } = run;
     const schedule = scheduleOf(run);
+    const sign = isWaiting(console.data) ? stateSign('WAITING', 'runstate') : runSign(run);
     const details = [
         moment(run.startDate, console.now),
         runState(run) !== 'FAILED' && duration(lengthOf(run, console.now)),
@@ -118,7 +106,7 @@ function head(console, run) {
     return heading({
         above: [link(t('page.runs'), '#/runs'), ' › ', link(id, linkToItem('bundles', id, tenantId))],
         title: `${run.processDefinitionName ?? id} · ${run.processInstanceKey}`,
-        below: [runSign(run), details.filter(Boolean).map((detail, index) => [index > 0 ? ' · ' : ' ', detail])],
+        below: [sign, details.filter(Boolean).map((detail, index) => [index > 0 ? ' · ' : ' ', detail])],
         actions: actions(console, run),
     });
 }
@@ -158,6 +146,7 @@ function view(console) {
     return [
         head(console, data.run),
         data.incidents.slice(0, shownIncidents).map(incident => failure(console, incident)),
+        data.waiting.slice(0, shownIncidents).map(waiting => explanation(console, waiting)),
         h(
             'nav',
             { class: 'tabs', key: 'tabs', 'aria-label': t('tabs') },

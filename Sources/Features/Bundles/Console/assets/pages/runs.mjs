@@ -1,12 +1,16 @@
 // The runs of all bundles, the newest first.
 
+import { allOf } from '../api.mjs';
 import { allBundles, onNews, runColumns, runFilters, searchRuns } from '../bundles.mjs';
 import { h } from '../element.mjs';
 import { counted } from '../figures.mjs';
-import { filterBar, pageAt, pager, setFilter } from '../lists.mjs';
+import { filterBar, pageAt, pager, setFilter, textFilter } from '../lists.mjs';
+import { outlineOf } from '../outline.mjs';
 import { choice, heading, link, table } from '../parts.mjs';
 import { beginning, linkToItem, tenantColumn } from '../resources.mjs';
 import { t } from '../text.mjs';
+import { variableConditions, variableFilter } from '../variable-filter.mjs';
+import { startFilter } from './selection.mjs';
 
 const failedLimit = 200;
 
@@ -19,12 +23,32 @@ async function quickly(reader, bundles, { hasIncident, ...filter }) {
     return keys.length > 0 ? { ...filter, processInstanceKey: { $notIn: keys } } : filter;
 }
 
+/** What the address asks for, apart from the bundle. */
+export function runFilter(query) {
+    const variables = variableConditions(query);
+    return {
+        ...(Object.hasOwn(runFilters, query.state) && runFilters[query.state]),
+        ...startFilter(query),
+        ...(query.schedule && { tags: [`schedule:${query.schedule}`] }),
+        ...(query.step && { elementId: query.step, hasElementInstanceIncident: true, hasIncident: true }),
+        ...(variables.length > 0 && { variables }),
+        tenantId: query.tenant,
+    };
+}
+
 async function load(reader, { kept, route: { query } }) {
     const bundles = await allBundles(reader, kept);
     const chosen = query.bundle ? [{ processDefinitionId: query.bundle }] : bundles;
-    const filter = { ...(Object.hasOwn(runFilters, query.state) && runFilters[query.state]), tenantId: query.tenant };
+    const bundle = bundles.find(one => one.processDefinitionId === query.bundle);
     const page = pageAt(query, 'processInstanceKey');
-    return { bundles, runs: await searchRuns(reader, chosen, await quickly(reader, chosen, filter), page) };
+    const own = { processDefinitionId: query.bundle, tenantId: query.tenant };
+    return allOf({
+        bundles,
+        runs: searchRuns(reader, chosen, await quickly(reader, chosen, runFilter(query)), page),
+        // These only give suggestions.
+        outline: bundle && outlineOf(reader, bundle.processDefinitionKey),
+        schedules: reader.search('/thalweg/v1/schedules/search', own, { sort: { field: 'name' } }),
+    });
 }
 
 function view(console) {
@@ -49,6 +73,11 @@ function view(console) {
                 t('runs.bundle'),
                 ids.map(id => [id, id]),
             ),
+            textFilter(console, 'schedule', t('runs.schedule'), 'text', data.schedules.items.map(one => one.name)),
+            textFilter(console, 'step', t('runs.failed-step'), 'text', data.outline?.steps.map(one => one.id)),
+            textFilter(console, 'from', t('filter.from'), 'datetime-local'),
+            textFilter(console, 'until', t('filter.until'), 'datetime-local'),
+            variableFilter(console, t('runs.by-input'), data.outline?.inputs.map(one => one.name)),
         ),
         h('p', { class: 'summary', key: 'found' }, counted('runs.found', data.runs.page)),
         table({

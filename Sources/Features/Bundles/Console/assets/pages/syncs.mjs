@@ -3,12 +3,13 @@
 
 import { command } from '../api.mjs';
 import { linkToRun, onNews, runCell } from '../bundles.mjs';
+import { declaredForm } from '../declared.mjs';
 import { h } from '../element.mjs';
 import { count } from '../figures.mjs';
 import { askLoaded, formButton } from '../forms.mjs';
 import { serialized } from '../json.mjs';
 import { actionsColumn } from '../lists.mjs';
-import { cancelRun, inputFields, inputValues, outlineOf } from '../outline.mjs';
+import { cancelRun, outlineOf } from '../outline.mjs';
 import { button, card, facts, link, moment, word } from '../parts.mjs';
 import * as resources from '../resources.mjs';
 import { may, mayOnInstances } from '../rights.mjs';
@@ -75,12 +76,12 @@ function operationButton(console, { title, text, fields = [], changes, kind }) {
     const form = inputs => ({
         title,
         text,
-        fields: [...inputFields(inputs), ...fields],
-        send: values => start(sync, changes(values), inputValues(inputs, values)),
+        fields: [...inputs.fields, ...fields],
+        send: values => start(sync, changes(values), inputs.read(values)),
         then: started => console.filter({ run: started.processInstanceKey }),
     });
     const inputs = async reader =>
-        sync.bundle.inputs ? (await outlineOf(reader, sync.processDefinitionKey)).inputs : [];
+        declaredForm(sync.bundle.inputs ? (await outlineOf(reader, sync.processDefinitionKey)).inputs : []);
     return button(title, () => askLoaded(console, inputs, form), { kind });
 }
 

@@ -52,7 +52,6 @@ export const runTexts = {
     'runs.start-title': ['Run {name}', '{name} starten'],
     'runs.start-version': ['This runs the latest version, {version}.', 'Das startet die neueste Version, {version}.'],
     'runs.started': ['The run has started.', 'Der Lauf hat begonnen.'],
-    'runs.default': ['default: {value}', 'Vorgabe: {value}'],
     'runs.again': ['Run again', 'Erneut starten'],
     'runs.cancel': ['Cancel run', 'Lauf abbrechen'],
     'runs.cancel-old': [
@@ -71,10 +70,6 @@ export const runTexts = {
     'runs.fix': ['Edit the bundle', 'Bundle bearbeiten'],
     'runs.retry': ['Retry step', 'Schritt wiederholen'],
     'runs.retry-with': ['Retry with version {version}', 'Mit Version {version} wiederholen'],
-    'runs.retry-with-hint': [
-        'The run moves to version {version} and continues from {step}. Earlier steps keep their results.',
-        'Der Lauf wechselt zu Version {version} und geht bei {step} weiter. Frühere Ergebnisse bleiben.',
-    ],
     'runs.retry-reason': ['Retry with a newer version', 'Wiederholung mit neuerer Version'],
     'runs.retried': ['The step runs again.', 'Der Schritt läuft erneut.'],
     'runs.no-retry': [
@@ -180,4 +175,32 @@ export const runTexts = {
     'rowcount.deleted': ['Deleted', 'Gelöscht'],
     'rowcount.unchanged': ['Unchanged', 'Unverändert'],
     'rowcount.pending': ['Changes that wait', 'Wartende Änderungen'],
+    'runstate.WAITING': ['Waiting', 'Wartet auf Bearbeitung'],
+    'runs.failed-step': ['Failed step', 'Fehlgeschlagener Schritt'],
+    'runs.by-input': ['Filter by an input', 'Nach Eingabe filtern'],
+    'runs.retry-with-hint': [
+        'The run moves to version {version} and continues from {step}. Earlier steps do not run again, even ' +
+            'if they are new or changed.',
+        'Der Lauf wechselt zu Version {version} und geht bei {step} weiter. Frühere Schritte laufen nicht ' +
+            'erneut, auch wenn sie neu oder geändert sind.',
+    ],
+    'runs.retry-skipped': [
+        'The step runs again. The new steps {steps} come before it, and do not run.',
+        'Der Schritt läuft erneut. Die neuen Schritte {steps} liegen davor und laufen nicht.',
+    ],
+    'runs.retry-all': [
+        'Retry failed runs with version {version}',
+        'Fehlgeschlagene Läufe mit Version {version} wiederholen',
+    ],
+    'runs.retry-all-hint': [
+        '{number} failed {count|run|runs} of earlier versions will continue with version {version}. Those ' +
+            'that cannot stay as they are. Inputs that you fill in apply to all.',
+        '{number} {count|fehlgeschlagener Lauf|fehlgeschlagene Läufe} früherer Versionen: Es geht mit ' +
+            'Version {version} weiter. Wo das nicht geht, bleibt der Lauf unverändert. ' +
+            'Ausgefüllte Eingaben gelten für alle.',
+    ],
+    'runs.retry-outcome': ['{done} of {count} runs were retried', '{done} von {count} Läufen wurden wiederholt'],
+    'runs.retry-result': ['Result', 'Ergebnis'],
+    'bundles.about': ['Description', 'Beschreibung'],
+    'runs.cancel-undo': ['Undo the steps that are done', 'Erledigte Schritte rückgängig machen'],
 };

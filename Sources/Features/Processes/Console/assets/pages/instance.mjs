@@ -13,7 +13,7 @@ import { t } from '../text.mjs';
 import { auditTable } from './audit.mjs';
 import { bindings } from './bindings.mjs';
 import { askToMigrate, askToModify } from './changes.mjs';
-import { decisions, loadDecisions } from './decisions.mjs';
+import { decisions, loadDecisions } from './instance-decisions.mjs';
 import { forecast, refreshForecast } from './forecast.mjs';
 import {
     changes,
@@ -28,6 +28,7 @@ import { arrived } from './messages.mjs';
 import { loadRegions, regions } from './regions.mjs';
 import { loadTree, tree } from './tree.mjs';
 import { variables } from './variables.mjs';
+import { explanation, loadWaiting } from './waiting.mjs';
 
 const shown = 50;
 
@@ -93,6 +94,7 @@ async function load(reader, console) {
         changes: loadChanges(reader, key),
         decisions: loadDecisions(reader, console, history),
         regions: loadRegions(reader, key),
+        waiting: instance.state === 'ACTIVE' ? loadWaiting(reader, console, key) : [],
         waits: !instance.endDate && loadWaits(reader, chosen),
         messages: reader.search('/v2/correlated-message-subscriptions/search', chosen, newest('correlationTime')),
         audit: isAudited && reader.search('/v2/audit-logs/search', { entityKey: key }, newest('auditLogKey')),
@@ -262,6 +264,7 @@ function view(console) {
         chosen && chosenBar(console, data),
         chosen && data.inner && calledDrawing(console, data.inner),
         incidents(console, data),
+        data.waiting.map(waiting => explanation(console, waiting)),
         forecast(console),
         regions(data),
         columns(

@@ -1,5 +1,6 @@
 // All process instances, filtered by the address, and what can be done to those selected.
 
+import { allProcesses } from '../bundles.mjs';
 import { h } from '../element.mjs';
 import { count, duration, total } from '../figures.mjs';
 import { pageAt, pager, setFilter, textFilter } from '../lists.mjs';
@@ -7,6 +8,7 @@ import { button, choice, heading, moment, stateSign, table } from '../parts.mjs'
 import { mayForMany } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
+import { variableFilter } from '../variable-filter.mjs';
 import { askForMany } from './bulk.mjs';
 import { instanceFilter, stateNames } from './selection.mjs';
 import { savedViews } from './views.mjs';
@@ -17,19 +19,12 @@ const actionsFor = console =>
 /** Tells one filter from another. */
 const filterText = query => JSON.stringify(instanceFilter(query));
 
-async function load(reader, { route: { query } }) {
+async function load(reader, { kept, route: { query } }) {
     const [instances, definitions] = await Promise.all([
         reader.search('/v2/process-instances/search', instanceFilter(query), pageAt(query, 'startDate')),
-        reader.search(
-            '/v2/process-definitions/search',
-            { isLatestVersion: true },
-            {
-                limit: 500,
-                sort: { field: 'processDefinitionId' },
-            },
-        ),
+        allProcesses(reader, kept),
     ]);
-    return { instances, definitions: definitions.items, filter: filterText(query) };
+    return { instances, definitions, filter: filterText(query) };
 }
 
 function filters(console) {
@@ -76,6 +71,7 @@ function filters(console) {
                     `${t(`filter.${name}`)}: ${query[name]} ×`,
                 ),
             ),
+        variableFilter(console, t('condition.variable')),
     );
 }
 
@@ -214,8 +210,8 @@ export default {
     pace: 600,
     news: ({ route: { query } }) =>
         Object.entries({
-            // Only a search or an element depends on every step.
-            kind: query.search || query.element ? undefined : 'instance,incident,process',
+            // Only a search, a variable or an element depends on every step.
+            kind: query.search || query.variables || query.element ? undefined : 'instance,incident,process',
             process: query.process,
         }),
 };

@@ -1,6 +1,8 @@
 // What the filters of the instances page mean to the API.
 
 import { typedJSON } from '../json.mjs';
+import { utcText } from '../locale.mjs';
+import { variableConditions } from '../variable-filter.mjs';
 
 /** States of instances that have not ended. */
 export const running = { $in: ['ACTIVE', 'SUSPENDED'] };
@@ -42,7 +44,13 @@ export function instanceFilter(query) {
         filter.elementId = query.element;
         filter.elementInstanceState = 'ACTIVE';
     }
-    if (query.from) filter.startDate = { $gte: new Date(query.from).toISOString() };
-    if (query.until) filter.startDate = { ...filter.startDate, $lte: new Date(query.until).toISOString() };
-    return filter;
+    const variables = [...(filter.variables ?? []), ...variableConditions(query)];
+    if (variables.length > 0) filter.variables = variables;
+    return { ...filter, ...startFilter(query) };
+}
+
+/** The times `from` and `until` of an address, which are in the reader's zone. */
+export function startFilter({ from, until }) {
+    const bounds = { ...(from && { $gte: utcText(from) }), ...(until && { $lte: utcText(until) }) };
+    return from || until ? { startDate: bounds } : {};
 }

@@ -25,8 +25,8 @@ function fieldOf({ name, kind }, index) {
     const common = { name: `variable ${index}`, label: name, isOptional: true };
     if (kind === 'boolean') return { ...common, options: ['', 'true', 'false'].map(word => [word, word || '–']) };
     if (kind === 'string' || kind === 'null') return common;
-    const type = kind === 'number' ? 'text' : 'lines';
-    return { ...common, type, hint: t(`kind.${kind}`), isValid: text => kindOf(text) === kind };
+    if (kind === 'number') return { ...common, type: 'number', step: 'any', hint: t('kind.number') };
+    return { ...common, type: 'lines', hint: t(`kind.${kind}`), isValid: text => kindOf(text) === kind };
 }
 
 /** What was filled in as one JSON object, with all digits of its numbers. */

@@ -165,4 +165,27 @@ export const workTexts = {
     'decision.note': ['Note', 'Anmerkung'],
     'decision.all': ['Show all {count} rules', 'Alle {count} Regeln zeigen'],
     'decision.more': ['These are the latest {count} decisions.', 'Dies sind die letzten {count} Entscheidungen.'],
+    'waiting.runner': ['{step} waits for a runner', '{step} wartet auf einen Runner'],
+    'waiting.worker': ['{step} waits for a worker', '{step} wartet auf einen Worker'],
+    'waiting.limit': ['{step} waits for a limit', '{step} wartet wegen eines Limits'],
+    'waiting.runner-advice': [
+        'No runner has taken its job {type} for {duration}. Unless all are busy, none is running that allows ' +
+            'it. Start one:',
+        'Seit {duration} hat kein Runner den Job {type} übernommen. Sind nicht alle beschäftigt, läuft ' +
+            'keiner, der ihn erlaubt. So starten Sie einen:',
+    ],
+    'waiting.worker-advice': [
+        'No worker has taken its job {type} for {duration}. Unless all are busy, none is running. Start your ' +
+            'worker, or run a program as one:',
+        'Seit {duration} hat kein Worker den Job {type} übernommen. Sind nicht alle beschäftigt, läuft ' +
+            'keiner. Starten Sie Ihren Worker, oder ein Programm als Worker:',
+    ],
+    'waiting.concurrency': [
+        '{name} allows {concurrency} jobs at a time: {running} are running, and {waiting} wait.',
+        '{name} erlaubt {concurrency} Jobs zugleich: {running} laufen, {waiting} warten.',
+    ],
+    'waiting.rate': [
+        '{name} has reached its rate of {rate}, and {waiting} jobs wait.',
+        '{name} hat seine Rate von {rate} erreicht, {waiting} Jobs warten.',
+    ],
 };

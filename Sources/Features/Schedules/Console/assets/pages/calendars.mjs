@@ -6,10 +6,11 @@ import { count } from '../figures.mjs';
 import { formButton } from '../forms.mjs';
 import { typedJSON } from '../json.mjs';
 import { byPlace, pageAt, pager } from '../lists.mjs';
+import { localeTag } from '../locale.mjs';
 import { columns, facts, moment, stateSign } from '../parts.mjs';
 import * as resources from '../resources.mjs';
 import { mayOnInstances } from '../rights.mjs';
-import { languageTag, t } from '../text.mjs';
+import { t } from '../text.mjs';
 
 const firstDefinition = {
     workdays: ['MON', 'TUE', 'WED', 'THU', 'FRI'],
@@ -20,7 +21,7 @@ const week = [...firstDefinition.workdays, 'SAT', 'SUN'];
 
 /** 2024 began on a Monday. */
 const dayName = day =>
-    new Date(2024, 0, 1 + week.indexOf(day.toUpperCase())).toLocaleDateString(languageTag(), { weekday: 'short' });
+    new Date(2024, 0, 1 + week.indexOf(day.toUpperCase())).toLocaleDateString(localeTag(), { weekday: 'short' });
 
 const pathOf = ({ name, tenantId }) => resources.ownPath(tenantId)`/calendars/${name}`;
 const workdaysOf = ({ definition }) => (definition.workdays ?? firstDefinition.workdays).map(dayName).join(', ');

@@ -4,14 +4,15 @@ import { allOf, basePath } from '../api.mjs';
 import { lengthOf, runFilters, scheduleOf, searchRuns } from '../bundles.mjs';
 import { h } from '../element.mjs';
 import { count, dateTime, duration } from '../figures.mjs';
-import { formButton } from '../forms.mjs';
 import { filterBar, pageAt, pager, setFilter } from '../lists.mjs';
+import { localeTag } from '../locale.mjs';
 import { isFor } from '../pages.mjs';
-import { choice, columns, facts, link, moment, stateSign, word } from '../parts.mjs';
+import { button, choice, columns, facts, link, moment, stateSign, word } from '../parts.mjs';
 import * as resources from '../resources.mjs';
 import { linkTo } from '../route.mjs';
-import { languageTag, t } from '../text.mjs';
-import { actions, addition, isTimed, mayChange, pathOf } from './schedule-forms.mjs';
+import { t } from '../text.mjs';
+import { askToAdd, pathOf } from './schedule-editor.mjs';
+import { actions, isTimed, mayChange } from './schedule-forms.mjs';
 
 const previewCount = 8;
 const runStates = ['QUEUED', 'RUNNING', 'COMPLETED', 'CANCELED', 'FAILED', 'SKIPPED', 'MISSED'];
@@ -36,7 +37,7 @@ const list = {
         const busy = found.items.filter(schedule => schedule.runningRuns > 0);
         return { ...found, failed: (await searchRuns(reader, busy, runFilters.failed, { limit: 200 })).items };
     },
-    actions: console => mayChange(console) && formButton(console, addition(console)),
+    actions: console => mayChange(console) && button(t('schedules.add'), () => askToAdd(console), { kind: 'primary' }),
     columns: console => [
         resources.nameColumn(console, 'schedules'),
         { title: t('column.state'), cell: withReason },
@@ -82,7 +83,7 @@ async function load(reader, console) {
 /** As the clocks in the schedule's zone show it, whatever zones the browser knows. */
 function localTime(text) {
     const options = { dateStyle: 'full', timeStyle: 'medium', timeZone: 'UTC' };
-    return new Date(`${text.slice(0, 19)}Z`).toLocaleString(languageTag(), options);
+    return new Date(`${text.slice(0, 19)}Z`).toLocaleString(localeTag(), options);
 }
 
 const preview = ({ data, now }) =>

@@ -28,13 +28,7 @@ export const scheduleTexts = {
         'Noch gibt es keine Zeitpläne oder Auslöser. Legen Sie hier einen an, oder aus einer Datei:',
     ],
     'schedules.add': ['Add a schedule', 'Zeitplan anlegen'],
-    'schedules.add-hint': [
-        'For a trigger or further settings, edit its definition afterwards.',
-        'Für einen Auslöser oder weitere Einstellungen bearbeiten Sie danach seine Definition.',
-    ],
     'schedules.process': ['Bundle or process', 'Bundle oder Prozess'],
-    'schedules.cron': ['Cron expression', 'Cron-Ausdruck'],
-    'schedules.cron-hint': ['Minute, hour, day of month, month, day of week', 'Minute, Stunde, Tag, Monat, Wochentag'],
     'schedules.zone': ['Time zone', 'Zeitzone'],
     'schedules.calendar': ['Calendar', 'Kalender'],
     'schedules.definition': ['Definition', 'Definition'],
@@ -96,4 +90,7 @@ export const scheduleTexts = {
         'Next 24 hours ({count} more not shown)',
         'Nächste 24 Stunden ({count} weitere nicht gezeigt)',
     ],
+    'schedules.add-named': ['Add {name}', '{name} anlegen'],
+    'schedules.continue': ['Continue', 'Weiter'],
+    'schedules.all-settings': ['Show all settings', 'Alle Einstellungen zeigen'],
 };
