@@ -38,11 +38,17 @@ static const void *const files[] = {
     "assets/form/sanitizer.mjs", (const unsigned char[]){
 #embed "assets/form/sanitizer.mjs"
     , 0},
+    "assets/form/stored.mjs", (const unsigned char[]){
+#embed "assets/form/stored.mjs"
+    , 0},
     "assets/menu/inbox.mjs", (const unsigned char[]){
 #embed "assets/menu/inbox.mjs"
     , 0},
     "assets/pages/new.mjs", (const unsigned char[]){
 #embed "assets/pages/new.mjs"
+    , 0},
+    "assets/pages/task-actions.mjs", (const unsigned char[]){
+#embed "assets/pages/task-actions.mjs"
     , 0},
     "assets/pages/tasks.mjs", (const unsigned char[]){
 #embed "assets/pages/tasks.mjs"

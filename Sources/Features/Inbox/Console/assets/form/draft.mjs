@@ -1,6 +1,6 @@
 // What somebody has entered into a form. The server evaluates the form with it, and is asked again after each change.
 
-import { command, query } from '../api.mjs';
+import { command, Reader } from '../api.mjs';
 import { problemText } from '../notices.mjs';
 
 const typingPause = 200;
@@ -21,7 +21,7 @@ export function setValue(values, path, value) {
     parent[path.at(-1)] = value;
 }
 
-class Draft {
+export class Draft {
     constructor(console, path, key) {
         Object.assign(this, { console, path, key, revision: 0, uploads: new Set() });
         /** The ids of the files that only this draft knows. */
@@ -47,13 +47,16 @@ class Draft {
         return this.views.get(id);
     }
 
-    /** @param {import('../api.mjs').Reader} [reader] */
+    /** @param {Reader} [reader] */
     async evaluate(reader) {
         const { revision } = this;
-        const [path, body] = [`${this.path}/form`, { values: this.values }];
-        const form = await (reader ? reader.ask(path, body) : query(path, { body }));
+        const form = await this.request(reader ?? new Reader());
         // An answer about older values would undo what has been entered since.
         if (revision === this.revision || !this.form) this.form = form;
+    }
+
+    request(reader) {
+        return reader.ask(`${this.path}/form`, { values: this.values });
     }
 
     changed({ isTyping = false } = {}) {
@@ -65,7 +68,17 @@ class Draft {
             this.console.draw();
         };
         this.timer = setTimeout(ask, isTyping ? typingPause : 0);
+        this.touched();
+    }
+
+    /** Something was entered, whether or not the form has to be evaluated for it. */
+    touched() {
         this.console.draw();
+    }
+
+    /** @param {string} action ends the path that takes the values */
+    submit(action, values) {
+        return command('POST', `${this.path}/${action}`, { values });
     }
 
     /** The error appears a moment later: it moves what is below it, which may be the button that is being pressed. */
@@ -104,9 +117,9 @@ class Draft {
 }
 
 /** The draft for the routes below `path`. It lasts as long as the tab, so another task can be opened meanwhile. */
-export function draftOf(console, path) {
+export function draftOf(console, path, Kind = Draft) {
     const key = `${console.about.caller.username} ${path}`;
-    const draft = drafts.get(key) ?? new Draft(console, path, key);
+    const draft = drafts.get(key) ?? new Kind(console, path, key);
     drafts.delete(key);
     drafts.set(key, draft);
     if (drafts.size > keptDrafts) drafts.delete(drafts.keys().next().value);

@@ -2,8 +2,9 @@
 
 import { h } from '../element.mjs';
 import { JSONText } from '../json.mjs';
+import { numberText, readNumber } from '../locale.mjs';
 import { button } from '../parts.mjs';
-import { hasText, languageTag, t } from '../text.mjs';
+import { hasText, t } from '../text.mjs';
 import { setValue, valueAt } from './draft.mjs';
 import { fileList } from './files.mjs';
 import { localMoment, serializedMoment } from './moments.mjs';
@@ -21,7 +22,8 @@ function breaksPattern({ uncheckedPattern, value, readonly, disabled }) {
 /** What is wrong with a field's value, in the reader's language. */
 export function errorOf(node) {
     const { error } = node;
-    if (error) return hasText(`rule.${error.code}`) ? t(`rule.${error.code}`, error) : error.message;
+    const values = { limit: numberText(String(error?.limit)), example: numberText('1234.5') };
+    if (error) return hasText(`rule.${error.code}`) ? t(`rule.${error.code}`, values) : error.message;
     if (!breaksPattern(node)) return undefined;
     return node.patternErrorMessage || t('rule.pattern', { limit: node.uncheckedPattern });
 }
@@ -108,17 +110,22 @@ function textField(node, context) {
     return labelled(node, context, adorned(node, typedControl('input', node, context, { inputmode })));
 }
 
-/** A text input, because a number input rounds long numbers and hides what it cannot read. */
+/**
+ * A text input, because a number input rounds long numbers and hides what it cannot read. What is no number in the
+ * reader's locale is sent after a `?`, so that the server does not read it in another way.
+ */
 function numberField(node, context) {
-    const toValue = ({ value }) => (languageTag() === 'de' ? value.replace(',', '.') : value).trim();
+    const toValue = ({ value }) => value.trim() && (readNumber(value) ?? `?${value}`);
+    const toText = text => (text[0] === '?' ? text.slice(1) : numberText(text, { isGrouped: isFixed(node, context) }));
     const onkeydown = ({ key, target }) => {
         const step = String(node.increment ?? 1);
         const sum = Number(toValue(target)) + { ArrowUp: 1, ArrowDown: -1 }[key] * Number(step);
         if (target.readOnly || !(Math.abs(sum) < 1e12)) return;
-        target.value = String(Number(sum.toPrecision(15)));
-        enter(node, context, target.value, target.value, { isTyping: true });
+        const next = String(Number(sum.toPrecision(15)));
+        target.value = numberText(next);
+        enter(node, context, next, next, { isTyping: true });
     };
-    const control = typedControl('input', node, context, { inputmode: 'decimal', toValue, onkeydown });
+    const control = typedControl('input', node, context, { inputmode: 'decimal', toValue, toText, onkeydown });
     return labelled(node, context, adorned(node, control));
 }
 

@@ -3,7 +3,6 @@
 // Components are drawn with a context: `draft`; `isLocked`, if nothing may be changed; `values()`, which gives what was
 // entered into the form or into the row of a list, if anything; and `ownValues()`, which creates that if need be.
 
-import { command } from '../api.mjs';
 import { h } from '../element.mjs';
 import { button } from '../parts.mjs';
 import { t } from '../text.mjs';
@@ -131,7 +130,7 @@ async function submit(draft, element, { action, done, then }) {
             return;
         }
         const values = hasForm ? draft.values : plainValues(draft);
-        result = { response: await command('POST', `${draft.path}/${action}`, { values }) };
+        result = { response: await draft.submit(action, values) };
     };
     await console.act(send, undefined, failed);
     if (!result) {
@@ -139,7 +138,7 @@ async function submit(draft, element, { action, done, then }) {
         return;
     }
     draft.discard();
-    console.tell(done);
+    if (done) console.tell(done);
     if (element.isConnected) then(result.response);
 }
 

@@ -1,26 +1,23 @@
-// Between the local dates and times of inputs, and the ISO 8601 texts of variables.
+// Between the dates and times of inputs, which are in the reader's zone, and the ISO 8601 texts of variables.
 
-const padded = number => String(number).padStart(2, '0');
-const localDate = date => `${date.getFullYear()}-${padded(date.getMonth() + 1)}-${padded(date.getDate())}`;
-const localTime = date => `${padded(date.getHours())}:${padded(date.getMinutes())}`;
+import { localText, localTime, withOffset } from '../locale.mjs';
 
 /** A time of day is taken to be today's, which decides its offset. */
-const dateOf = (text, subtype) => new Date(subtype === 'time' ? `${localDate(new Date())}T${text}` : text);
+const withDate = (text, subtype) => (subtype === 'time' ? `${localText(Date.now()).slice(0, 11)}${text}` : text);
+const withoutDate = (text, subtype) => (subtype === 'time' ? text.slice(11) : text);
 
 /** @param {'date' | 'time' | 'datetime'} subtype */
 export function localMoment(text, subtype) {
     if (subtype === 'date') return /^\d{4,}-\d\d-\d\d$/.test(text) ? text : '';
     // Browsers do not read the names of time zones.
-    const date = dateOf(text.replace(/[@[].*/, ''), subtype);
-    if (!text || Number.isNaN(date.getTime())) return '';
-    return subtype === 'time' ? localTime(date) : `${localDate(date)}T${localTime(date)}`;
+    const whole = withDate(text.replace(/[@[].*/, ''), subtype);
+    const time = /T.*(Z|[+-]\d\d:\d\d)$/.test(whole) ? Date.parse(whole) : localTime(whole);
+    return !text || Number.isNaN(time) ? '' : withoutDate(localText(time), subtype);
 }
 
 export function serializedMoment(text, { subtype = 'date', timeSerializingFormat: format = 'utc_offset' }) {
-    const date = dateOf(text, subtype);
-    if (!text || subtype === 'date' || format === 'no_timezone' || Number.isNaN(date.getTime())) return text;
-    if (format === 'utc_normalized') return `${date.toISOString().slice(subtype === 'time' ? -13 : 0, -8)}Z`;
-    const minutes = Math.abs(date.getTimezoneOffset());
-    const sign = date.getTimezoneOffset() > 0 ? '-' : '+';
-    return `${text}${sign}${padded(Math.floor(minutes / 60))}:${padded(minutes % 60)}`;
+    const whole = withDate(text, subtype);
+    if (!text || subtype === 'date' || format === 'no_timezone' || Number.isNaN(localTime(whole))) return text;
+    const inUTC = () => `${new Date(localTime(whole)).toISOString().slice(0, -8)}Z`;
+    return withoutDate(format === 'utc_normalized' ? inUTC() : withOffset(whole), subtype);
 }

@@ -2,6 +2,7 @@
 
 import { h } from '../element.mjs';
 import { spread, typedJSON } from '../json.mjs';
+import { numberText, readNumber } from '../locale.mjs';
 import { button, field } from '../parts.mjs';
 import { t } from '../text.mjs';
 import { emptyValues } from './draft.mjs';
@@ -14,13 +15,21 @@ function errorOf(row, draft) {
     return others.some(other => other.name.trim() === name) && t('rule.twice');
 }
 
-export const hasPlainErrors = draft => draft.added.some(row => errorOf(row, draft));
+/** A number that is there is edited as the reader writes numbers. Everything else is JSON. */
+const isNumber = (draft, name) => /^-?\d/.test(draft.form.variables.find(one => one.name === name)?.json);
+
+const isMisread = (draft, name) =>
+    isNumber(draft, name) && draft.edited.has(name) && readNumber(draft.edited.get(name)) === undefined;
+
+export const hasPlainErrors = draft =>
+    draft.added.some(row => errorOf(row, draft)) || [...draft.edited.keys()].some(name => isMisread(draft, name));
 
 /** Only what was changed or added. */
 export function plainValues(draft) {
     const values = emptyValues();
     const added = draft.added.map(({ name, text }) => [name.trim(), text]).filter(([name]) => name);
-    for (const [name, text] of [...draft.edited, ...added]) values[name] = typedJSON(text);
+    for (const [name, text] of draft.edited) values[name] = typedJSON(isNumber(draft, name) ? readNumber(text) : text);
+    for (const [name, text] of added) values[name] = typedJSON(text);
     return values;
 }
 
@@ -36,13 +45,14 @@ const valueInput = (text, readonly, typed) =>
 export function plainEditor(draft, isLocked) {
     const drawing = change => value => {
         change(value);
-        draft.console.draw();
+        draft.touched();
     };
     const known = ({ name, json }) => {
         if (json === null) return field(name, h('small', null, t('input.too-long')));
         const typed = drawing(text => draft.edited.set(name, text));
-        const value = valueInput(draft.edited.get(name) ?? spread(json), isLocked, typed);
-        return h('div', { key: name }, field(name, value));
+        const value = valueInput(draft.edited.get(name) ?? numberText(spread(json)), isLocked, typed);
+        const error = isMisread(draft, name) && t('rule.number', { example: numberText('1234.5') });
+        return h('div', { key: name }, field(name, value), error && h('p', { class: 'form-error' }, error));
     };
     const added = row => {
         const error = draft.wasSubmitted && errorOf(row, draft);

@@ -1,23 +1,24 @@
 // What people have to do: the list of tasks, and the open task with its form.
 
-import { allOf, command } from '../api.mjs';
+import { allOf } from '../api.mjs';
 import { h } from '../element.mjs';
-import { counted } from '../figures.mjs';
+import { calendarDate, counted, dateTime } from '../figures.mjs';
 import { draftOf } from '../form/draft.mjs';
 import { formOf } from '../form/form.mjs';
 import { localMoment } from '../form/moments.mjs';
 import { externalLink } from '../form/sanitizer.mjs';
-import { formButton } from '../forms.mjs';
-import { byPlace, filterBar, filterOf, pager, pageSize, setFilter } from '../lists.mjs';
-import { button, choice, dialog, facts, field, heading, moment, nothing } from '../parts.mjs';
-import { mayOnInstances } from '../rights.mjs';
+import { StoredDraft } from '../form/stored.mjs';
+import { byPlace, filterBar, filterOf, pager, pageSize, setFilter, textFilter } from '../lists.mjs';
+import { localTime, numberText } from '../locale.mjs';
+import { button, choice, facts, heading, moment, nothing } from '../parts.mjs';
+import { mayOnInstances, mayOnTasks } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
+import { askForName, backToList, inboxQuery, person, takeBackButton, taskActions } from './task-actions.mjs';
 
-const nameKey = 'person';
-
-/** Servers without accounts know nobody: people say who they are. */
-const person = ({ about }) => (about.hasLogin ? about.caller.username : localStorage.getItem(nameKey)) ?? '';
+const searchPath = '/thalweg/v1/inbox/tasks/search';
+/** The choices of the filters are read again after so many milliseconds, or when the number of tasks changes. */
+const choicesTime = 15_000;
 
 const filters = {
     all: () => ({}),
@@ -25,7 +26,10 @@ const filters = {
     'my-groups': (_, groups) => ({ candidateGroup: { $in: ['–', ...groups] } }),
     free: () => ({ assignee: { $exists: false } }),
     late: ({ now }) => ({ dueDate: { $lt: new Date(now).toISOString() } }),
+    handed: () => ({}),
 };
+
+const stateOf = query => (query.state === 'completed' && query.whose !== 'handed' ? 'COMPLETED' : 'CREATED');
 
 const oldest = { field: 'creationDate' };
 const orders = {
@@ -45,133 +49,61 @@ const priorityOf = task => Object.keys(priorities).find(name => task.priority <=
 
 const chosen = (choices, name) => (Object.hasOwn(choices, name ?? '') ? choices[name] : undefined);
 
+/** Whoever has delegated a task may no longer read it, but still finds it among those to take back. */
+async function findDelegated(reader, console) {
+    if (!/^\d{1,19}$/.test(console.route.key) || !mayOnTasks(console, 'UPDATE')) return undefined;
+    const path = searchPath + inboxQuery(console, { delegated: true });
+    // Nodes of the previous release cannot tell.
+    return (await reader.search(path, { userTaskKey: console.route.key }).catch(() => undefined))?.items[0];
+}
+
 async function loadTask(reader, console) {
     const key = encodeURIComponent(console.route.key);
-    // Whoever has delegated a task may no longer read it.
+    const delegated = await findDelegated(reader, console);
+    const isDelegated = Boolean(delegated);
     const task = await reader.get(`/v2/user-tasks/${key}`).catch(error => {
         if (![403, 404].includes(error.status)) throw error;
     });
-    if (task?.state !== 'CREATED') return { task };
-    const draft = draftOf(console, `/thalweg/v1/inbox/tasks/${key}`);
+    if (task?.state !== 'CREATED') return { task: task ?? delegated, isDelegated };
+    const draft = draftOf(console, `/thalweg/v1/inbox/tasks/${key}`, StoredDraft);
     try {
+        await draft.restore(inboxQuery(console));
         await draft.evaluate(reader);
     } catch (error) {
         if (![400, 403, 404].includes(error.status)) throw error;
-        if (!draft.form) return { task, problem: error.message };
+        if (!draft.form) return { task, isDelegated, problem: error.message };
     }
-    return { task, draft };
+    return { task, isDelegated, draft };
+}
+
+/** The processes and groups of all tasks that the reader may read, whichever are shown. */
+async function loadChoices(reader, { kept, now }, state, total) {
+    const mark = `${state} ${total}`;
+    if (kept.inbox?.mark !== mark || now - kept.inbox.at > choicesTime) {
+        const choices = await reader.search('/thalweg/v1/inbox/filters/search', { state });
+        Object.assign(kept, { inbox: { ...choices, mark, at: now } });
+    }
+    return kept.inbox;
 }
 
 async function load(reader, console) {
     const { key, query } = console.route;
     const me = query.whose === 'my-groups' ? await reader.get('/v2/authentication/me') : undefined;
+    const state = stateOf(query);
     const filter = {
-        state: 'CREATED',
+        state,
         priority: chosen(priorities, query.priority),
         ...chosen(filters, query.whose)?.(console, me?.groups),
         ...filterOf(query, { group: 'candidateGroup', process: 'processDefinitionId' }),
     };
-    const sort = chosen(orders, query.order) ?? orders.age;
-    const page = { limit: pageSize, sort, after: query.after, before: query.before };
+    const sort = state === 'COMPLETED' ? { field: 'completionDate', order: 'DESC' } : chosen(orders, query.order);
+    const page = { limit: pageSize, sort: sort ?? orders.age, after: query.after, before: query.before };
+    const path = searchPath + inboxQuery(console, { text: query.text, delegated: query.whose === 'handed' });
     const { tasks, open } = await allOf({
-        tasks: reader.search('/v2/user-tasks/search', filter, page),
+        tasks: reader.search(path, filter, page),
         open: key && loadTask(reader, console),
     });
-    return { tasks, ...open };
-}
-
-// MARK: What can be done
-
-const personDialog = then => console =>
-    dialog(console, {
-        title: t('tasks.who'),
-        confirm: t('save'),
-        isReady: Boolean(console.question.values.name?.trim()),
-        body: field(
-            t('tasks.name'),
-            h('input', {
-                autocomplete: 'username',
-                value: person(console),
-                oninput: event => console.answer({ name: event.target.value }),
-            }),
-            t('tasks.who-hint'),
-        ),
-        onconfirm: () => {
-            localStorage.setItem(nameKey, console.question.values.name.trim());
-            console.dismiss();
-            console.reload();
-            then?.();
-        },
-    });
-
-function claim(console, task) {
-    const act = () =>
-        console.act(
-            () =>
-                command('POST', `/v2/user-tasks/${task.userTaskKey}/assignment`, {
-                    assignee: person(console),
-                    allowOverride: false,
-                }),
-            t('tasks.claimed'),
-        );
-    if (person(console)) act();
-    else console.ask(personDialog(act), { name: '' });
-}
-
-const backToList = console => console.go(linkTo('tasks', undefined, console.route.query));
-
-const delegation = (console, task) => ({
-    title: t('tasks.delegate'),
-    fields: [{ name: 'assignee', label: t('tasks.delegate-to') }],
-    send: ({ assignee }) =>
-        command('POST', `/v2/user-tasks/${task.userTaskKey}/assignment`, {
-            assignee: assignee.trim(),
-            action: 'delegate',
-        }),
-    done: t('tasks.delegated'),
-    then: () => backToList(console),
-});
-
-function planning(task) {
-    const date = (name, label) => {
-        const value = localMoment(task[name] ?? '', 'datetime');
-        return { name, label, value, type: 'datetime-local', isOptional: true };
-    };
-    const instant = text => text && new Date(text).toISOString();
-    const isValid = text => /^(100|\d\d?)$/.test(text.trim());
-    const priority = { name: 'priority', label: t('tasks.priority'), hint: t('tasks.priority-hint'), isValid };
-    return {
-        title: t('tasks.plan'),
-        confirm: t('save'),
-        fields: [
-            date('dueDate', t('tasks.due-date')),
-            date('followUpDate', t('tasks.follow-up')),
-            { ...priority, value: String(task.priority), inputmode: 'numeric' },
-        ],
-        send: values =>
-            command('PATCH', `/v2/user-tasks/${task.userTaskKey}`, {
-                changeset: {
-                    dueDate: instant(values.dueDate),
-                    followUpDate: instant(values.followUpDate),
-                    priority: Number(values.priority),
-                },
-            }),
-        done: t('tasks.planned'),
-    };
-}
-
-function actions(console, task, allowed) {
-    const release = () =>
-        console.act(() => command('DELETE', `/v2/user-tasks/${task.userTaskKey}/assignee`), t('tasks.released'));
-    const mayRelease = task.assignee === person(console) ? allowed.claim : allowed.update;
-    return h(
-        'div',
-        { class: 'actions' },
-        task.assignee
-            ? mayRelease && button(t('tasks.release'), release)
-            : allowed.claim && button(t('tasks.claim'), () => claim(console, task)),
-        allowed.update && [formButton(console, delegation(console, task)), formButton(console, planning(task))],
-    );
+    return { tasks, state, choices: await loadChoices(reader, console, state, tasks.page.totalItems), ...open };
 }
 
 // MARK: What is shown
@@ -181,9 +113,26 @@ const processOf = task => task.processName ?? task.processDefinitionId;
 const due = ({ dueDate }, now, before) =>
     dueDate && h('span', { class: Date.parse(dueDate) < now && 'late' }, before, moment(dueDate, now));
 
+const valueTexts = {
+    number: value => numberText(value, { isGrouped: true }),
+    date: calendarDate,
+    time: value => localMoment(value, 'time'),
+    datetime: value => dateTime(localTime(localMoment(value, 'datetime')), 'short'),
+};
+
+/** One of the values that tell similar tasks apart. */
+export function detailText({ label, value, type }) {
+    const isReadable = type === 'number' || (Object.hasOwn(valueTexts, type) && localMoment(value, type));
+    return [label, isReadable ? valueTexts[type](value) : value].filter(Boolean).join(': ');
+}
+
+const candidatesOf = task => [...task.candidateGroups, ...(task.candidateRoles ?? [])].join(', ');
+
 function taskRow(console, task) {
     const { route, now } = console;
     const priority = priorityOf(task);
+    const details = console.data.tasks.details[task.userTaskKey] ?? [];
+    const ended = task.completionDate && [`${t('tasks.ended')} `, moment(task.completionDate, now)];
     const kind = { high: 'is-active', critical: 'is-bad' }[priority] ?? '';
     return h(
         'li',
@@ -201,13 +150,14 @@ function taskRow(console, task) {
                 task.name ?? task.elementId,
                 priority !== 'medium' && h('span', { class: `count ${kind}` }, t(`tasks.priority-${priority}`)),
             ),
-            h('span', null, [processOf(task), task.businessId].filter(Boolean).join(' · ')),
+            details.length > 0 && h('span', { class: 'task-details' }, details.map(detailText).join(' · ')),
+            h('small', null, [processOf(task), task.businessId].filter(Boolean).join(' · ')),
             h(
                 'small',
                 null,
-                task.assignee ?? (task.candidateGroups.join(', ') || t('tasks.free')),
+                task.assignee ?? (candidatesOf(task) || t('tasks.free')),
                 ' · ',
-                due(task, now, `${t('tasks.due')} `) ?? moment(task.creationDate, now),
+                ended ?? due(task, now, `${t('tasks.due')} `) ?? moment(task.creationDate, now),
             ),
         ),
     );
@@ -223,7 +173,7 @@ function taskFacts(console, task) {
         [t('column.process'), processOf(task)],
         [t('column.instance'), readsInstance ? h('a', { href }, instance) : task.businessId],
         [t('tasks.assignee'), task.assignee ?? t('tasks.free')],
-        [t('tasks.groups'), task.candidateGroups.join(', ')],
+        [t('tasks.groups'), candidatesOf(task)],
         [t('tasks.priority'), `${t(`tasks.priority-${priorityOf(task)}`)} (${task.priority})`],
         [t('tasks.since'), moment(task.creationDate, now)],
         [t('tasks.due-date'), due(task, now)],
@@ -233,9 +183,16 @@ function taskFacts(console, task) {
     ]);
 }
 
+const savingState = ({ saving, savingProblem: problem }) =>
+    h(
+        'p',
+        { class: saving === 'failed' ? 'late' : 'none', role: 'status' },
+        saving && t(`draft.${saving}`, { problem }),
+    );
+
 function openTask(console) {
     const { data, route } = console;
-    const { task, draft, problem } = data;
+    const { task, draft, problem, isDelegated } = data;
     if (!route.key) return h('section', { class: 'task is-empty' }, nothing(t('tasks.choose')));
     const back = h('p', { class: 'more' }, h('a', { href: linkTo('tasks', undefined, route.query) }, t('tasks.back')));
     if (!task) return h('section', { class: 'task' }, back, nothing(t('tasks.gone')));
@@ -256,28 +213,35 @@ function openTask(console) {
         taskFacts(console, task),
         problem && h('p', { class: 'problem', role: 'alert' }, problem),
         isForeign && h('p', { class: 'none' }, t('tasks.foreign', { name: task.assignee })),
-        draft && [actions(console, task, allowed), formOf(draft, options)],
+        draft
+            ? [taskActions(console, task, allowed, isDelegated), formOf(draft, options), savingState(draft)]
+            : isDelegated && takeBackButton(console, task),
     );
 }
 
 function taskFilters(console) {
     const { query } = console.route;
-    const { items } = console.data.tasks;
+    const { choices, state } = console.data;
     const filter = (name, label, options) =>
         choice(label, query[name] ?? options[0][0], options, setFilter(console, name));
     const any = ['', t('filter.any')];
-    // The values in the list, and the chosen one even if the list is empty.
-    const found = (value, pairs) => [any, ...[...new Map([...(value ? [[value, value]] : []), ...pairs])].sort()];
-    const whose = Object.keys(filters).filter(name => name !== 'my-groups' || console.about.hasLogin);
-    const groups = items.flatMap(task => task.candidateGroups).map(name => [name, name]);
-    const processes = items.map(task => [task.processDefinitionId, processOf(task)]);
+    // The chosen value stays, even if no task has it any more.
+    const found = (value, pairs) => [any, ...new Map([...(value ? [[value, value]] : []), ...pairs])];
+    const isOffered = name =>
+        ({ 'my-groups': console.about.hasLogin, handed: mayOnTasks(console, 'UPDATE') })[name] ?? true;
+    const whose = Object.keys(filters).filter(isOffered);
+    const groups = choices.groups.map(name => [name, name]);
+    const processes = choices.items.map(process => [process.processDefinitionId, process.name]);
     const levels = Object.keys(priorities).map(name => [name, t(`tasks.priority-${name}`)]);
     return filterBar(
+        textFilter(console, 'text', t('tasks.search'), 'search'),
         filter('whose', t('tasks.whose'), whose.map(name => [name, t(`tasks.${name}`)])),
+        filter('state', t('filter.state'), ['open', 'completed'].map(name => [name, t(`tasks.are-${name}`)])),
         filter('group', t('tasks.group'), found(query.group, groups)),
         filter('process', t('column.process'), found(query.process, processes)),
         filter('priority', t('tasks.priority'), [any, ...levels]),
-        filter('order', t('tasks.order'), Object.keys(orders).map(name => [name, t(`tasks.by-${name}`)])),
+        state === 'CREATED' &&
+            filter('order', t('tasks.order'), Object.keys(orders).map(name => [name, t(`tasks.by-${name}`)])),
     );
 }
 
@@ -288,16 +252,17 @@ function view(console) {
     return [
         heading({
             title: t('page.tasks'),
-            below: counted('tasks.summary', tasks.page),
+            below: counted(data.state === 'CREATED' ? 'tasks.summary' : 'tasks.summary-completed', tasks.page),
             actions:
                 !console.about.hasLogin &&
                 button(
                     person(console) ? t('tasks.you', { name: person(console) }) : t('tasks.who'),
-                    () => console.ask(personDialog(), { name: person(console) }),
+                    () => askForName(console),
                     { kind: 'plain' },
                 ),
         }),
         taskFilters(console),
+        tasks.isPartial && h('p', { class: 'banner', role: 'status', key: 'partial' }, t('tasks.partial')),
         h(
             'div',
             { class: `inbox${route.key ? ' is-open' : ''}` },

@@ -47,7 +47,6 @@ export const inboxTexts = {
     'tasks.by-priority': ['By priority', 'Nach Priorität'],
     'tasks.delegate': ['Delegate', 'Delegieren'],
     'tasks.delegate-to': ['User name', 'Benutzername'],
-    'tasks.delegated': ['The task is delegated.', 'Die Aufgabe ist delegiert.'],
     'tasks.plan': ['Change dates or priority', 'Termine oder Priorität ändern'],
     'tasks.planned': ['The task is changed.', 'Die Aufgabe ist geändert.'],
     'tasks.external': ['External form', 'Externes Formular'],
@@ -81,7 +80,6 @@ export const inboxTexts = {
         'Werte sind JSON. Alles andere wird als Text gespeichert.',
     ],
     'rule.required': ['This field is required.', 'Dieses Feld ist erforderlich.'],
-    'rule.number': ['Enter a number.', 'Geben Sie eine Zahl ein.'],
     'rule.date': ['Enter a valid date or time.', 'Geben Sie ein gültiges Datum oder eine gültige Uhrzeit ein.'],
     'rule.minLength': ['Enter at least {limit} characters.', 'Geben Sie mindestens {limit} Zeichen ein.'],
     'rule.maxLength': ['Enter at most {limit} characters.', 'Geben Sie höchstens {limit} Zeichen ein.'],
@@ -103,4 +101,34 @@ export const inboxTexts = {
     'rule.oneFile': ['Choose only one file.', 'Wählen Sie nur eine Datei.'],
     'rule.fileType': ['Choose files of these types: {limit}.', 'Wählen Sie Dateien dieser Typen: {limit}.'],
     'rule.twice': ['Another variable has this name.', 'Eine andere Variable hat diesen Namen.'],
+    'rule.number': ['Enter a number, such as {example}.', 'Geben Sie eine Zahl ein, etwa {example}.'],
+    'tasks.summary-completed': [
+        '{number} completed {count|task|tasks}',
+        '{number} abgeschlossene {count|Aufgabe|Aufgaben}',
+    ],
+    'tasks.search': ['Search', 'Suche'],
+    'tasks.partial': [
+        'Only the first 2,000 tasks were searched. Use a filter to narrow them down.',
+        'Nur die ersten 2.000 Aufgaben wurden durchsucht. Grenzen Sie sie mit einem Filter ein.',
+    ],
+    'tasks.are-open': ['Open', 'Offen'],
+    'tasks.are-completed': ['Completed', 'Abgeschlossen'],
+    'tasks.ended': ['completed', 'abgeschlossen'],
+    'tasks.handed': ['Delegated by me', 'Von mir delegiert'],
+    'tasks.take-back': ['Take back', 'Zurückholen'],
+    'tasks.delegated': [
+        'The task is delegated. You can take it back under “Delegated by me”.',
+        'Die Aufgabe ist delegiert. Unter „Von mir delegiert“ können Sie sie zurückholen.',
+    ],
+    'tasks.unknown': ['Nobody named “{name}” is known', 'Niemand namens „{name}“ ist bekannt'],
+    'tasks.unknown-advice': [
+        'No account has this name, and nobody has worked on a task under it. If it is misspelt, nobody can ' +
+            'work on the task until you take it back.',
+        'Kein Konto hat diesen Namen, und niemand hat unter ihm eine Aufgabe bearbeitet. Ist er falsch ' +
+            'geschrieben, bleibt die Aufgabe liegen, bis Sie sie zurückholen.',
+    ],
+    'tasks.delegate-anyway': ['Delegate anyway', 'Trotzdem delegieren'],
+    'draft.pending': ['Saving the draft…', 'Entwurf wird gespeichert …'],
+    'draft.saved': ['Draft saved', 'Entwurf gespeichert'],
+    'draft.failed': ['The draft was not saved. {problem}', 'Der Entwurf wurde nicht gespeichert. {problem}'],
 };

@@ -1,0 +1,119 @@
+// What can be done with a task besides completing it.
+
+import { command } from '../api.mjs';
+import { localMoment } from '../form/moments.mjs';
+import { askForm, formButton } from '../forms.mjs';
+import { h } from '../element.mjs';
+import { utcText } from '../locale.mjs';
+import { button } from '../parts.mjs';
+import { linkTo } from '../route.mjs';
+import { t } from '../text.mjs';
+
+const nameKey = 'person';
+
+/** Servers without accounts know nobody: people say who they are. */
+export const person = ({ about }) => (about.hasLogin ? about.caller.username : localStorage.getItem(nameKey)) ?? '';
+
+/** The query of a route of the inbox, which says who is acting where the server cannot know. */
+export function inboxQuery(console, more = {}) {
+    const pairs = Object.entries({ person: !console.about.hasLogin && person(console), ...more });
+    const given = pairs.filter(([, value]) => value).map(([name, value]) => `${name}=${encodeURIComponent(value)}`);
+    return given.length > 0 ? `?${given.join('&')}` : '';
+}
+
+export const askForName = (console, then) =>
+    askForm(console, {
+        title: t('tasks.who'),
+        confirm: t('save'),
+        fields: [{ name: 'name', label: t('tasks.name'), value: person(console), hint: t('tasks.who-hint') }],
+        send: async ({ name }) => localStorage.setItem(nameKey, name.trim()),
+        then,
+    });
+
+const asSomebody = (console, action) => () => (person(console) ? action() : askForName(console, action));
+
+export const backToList = console => console.go(linkTo('tasks', undefined, console.route.query));
+
+const delegationPath = (console, task) =>
+    `/thalweg/v1/inbox/tasks/${task.userTaskKey}/delegation${inboxQuery(console)}`;
+
+function askToDelegate(console, task) {
+    const send = (name, allowUnknown) =>
+        command('POST', delegationPath(console, task), { assignee: name, allowUnknown });
+    const finish = () => {
+        console.tell(t('tasks.delegated'));
+        backToList(console);
+    };
+    const insist = name =>
+        askForm(console, {
+            title: t('tasks.unknown', { name }),
+            text: t('tasks.unknown-advice'),
+            confirm: t('tasks.delegate-anyway'),
+            send: () => send(name, true),
+            then: finish,
+        });
+    askForm(console, {
+        title: t('tasks.delegate'),
+        fields: [{ name: 'assignee', label: t('tasks.delegate-to'), suggestions: task.candidateUsers }],
+        send: ({ assignee }) =>
+            send(assignee.trim()).then(
+                () => undefined,
+                error => (error.title === 'UNKNOWN_ASSIGNEE' ? assignee.trim() : Promise.reject(error)),
+            ),
+        then: unknown => (unknown ? insist(unknown) : finish()),
+    });
+}
+
+export function takeBackButton(console, task) {
+    const send = () => command('DELETE', delegationPath(console, task));
+    const takeBack = async () => {
+        if (await console.act(send, t('tasks.claimed')))
+            console.go(linkTo('tasks', task.userTaskKey, { whose: 'mine' }));
+    };
+    return button(t('tasks.take-back'), takeBack, { disabled: console.isBusy });
+}
+
+function planning(task) {
+    const date = (name, label) => {
+        const value = localMoment(task[name] ?? '', 'datetime');
+        return { name, label, value, type: 'datetime-local', isOptional: true };
+    };
+    const priority = { name: 'priority', label: t('tasks.priority'), hint: t('tasks.priority-hint'), type: 'number' };
+    return {
+        title: t('tasks.plan'),
+        confirm: t('save'),
+        fields: [
+            date('dueDate', t('tasks.due-date')),
+            date('followUpDate', t('tasks.follow-up')),
+            { ...priority, value: task.priority, min: 0, max: 100 },
+        ],
+        send: values =>
+            command('PATCH', `/v2/user-tasks/${task.userTaskKey}`, {
+                changeset: {
+                    dueDate: values.dueDate && utcText(values.dueDate),
+                    followUpDate: values.followUpDate && utcText(values.followUpDate),
+                    priority: Number(values.priority),
+                },
+            }),
+        done: t('tasks.planned'),
+    };
+}
+
+/** @param {{claim: boolean, update: boolean}} allowed */
+export function taskActions(console, task, allowed, isDelegated) {
+    const path = `/v2/user-tasks/${task.userTaskKey}`;
+    const assign = () => command('POST', `${path}/assignment`, { assignee: person(console), allowOverride: false });
+    const claim = asSomebody(console, () => console.act(assign, t('tasks.claimed')));
+    const release = () => console.act(() => command('DELETE', `${path}/assignee`), t('tasks.released'));
+    const delegate = asSomebody(console, () => askToDelegate(console, task));
+    const mayRelease = task.assignee === person(console) ? allowed.claim : allowed.update;
+    return h(
+        'div',
+        { class: 'actions' },
+        isDelegated && takeBackButton(console, task),
+        task.assignee
+            ? mayRelease && button(t('tasks.release'), release)
+            : allowed.claim && button(t('tasks.claim'), claim),
+        allowed.update && [button(t('tasks.delegate'), delegate), formButton(console, planning(task))],
+    );
+}
