@@ -8,8 +8,17 @@ static const void *const files[] = {
     "assets/css/editor.css", (const unsigned char[]){
 #embed "assets/css/editor.css"
     , 0},
+    "assets/css/file-editors.css", (const unsigned char[]){
+#embed "assets/css/file-editors.css"
+    , 0},
     "assets/css/modeler.css", (const unsigned char[]){
 #embed "assets/css/modeler.css"
+    , 0},
+    "assets/decision-editor/document.mjs", (const unsigned char[]){
+#embed "assets/decision-editor/document.mjs"
+    , 0},
+    "assets/decision-editor/view.mjs", (const unsigned char[]){
+#embed "assets/decision-editor/view.mjs"
     , 0},
     "assets/editor/actions.mjs", (const unsigned char[]){
 #embed "assets/editor/actions.mjs"
@@ -23,6 +32,9 @@ static const void *const files[] = {
     "assets/editor/completion.mjs", (const unsigned char[]){
 #embed "assets/editor/completion.mjs"
     , 0},
+    "assets/editor/controls.mjs", (const unsigned char[]){
+#embed "assets/editor/controls.mjs"
+    , 0},
     "assets/editor/difference.mjs", (const unsigned char[]){
 #embed "assets/editor/difference.mjs"
     , 0},
@@ -32,14 +44,32 @@ static const void *const files[] = {
     "assets/editor/feedback.mjs", (const unsigned char[]){
 #embed "assets/editor/feedback.mjs"
     , 0},
+    "assets/editor/file-list.mjs", (const unsigned char[]){
+#embed "assets/editor/file-list.mjs"
+    , 0},
     "assets/editor/files.mjs", (const unsigned char[]){
 #embed "assets/editor/files.mjs"
+    , 0},
+    "assets/editor/formats.mjs", (const unsigned char[]){
+#embed "assets/editor/formats.mjs"
+    , 0},
+    "assets/editor/history.mjs", (const unsigned char[]){
+#embed "assets/editor/history.mjs"
+    , 0},
+    "assets/editor/links.mjs", (const unsigned char[]){
+#embed "assets/editor/links.mjs"
     , 0},
     "assets/editor/start.mjs", (const unsigned char[]){
 #embed "assets/editor/start.mjs"
     , 0},
     "assets/editor/yaml.mjs", (const unsigned char[]){
 #embed "assets/editor/yaml.mjs"
+    , 0},
+    "assets/form-editor/schema.mjs", (const unsigned char[]){
+#embed "assets/form-editor/schema.mjs"
+    , 0},
+    "assets/form-editor/view.mjs", (const unsigned char[]){
+#embed "assets/form-editor/view.mjs"
     , 0},
     "assets/menu/authoring.mjs", (const unsigned char[]){
 #embed "assets/menu/authoring.mjs"
@@ -53,8 +83,14 @@ static const void *const files[] = {
     "assets/modeler/canvas.mjs", (const unsigned char[]){
 #embed "assets/modeler/canvas.mjs"
     , 0},
+    "assets/modeler/clipboard.mjs", (const unsigned char[]){
+#embed "assets/modeler/clipboard.mjs"
+    , 0},
     "assets/modeler/document.mjs", (const unsigned char[]){
 #embed "assets/modeler/document.mjs"
+    , 0},
+    "assets/modeler/extensions.mjs", (const unsigned char[]){
+#embed "assets/modeler/extensions.mjs"
     , 0},
     "assets/modeler/geometry.mjs", (const unsigned char[]){
 #embed "assets/modeler/geometry.mjs"
@@ -68,8 +104,14 @@ static const void *const files[] = {
     "assets/modeler/properties.mjs", (const unsigned char[]){
 #embed "assets/modeler/properties.mjs"
     , 0},
+    "assets/modeler/removing.mjs", (const unsigned char[]){
+#embed "assets/modeler/removing.mjs"
+    , 0},
     "assets/modeler/session.mjs", (const unsigned char[]){
 #embed "assets/modeler/session.mjs"
+    , 0},
+    "assets/modeler/settings.mjs", (const unsigned char[]){
+#embed "assets/modeler/settings.mjs"
     , 0},
     "assets/modeler/tree.mjs", (const unsigned char[]){
 #embed "assets/modeler/tree.mjs"
@@ -77,11 +119,20 @@ static const void *const files[] = {
     "assets/modeler/view.mjs", (const unsigned char[]){
 #embed "assets/modeler/view.mjs"
     , 0},
+    "assets/pages/decisions.mjs", (const unsigned char[]){
+#embed "assets/pages/decisions.mjs"
+    , 0},
     "assets/pages/editor.mjs", (const unsigned char[]){
 #embed "assets/pages/editor.mjs"
     , 0},
+    "assets/pages/forms.mjs", (const unsigned char[]){
+#embed "assets/pages/forms.mjs"
+    , 0},
     "assets/texts/authoring.mjs", (const unsigned char[]){
 #embed "assets/texts/authoring.mjs"
+    , 0},
+    "assets/texts/file-editors.mjs", (const unsigned char[]){
+#embed "assets/texts/file-editors.mjs"
     , 0},
     "assets/texts/modeler.mjs", (const unsigned char[]){
 #embed "assets/texts/modeler.mjs"

@@ -8,8 +8,10 @@ import { fileURLToPath } from 'node:url';
 
 import { load } from './site.mjs';
 
-const { bend, move, resize, isResizable } = await load('modeler/arranging.mjs');
-const { addAt, addTo, connect, remove } = await load('modeler/building.mjs');
+const { align, bend, move, moveLabel, resize, isResizable } = await load('modeler/arranging.mjs');
+const { addAt, addTo, connect, reconnect } = await load('modeler/building.mjs');
+const { paste } = await load('modeler/clipboard.mjs');
+const { remove } = await load('modeler/removing.mjs');
 const { newModel, referred, Refusal } = await load('modeler/document.mjs');
 const { centreOf, contains, overlaps } = await load('modeler/geometry.mjs');
 const { propertiesOf, setProperty } = await load('modeler/properties.mjs');
@@ -58,6 +60,7 @@ function faultsOf({ root, tags, model }) {
         ...['sourceRef', 'targetRef', 'attachedToRef', 'default', 'bpmnElement', 'processRef'].map(name =>
             tag.get(name),
         ),
+        ...['messageRef', 'errorRef', 'dataObjectRef', 'itemSubjectRef'].map(name => tag.get(name)),
         ['incoming', 'outgoing', 'flowNodeRef'].includes(tag.name) && tag.text,
     ]);
     const flows = [...tags.values()].filter(tag => tag.name === 'sequenceFlow');
@@ -173,12 +176,72 @@ test('a message that two elements share is changed only for one', () => {
     );
 });
 
+test('a copy has its own ids and flows, and takes its message into another model', () => {
+    const { session, run, element, tag } = drawing();
+    const task = run(addTo, 'userTask', 'StartEvent_1');
+    const event = run(addTo, 'boundaryEvent', task);
+    run(setProperty, event, 'trigger', 'message');
+    run(setProperty, event, 'message', 'paid');
+    const selection = [task, run(addTo, 'endEvent', task)];
+    const copied = { ...session.state, selection };
+    const other = drawing(newModel('q').replaceAll('bpmn:', 'b:').replace('xmlns:bpmn=', 'xmlns:b='));
+    for (const target of [{ session, run, element, tag }, other]) {
+        target.run(paste, copied);
+        const [copy, boundary, end] = target.session.selection;
+        assert.equal(target.element(boundary).attachedTo, copy);
+        const flows = target.session.document.edges.filter(edge => edge.element.source === copy);
+        assert.deepEqual(flows.map(flow => flow.element.target), [end]);
+        assert.deepEqual(target.tag(copy).children.map(child => child.name), ['extensionElements', 'outgoing']);
+        assert.equal(propertiesOf(target.session.document, boundary).find(one => one.name === 'message').value, 'paid');
+        assert.equal(target.session.source.match(/:message /g).length, 1);
+        assert.deepEqual(faultsOf(target.session.document), []);
+    }
+});
+
+test('a flow is reconnected, a label is moved, and shapes are aligned', () => {
+    const { session, run, shape, element, tag } = drawing();
+    const gateway = run(addTo, 'exclusiveGateway', 'StartEvent_1');
+    const [one, other] = [1, 2].map(() => run(addTo, 'userTask', gateway));
+    const flow = session.document.edges.find(edge => edge.element.target === other).element.id;
+    run(setProperty, flow, 'default', true);
+    run(reconnect, flow, 'source', one);
+    assert.deepEqual([element(flow).source, tag(gateway).get('default')], [one, undefined]);
+    assert.deepEqual([gateway, one].map(id => String(tag(id)).includes(`>${flow}<`)), [false, true]);
+    assert.throws(() => run(reconnect, flow, 'target', 'StartEvent_1'), /refusal.connection/);
+    run(setProperty, gateway, 'name', 'Why?');
+    run(moveLabel, gateway, { x: 0, y: -80 });
+    assert.ok(shape(gateway).label.y < shape(gateway).y);
+    run(move, [other], { x: 200, y: 0 });
+    run(align, [gateway, other], 'middle');
+    assert.equal(centreOf(shape(other)).y, centreOf(shape(gateway)).y);
+});
+
+test('the arguments of a job are mappings, and leave with it', () => {
+    const argument = (name, type, actions = []) => ({ name, type, values: [], actions });
+    const own = [argument('action', 'string'), argument('limit', 'integer', ['list'])];
+    const jobs = [{ type: 'thalweg:file', arguments: own }];
+    const { session, run, tag } = drawing();
+    const task = run(addTo, 'serviceTask', 'StartEvent_1');
+    const shown = () => new Map(propertiesOf(session.document, task, jobs).map(one => [one.name, one.value]));
+    run(setProperty, task, 'work', 'thalweg:file', jobs);
+    assert.ok(!shown().has('with.limit'));
+    for (const [name, value] of [['with.action', 'list'], ['with.limit', '5'], ['result', 'found']]) {
+        run(setProperty, task, name, value, jobs);
+    }
+    assert.match(session.source, /target="with.action" source="list"[^]*target="with.limit" source="=5"/);
+    assert.deepEqual(['with.limit', 'inputs', 'outputs'].map(name => shown().get(name)), ['5', [], []]);
+    run(setProperty, task, 'work', 'service', jobs);
+    assert.doesNotMatch(String(tag(task)), /with\.|taskDefinition/);
+    assert.ok(shown().has('selection-rule') && !shown().has('job-type'));
+});
+
 test('random edits keep a model whole, and undo brings back every character', () => {
     let state = Number(process.env.THALWEG_CRASH_SEED ?? 1);
     const below = count => (state = (state * 48_271) % 2_147_483_647) % count;
     const pick = list => list[below(list.length)];
     const types =
-        'startEvent boundaryEvent endEvent userTask subProcess parallelGateway participant lane textAnnotation';
+        'startEvent boundaryEvent endEvent userTask subProcess parallelGateway participant lane textAnnotation ' +
+        'serviceTask transaction dataObjectReference';
     const offset = () => ({ x: below(400) - 200, y: below(400) - 200 });
     const setAny = (document, id) => {
         const { name, control, options } = pick(propertiesOf(document, id));
@@ -190,12 +253,24 @@ test('random edits keep a model whole, and undo brings back every character', ()
             options ? pick(options) : (values[control] ?? pick(['', `a${state}`])),
         );
     };
+    const somePart = source => {
+        const { shapes } = new ModelSession(source).document;
+        return { source, scope: '0', selection: shapes.filter(() => below(2)).map(shape => shape.element.id) };
+    };
     const operations = [
         (document, { id }) => addTo(document, pick(types.split(' ')), id),
         document => addAt(document, pick(types.split(' ')), centreOf(pick(document.shapes))),
         (document, { id }) => connect(document, id, pick(document.shapes).element.id),
         (document, { id }) => move(document, [id], offset()),
         (document, { id }) => remove(document, [id]),
+        (document, { id }) => align(document, [id, pick(document.shapes).element.id], pick(['left', 'middle'])),
+        (document, { id }) => moveLabel(document, id, offset()),
+        document => paste(document, somePart(String(document))),
+        document => paste(document, somePart(pick(examples)[1])),
+        document => {
+            const flow = pick(document.edges)?.element.id;
+            if (flow) reconnect(document, flow, pick(['source', 'target']), pick(document.shapes).element.id);
+        },
         (document, { id }) => setAny(document, id),
         (document, { id }) => setAny(document, id),
         (document, { id }) => {
@@ -206,7 +281,7 @@ test('random edits keep a model whole, and undo brings back every character', ()
     for (const [name, source] of isLong ? files : examples) {
         const session = new ModelSession(source);
         const known = faultsOf(session.document);
-        for (let step = 0; step < (isLong ? 60 : 8) && session.document.shapes.length > 1; step += 1) {
+        for (let step = 0; step < (isLong ? 60 : 12) && session.document.shapes.length > 1; step += 1) {
             const { element } = pick([...session.document.shapes, ...session.document.edges]);
             const operation = pick(operations);
             try {

@@ -36,7 +36,7 @@ test('nothing needs more than the strict policy for content allows', () => {
     for (const file of files) {
         const addresses = read(file).match(/https?:\/\/[^\s'"`)]+/g) ?? [];
         // Names of XML vocabularies look like addresses.
-        const vocabulary = /^http:\/\/(www\.(w3|omg)\.org|camunda\.org\/schema)\//;
+        const vocabulary = /^(http:\/\/(www\.(w3|omg)\.org|camunda\.org\/schema)|https:\/\/www\.omg\.org\/spec)\//;
         const foreign = addresses.filter(address => !vocabulary.test(address));
         assert.deepEqual(foreign, [], file.pathname);
     }
@@ -120,6 +120,7 @@ test('every text that a page names is there, and every text is named', () => {
     const beginnings = [...sources.matchAll(/`([a-z]+\.)\$\{/g)].map(match => match[1]);
     beginnings.push(...[...sources.matchAll(/\bword\('([\w-]+)'/g)].map(match => `${match[1]}.`));
     beginnings.push(...[...sources.matchAll(/\bstateSign\(.*?, '([a-z]+)'\)/g)].map(match => `${match[1]}.`));
+    beginnings.push(...[...sources.matchAll(/\bgroup(?::| =) '([a-z]+)'/g)].map(match => `${match[1]}.`));
     const groups = ['state.', 'job.', 'node.', 'error.', 'operation.', 'advice.', 'problem.'];
     groups.push('placed.', 'severity.', 'alarm.', 'accounts.password-');
     for (const key of Object.keys(texts)) {

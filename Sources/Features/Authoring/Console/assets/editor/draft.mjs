@@ -1,11 +1,13 @@
 // A file that is being edited. The browser keeps it until it is deployed or discarded, and the server checks it.
 
-import { query, shownCluster } from '../api.mjs';
+import { shownCluster } from '../api.mjs';
 import { parseModel } from '../diagram/model.mjs';
-import { ModelSession } from '../modeler/session.mjs';
 import { problemText } from '../notices.mjs';
-import { isBundle } from './files.mjs';
-import { entriesOf, nameIn } from './yaml.mjs';
+import { usualTenant } from '../rights.mjs';
+import { decodedFile } from './files.mjs';
+import { formatOf } from './formats.mjs';
+import { linksIn } from './links.mjs';
+import { entriesOf } from './yaml.mjs';
 
 /** Milliseconds without a change before a draft is checked. */
 const pause = 250;
@@ -13,7 +15,7 @@ const pause = 250;
 /** Drafts are kept apart by cluster and user. */
 const shelf = ({ about }) => `draft ${JSON.stringify([shownCluster(), about.clusterId, about.caller.username])} `;
 
-/** @returns {{key: string, fileName: string, text: string, at: number}[]} the newest first */
+/** @returns {{key: string, fileName: string, text: string, at: number, ids?: string[]}[]} the newest first */
 export const storedDrafts = console =>
     Object.keys(localStorage)
         .filter(name => name.startsWith(shelf(console)))
@@ -23,9 +25,9 @@ export const storedDrafts = console =>
 export const forgetDraft = (console, key) => localStorage.removeItem(shelf(console) + key);
 
 /** @returns {boolean} false if the browser has no room */
-export function storeDraft(console, key, fileName, text) {
+export function storeDraft(console, key, draft) {
     try {
-        localStorage.setItem(shelf(console) + key, JSON.stringify({ fileName, text, at: Date.now() }));
+        localStorage.setItem(shelf(console) + key, JSON.stringify({ ...draft, at: Date.now() }));
         return true;
     } catch {
         forgetDraft(console, key);
@@ -36,21 +38,31 @@ export function storeDraft(console, key, fileName, text) {
 /**
  * - `report`: the server's last answer about it, and `isChecked` whether that is about the present text
  * - `model`: of a bundle, the diagram of its last valid text
- * - `session`: of a model, see `ModelSession`
+ * - `session`: of all but a bundle, see `History`
+ * - `base`: the `key` and `version` of what it was begun from, if that is deployed
  */
 export class Draft {
-    /** @param {{fileName: string, text: string, definition?: object}} origin what is there without a stored draft */
+    /**
+     * @param {{fileName: string, text: string, id?: string, tenantId?: string, base?: object, imports?: object[],
+     *     isUnsaved?: boolean}} origin what is there without a stored draft
+     */
     constructor(console, key, origin) {
         const stored = storedDrafts(console).find(draft => draft.key === key);
         const { fileName, text } = stored ?? origin;
-        Object.assign(this, { console, key, fileName, definition: origin.definition, isBundle: isBundle(fileName) });
+        const format = origin.format ?? formatOf(fileName);
+        Object.assign(this, { console, key, fileName, format, isBundle: format.name === 'bundle', ownID: origin.id });
+        this.base = stored?.base ?? origin.base;
+        this.imports = origin.imports ?? [];
+        this.hasTenant = Boolean(origin.tenantId);
+        this.tenantId = origin.tenantId ?? usualTenant(console);
         // A text area knows no other line ends.
         const plain = source => (this.isBundle ? source.replace(/\r\n?/g, '\n') : source);
-        this.original = origin.text && plain(origin.text);
+        this.original = origin.isUnsaved ? undefined : origin.text && plain(origin.text);
         this.text = plain(text);
         this.isStored = Boolean(stored);
         this.since = performance.now();
-        if (!this.isBundle) this.session = new ModelSession(text);
+        this.session = format.Session && new format.Session(text);
+        if (this.isChanged && !stored?.ids) this.store();
         this.check();
     }
 
@@ -66,26 +78,44 @@ export class Draft {
         return this.outline.entries;
     }
 
-    get processID() {
-        if (this.isBundle) return nameIn(this.entries);
-        const { tags } = this.session.document;
-        const ids = [...tags.values()]
-            .reverse()
-            .filter(tag => tag.name === 'process' && tag.get('isExecutable') === 'true');
-        const own = this.definition?.processDefinitionId;
-        return ids.some(tag => tag.get('id') === own) ? own : ids[0]?.get('id');
+    get ids() {
+        return this.format.ids(this);
     }
 
-    /** A new file is named after its process. */
+    /** Of a file that defines several, the one that it was opened for. */
+    get id() {
+        return this.ids.includes(this.ownID) ? this.ownID : this.ids[0];
+    }
+
+    /** What its process refers to by name. */
+    get links() {
+        const xml = this.isBundle ? this.modelSource : this.format.kind === 'process' && this.text;
+        if (this.linked?.xml !== xml) this.linked = { xml, links: xml ? linksIn(xml) : [] };
+        return this.linked?.links ?? [];
+    }
+
+    /** What the server needs besides the text. */
+    get trialFiles() {
+        const imports = this.imports.map(({ name, content }) => ({ name, content: decodedFile(content) }));
+        return imports.length > 0 ? { imports } : {};
+    }
+
+    /** A new file is named after what it defines. */
     get savedName() {
-        const ending = this.isBundle ? '.bundle.yaml' : '.bpmn';
-        return this.key.startsWith('new-') && this.processID ? this.processID + ending : this.fileName;
+        const isNew = !this.base && !this.key.startsWith('file-');
+        return isNew && this.id ? this.id + this.format.ending : this.fileName;
+    }
+
+    store() {
+        const { text, ids, base, savedName: fileName } = this;
+        const tenantId = this.hasTenant ? this.tenantId : undefined;
+        this.isStored = storeDraft(this.console, this.key, { fileName, text, ids, base, tenantId });
     }
 
     change(text) {
         if (text !== this.text) {
             Object.assign(this, { text, isChecked: false });
-            if (this.isChanged) this.isStored = storeDraft(this.console, this.key, this.savedName, text);
+            if (this.isChanged) this.store();
             else forgetDraft(this.console, this.key);
             clearTimeout(this.timer);
             this.timer = setTimeout(() => this.check(), pause);
@@ -96,17 +126,12 @@ export class Draft {
     /** One request at a time: what is typed meanwhile is checked after it. */
     async check() {
         if (this.isChecking || this.isChecked) return;
-        const { text, processID, console } = this;
+        const { text, id, console } = this;
         this.isChecking = true;
         try {
-            const body = { name: this.isBundle ? 'draft.bundle.yaml' : 'draft.bpmn', content: text };
-            const report = await query('/thalweg/v1/validation', { body });
+            const report = await this.format.check(this);
             if (report.model && report.model !== this.modelSource) {
-                Object.assign(this, {
-                    modelSource: report.model,
-                    model: parseModel(report.model),
-                    modelID: processID,
-                });
+                Object.assign(this, { modelSource: report.model, model: parseModel(report.model), modelID: id });
             }
             Object.assign(this, { report, problem: undefined, isChecked: text === this.text });
         } catch (error) {
@@ -116,7 +141,7 @@ export class Draft {
         if (console.local.draft !== this) return;
         if (text !== this.text) this.check();
         // Another name is compared with another deployed version.
-        if (console.data && console.data.processID !== processID) console.reload();
+        if (console.data && console.data.id !== id) console.reload();
         else console.draw();
     }
 }

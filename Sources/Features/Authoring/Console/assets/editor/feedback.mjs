@@ -1,16 +1,18 @@
-// What both editors say about a draft: what is wrong with it, and how it differs from the deployed version.
+// What all editors say about a draft: what is wrong with it, and how it differs from the deployed version.
 
 import { h, remembering } from '../element.mjs';
-import { nothing } from '../parts.mjs';
+import { button, nothing } from '../parts.mjs';
 import { t } from '../text.mjs';
 import { differenceOf, hunksOf } from './difference.mjs';
+import { linkWarning } from './links.mjs';
 
 const shownLines = 2_000;
 const remembered = remembering();
 
 /** @param {(finding: object) => void} show goes to the place of a finding */
 export function findings(draft, show) {
-    const { findings: all = [], warnings = [] } = draft.report ?? {};
+    const { findings: all = [], warnings: told = [] } = draft.report ?? {};
+    const warnings = new Set([...told, ...draft.links.flatMap(link => linkWarning(draft.console.data, link) ?? [])]);
     const place = finding => (draft.isBundle || !finding.elementId ? t('editor.line', finding) : finding.elementId);
     const item = finding =>
         h(
@@ -26,12 +28,12 @@ export function findings(draft, show) {
         { class: 'card findings', key: 'findings', 'aria-busy': String(!draft.isChecked && !draft.problem) },
         h('h2', null, h('span', { class: `sign is-${state}`, role: 'status' }, t(summary, { count: all.length }))),
         draft.problem && h('p', { class: 'problem', role: 'alert' }, draft.problem),
-        all.length + warnings.length > 0 &&
+        all.length + warnings.size > 0 &&
             h(
                 'ul',
                 null,
                 all.map(item),
-                warnings.map(text =>
+                [...warnings].map(text =>
                     h('li', null, h('span', { class: 'sign is-warning' }, t('editor.warning')), h('span', null, text)),
                 ),
             ),
@@ -60,9 +62,16 @@ function hunks(older, newer) {
 }
 
 export function changes(console, draft) {
-    const { latest, latestText } = console.data;
+    const { latest } = console.data;
     const title = latest ? t('editor.changes', latest) : t('editor.changes-none');
-    const body = () => (latest ? hunks(latestText, draft.text) : nothing(t('editor.first-version')));
-    const name = `${t('editor.same')} ${latest?.processDefinitionKey} ${draft.text}`;
+    const body = () => (latest ? hunks(latest.text, draft.text) : nothing(t('editor.first-version')));
+    const name = `${t('editor.same')} ${latest?.key} ${draft.text}`;
     return h('section', { class: 'card', key: 'changes' }, h('h2', null, title), remembered(draft, name, body));
+}
+
+/** Where the reader has not written the text, its changes are shown only on request. */
+export function changesOnRequest(console, draft) {
+    if (!console.data.latest) return undefined;
+    const show = button(t('editor.show-changes'), () => console.change({ hasChanges: true }));
+    return console.local.hasChanges ? changes(console, draft) : h('p', { key: 'ask' }, show);
 }

@@ -25,7 +25,30 @@ export function decodedFile(buffer) {
 }
 
 /** The file that a version of a process was deployed from. */
-export async function sourceOf({ processDefinitionKey: key, resourceName }) {
-    const path = isBundle(resourceName) ? `/thalweg/v1/bundles/${key}/source` : `/v2/process-definitions/${key}/xml`;
+export async function sourceOf(key, fileName) {
+    const path = isBundle(fileName) ? `/thalweg/v1/bundles/${key}/source` : `/v2/process-definitions/${key}/xml`;
     return decodedFile(await (await download(path)).arrayBuffer());
+}
+
+/**
+ * The file of a form, decision, resource or process, followed by those that it imports; nothing if there is none.
+ * @param {string} [deployedWith] the key of a process definition that binds it by `deployment`; by default the latest
+ * @returns {Promise<{key: string, name: string, version: number, content: Uint8Array}[] | undefined>}
+ */
+export async function deployedFiles(reader, kind, id, tenantId, deployedWith) {
+    const pairs = Object.entries({ kind, id, tenantId, ...(deployedWith && { deployedWith }) });
+    const query = pairs.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join('&');
+    return (await reader.find(`/thalweg/v1/deployed-files?${query}`))?.items.map(file => ({
+        ...file,
+        name: file.resourceName,
+        content: Uint8Array.from(atob(file.content), character => character.charCodeAt(0)),
+    }));
+}
+
+/** The key by which the editor opens a form or a decision, whether or not it is deployed. */
+export const fileKey = (kind, id, tenantId) => `${kind}:${tenantId === '<default>' ? '' : tenantId}:${id}`;
+
+export function fileOfKey(key) {
+    const [, kind, tenantId, id] = /^(form|decision):([^:]*):(.+)$/s.exec(key) ?? [];
+    return kind && { kind, id, tenantId: tenantId || '<default>' };
 }

@@ -1,36 +1,35 @@
 // Where editing begins: a new file, one from the disk, a draft, or a deployed process.
 
-import { parseModel } from '../diagram/model.mjs';
+import { allProcesses } from '../bundles.mjs';
 import { h } from '../element.mjs';
+import { filterBar, textFilter } from '../lists.mjs';
 import { card, heading, moment, table } from '../parts.mjs';
+import { chooseByName } from '../resources.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { storedDrafts, storeDraft } from './draft.mjs';
-import { decodedFile, isBundle } from './files.mjs';
+import { decodedFile } from './files.mjs';
+import { formats } from './formats.mjs';
 
 /** The server takes no larger request, and the file has to be quoted in it. */
 const fileMegabytes = 3;
 
-export const loadStart = reader =>
-    reader.search(
-        '/v2/process-definitions/search',
-        { isLatestVersion: true },
-        { limit: 500, sort: { field: 'processDefinitionId' } },
-    );
+export const loadStart = async (reader, console) =>
+    chooseByName(await allProcesses(reader, console.kept), console, item => `${item.name} ${item.processDefinitionId}`);
 
 async function open(console, file) {
     const refuse = (key, values) => console.tell(t(key, { name: file.name, ...values }), true);
-    if (!/\.(ya?ml|bpmn|xml)$/i.test(file.name)) return refuse('editor.file-kind');
+    const format = formats.find(({ pattern }) => pattern.test(file.name));
+    if (!format) return refuse('editor.file-kind');
     if (file.size > fileMegabytes * 2 ** 20) return refuse('editor.file-size', { limit: fileMegabytes });
     const text = decodedFile(await file.arrayBuffer());
-    const name = file.name.replace(/(\.bundle)?\.ya?ml$/i, '.bundle.yaml').replace(/\.(xml|bpmn)$/i, '.bpmn');
     try {
-        if (!isBundle(name)) parseModel(text);
+        if (format.Session) void new format.Session(text);
     } catch (error) {
         return refuse('editor.file-broken', { detail: error.message });
     }
-    const key = `file-${Date.now()}`;
-    return storeDraft(console, key, name, text) ? console.go(linkTo('editor', key)) : refuse('editor.no-room');
+    const [key, fileName] = [`file-${Date.now()}`, file.name.replace(format.pattern, format.ending)];
+    return storeDraft(console, key, { fileName, text }) ? console.go(linkTo('editor', key)) : refuse('editor.no-room');
 }
 
 const tile = (tag, name, props, ...more) =>
@@ -62,27 +61,32 @@ export function startView(console) {
         { title: t('column.version'), cell: item => item.version },
         console.about.hasTenants && { title: t('column.tenant'), cell: item => item.tenantId },
     ].filter(Boolean);
-    const listed = (title, list) => card(title, table({ title, ...list }));
+    const listed = (title, list, above) => card(title, above, table({ title, ...list }));
+    const { items, hidden } = console.data;
+    const isFiltered = Boolean(console.route.query.name);
+    const processes = {
+        columns,
+        items,
+        key: item => item.processDefinitionKey,
+        empty: t(isFiltered ? 'resource.no-match' : 'editor.no-processes'),
+    };
+    const filter = (items.length > 0 || isFiltered) && filterBar(textFilter(console, 'name', t('column.name')));
     return [
         heading({ title: t('page.editor') }),
         h(
             'div',
             { class: 'editor-tiles', key: 'tiles' },
-            ['new-bundle', 'new-model'].map(name => tile('a', name, { href: linkTo('editor', name) })),
+            formats.map(({ name }) => tile('a', `new-${name}`, { href: linkTo('editor', `new-${name}`) })),
             tile(
                 'label',
                 'open',
                 {},
-                h('input', { type: 'file', class: 'unseen', accept: '.yaml,.yml,.bpmn,.xml', onchange }),
+                h('input', { type: 'file', class: 'unseen', accept: '.yaml,.yml,.bpmn,.xml,.form,.dmn', onchange }),
             ),
         ),
         drafts.length > 0 &&
             listed(t('editor.drafts'), { columns: draftColumns, items: drafts, key: draft => draft.key }),
-        listed(t('editor.processes'), {
-            columns,
-            items: console.data.items,
-            key: item => item.processDefinitionKey,
-            empty: t('editor.no-processes'),
-        }),
+        listed(t('editor.processes'), processes, filter),
+        hidden > 0 && h('p', { class: 'more' }, t('resource.hidden', { count: hidden })),
     ];
 }

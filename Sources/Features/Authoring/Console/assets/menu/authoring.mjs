@@ -4,4 +4,11 @@ import { may } from '../rights.mjs';
 
 export const pages = [
     { name: 'editor', isFor: console => may(console, 'RESOURCE CREATE'), section: 'jobs', order: 50, key: 'e' },
+    { name: 'forms', isFor: console => may(console, 'RESOURCE READ'), section: 'processes', order: 24 },
+    {
+        name: 'decisions',
+        isFor: console => may(console, 'DECISION_DEFINITION READ_DECISION_DEFINITION'),
+        section: 'processes',
+        order: 26,
+    },
 ];

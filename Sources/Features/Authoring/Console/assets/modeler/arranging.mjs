@@ -1,6 +1,7 @@
 // Operations that change where things are: moving, resizing, making room, and bending flows.
 
 import { middleOf } from '../diagram/edges.mjs';
+import { widthOf } from '../diagram/lettering.mjs';
 import { isContainer, isFlowNode, isSubProcess } from '../diagram/model.mjs';
 import { childrenOf, referred, Refusal } from './document.mjs';
 import {
@@ -189,6 +190,42 @@ export function move(document, chosen, by) {
         document,
         [...moved].filter(id => !moved.has(document.element(id)?.parent)),
     );
+}
+
+/** For each way to align: the axis, and where on a shape the common line lies, from 0 to 1. */
+export const alignments = {
+    left: ['x', 0],
+    centre: ['x', 0.5],
+    right: ['x', 1],
+    top: ['y', 0],
+    middle: ['y', 0.5],
+    bottom: ['y', 1],
+};
+
+/** Moves the others into line with the first. What is in or on another of them moves only with that. */
+export function align(document, chosen, way) {
+    const [axis, share] = alignments[way];
+    const isFree = ({ element }) => ![element.parent, referred(element.attachedTo)].some(id => chosen.includes(id));
+    const shapes = chosen.flatMap(id => document.plane.shapes.get(id) ?? []).filter(isFree);
+    const line = shape => shape[axis] + share * shape[sizeNames[axis]];
+    for (const shape of shapes.slice(1)) {
+        const by = line(shapes[0]) - line(shape);
+        if (by !== 0) move(document, [shape.element.id], { x: 0, y: 0, [axis]: by });
+    }
+}
+
+/** Where the name of an event, a gateway, a data object or a line is, if it has one. */
+export function labelBounds({ element, label, points, ...shape }) {
+    if (!element.name || !['event', 'gateway', 'data', 'connection'].includes(element.family)) return undefined;
+    const width = Math.min(90, Math.ceil(widthOf(element.name, 11)) + 2);
+    const top = points ? middleOf(points) : { x: centreOf(shape).x, y: endOf(shape, 'y') };
+    return label ?? { x: top.x - width / 2, y: top.y + 5, width, height: width < 90 ? 14 : 27 };
+}
+
+export function moveLabel(document, id, by) {
+    const drawn = document.plane.shapes.get(id) ?? document.plane.edges.get(id);
+    const bounds = drawn && labelBounds(drawn);
+    if (bounds) document.setLabel(drawn.element, { ...bounds, ...shifted(bounds, by) });
 }
 
 export const isResizable = shape => isBand(shape) || ['activity', 'artifact'].includes(shape.element.family);

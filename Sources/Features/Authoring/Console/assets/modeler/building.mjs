@@ -1,9 +1,9 @@
-// Operations that add, connect and remove elements. Each returns the id of what it has made.
+// Operations that add and connect elements. Each returns the id of what it has made.
 
 import { middleOf } from '../diagram/edges.mjs';
 import { isContainer, isFlowNode, isSubProcess } from '../diagram/model.mjs';
 import { extentOf } from '../diagram/scene.mjs';
-import { assignLanes, laneAxis, makeRoom, reroute, scopeAt, stretchFor, withParts } from './arranging.mjs';
+import { assignLanes, laneAxis, makeRoom, reroute, scopeAt, stretchFor } from './arranging.mjs';
 import { childOf, childrenOf, referred, Refusal } from './document.mjs';
 import {
     around,
@@ -22,11 +22,14 @@ import { setDefinition, setType } from './kinds.mjs';
 
 const gap = 50;
 const laneSize = 130;
+/** What stands beside the flow. */
+const asides = ['textAnnotation', 'dataObjectReference'];
 
 export function sizeOf(type) {
     if (type.endsWith('Event')) return { width: 36, height: 36 };
     if (type.endsWith('Gateway')) return { width: 50, height: 50 };
-    if (type === 'subProcess') return { width: 320, height: 180, isExpanded: true };
+    if (type === 'dataObjectReference') return { width: 36, height: 50 };
+    if (isSubProcess({ type })) return { width: 320, height: 180, isExpanded: true };
     return type === 'textAnnotation' ? { width: 120, height: 50 } : { width: 100, height: 80 };
 }
 
@@ -41,7 +44,18 @@ function createNode(document, type, scope, centre, host) {
     document.setBounds(element, { ...sizeOf(type), ...around(centre, sizeOf(type)) });
     if (type === 'userTask') setType(document, element.id, type);
     if (type === 'boundaryEvent' || type === 'intermediateCatchEvent') setDefinition(document, element.id, 'timer');
-    if (type === 'subProcess') createNode(document, 'startEvent', element.id, { x: centre.x - 110, y: centre.y });
+    if (type === 'dataObjectReference') {
+        const object = document.create(document.tags.get(scope), 'bpmn:dataObject', {
+            id: document.newID('DataObject'),
+        });
+        document.tags.get(element.id).set('dataObjectRef', object.get('id'));
+    }
+    if (type === 'transaction') {
+        document
+            .ensure(document.tags.get(element.id), 'bpmn:extensionElements', 'thalweg:region')
+            .set('isolation', 'none');
+    }
+    if (isSubProcess(element)) createNode(document, 'startEvent', element.id, { x: centre.x - 110, y: centre.y });
     assignLanes(document, [element.id]);
     return element.id;
 }
@@ -63,6 +77,8 @@ const mayLeave = element => isFlowNode(element) && element.type !== 'endEvent' &
 const mayEnter = element =>
     isFlowNode(element) && !['startEvent', 'boundaryEvent'].includes(element.type) && !element.isTriggeredByEvent;
 
+const isCatching = element => element.family === 'event' && !element.isThrowing;
+
 function processOf(document, element) {
     const parent = document.element(element.parent);
     return parent ? processOf(document, parent) : (referred(element.processID) ?? element.id);
@@ -74,6 +90,9 @@ export function connectionBetween(document, source, target) {
     const ends = [source, target];
     if (ends.some(end => end.family === 'connection' || end.family === 'lane')) return undefined;
     if (ends.some(end => end.type === 'textAnnotation')) return 'association';
+    if (target.family === 'data')
+        return source.family === 'activity' || isCatching(source) ? 'dataOutputAssociation' : undefined;
+    if (source.family === 'data') return target.family === 'activity' ? 'dataInputAssociation' : undefined;
     if (source.attachedTo && source.definitions?.includes('compensate')) {
         return target.family === 'activity' && source.parent === target.parent ? 'association' : undefined;
     }
@@ -85,9 +104,31 @@ export function connectionBetween(document, source, target) {
     return source.parent === target.parent && mayLeave(source) && mayEnter(target) ? 'sequenceFlow' : undefined;
 }
 
+/** The association belongs to the activity or event. Data flows into a property of an activity. */
+function associateData(document, type, source, target) {
+    const isInput = type === 'dataInputAssociation';
+    const owner = document.tags.get(isInput ? target : source);
+    const { id } = document.createElement(owner, type, {}, { source, target });
+    const end = (name, text) => (document.create(document.tags.get(id), `bpmn:${name}`).text = text);
+    if (isInput) {
+        const name = '__targetRef_placeholder';
+        const known = childrenOf(owner, 'bpmn:property').find(property => property.get('name') === name);
+        end('sourceRef', source);
+        end(
+            'targetRef',
+            (known ?? document.create(owner, 'bpmn:property', { id: document.newID('Property'), name })).get('id'),
+        );
+    } else {
+        end('targetRef', target);
+    }
+    reroute(document, id);
+    return id;
+}
+
 export function connect(document, sourceRef, targetRef) {
     const [source, target] = [sourceRef, targetRef].map(id => document.element(id));
     const type = connectionBetween(document, source, target);
+    if (type?.startsWith('data')) return associateData(document, type, sourceRef, targetRef);
     const home = type !== 'messageFlow' && document.tags.get(source.parent ?? target?.parent);
     const parent = home || childOf(document.root, 'bpmn:collaboration');
     if (!type || !parent) throw new Refusal('refusal.connection');
@@ -106,6 +147,34 @@ export function connect(document, sourceRef, targetRef) {
     }
     reroute(document, id);
     return id;
+}
+
+/** Whether one end of a flow can move to an element. `end` is `source` or `target`. */
+export function canReconnect(document, flow, end, id) {
+    const ends = { source: referred(flow.source), target: referred(flow.target), [end]: id };
+    const [source, target] = [ends.source, ends.target].map(one => document.element(one));
+    return !flow.type.startsWith('data') && connectionBetween(document, source, target) === flow.type;
+}
+
+/** Moves one end of a flow to another element. It keeps its id, name and condition. */
+export function reconnect(document, flowID, end, id) {
+    const flow = document.element(flowID);
+    const old = document.tags.get(referred(flow[end]));
+    if (!canReconnect(document, flow, end, id)) throw new Refusal('refusal.connection');
+    if (old === document.tags.get(id)) return;
+    document.tags.get(flowID).set(`${end}Ref`, id);
+    flow[end] = id;
+    if (flow.type === 'sequenceFlow') {
+        const list = end === 'source' ? 'outgoing' : 'incoming';
+        childrenOf(old, `bpmn:${list}`).find(tag => referred(tag.text) === flowID)?.remove();
+        noteEnd(document, id, list, flowID);
+        if (old.get('default') === flowID) old.set('default', undefined);
+        // These take all their flows, so a condition would be hidden and have no effect.
+        if (/^(parallel|eventBased)Gateway$|Event$/.test(document.element(flow.source).type)) {
+            childOf(document.tags.get(flowID), 'bpmn:conditionExpression')?.remove();
+        }
+    }
+    reroute(document, flowID);
 }
 
 /** Puts a new element into a sequence flow, which keeps its condition. */
@@ -135,7 +204,7 @@ function split(document, flow, type, point) {
 const canSplit = (document, element, type) =>
     element?.type === 'sequenceFlow' &&
     [element.source, element.target].every(id => document.plane.shapes.has(id)) &&
-    !['startEvent', 'endEvent', 'textAnnotation'].includes(type);
+    !['startEvent', 'endEvent', ...asides].includes(type);
 
 /** Adds an element where it was dropped. */
 export function addAt(document, type, point) {
@@ -178,14 +247,12 @@ export function addTo(document, type, selectedID) {
     if (type === 'boundaryEvent') return attach(document, selectedID);
     if (canSplit(document, selected, type)) return split(document, selected, type);
     const { width } = sizeOf(type);
-    if (
-        shape &&
-        isFlowNode(selected) &&
-        (type === 'textAnnotation' || (mayLeave(selected) && type !== 'startEvent'))
-    ) {
-        const y = centreOf(shape).y + (selected.attachedTo ? 80 : type === 'textAnnotation' ? -90 : 0);
+    if (shape && isFlowNode(selected) && (asides.includes(type) || (mayLeave(selected) && type !== 'startEvent'))) {
+        const y =
+            centreOf(shape).y +
+            (selected.attachedTo ? 80 : ({ textAnnotation: -90, dataObjectReference: 110 }[type] ?? 0));
         const id = addBelow(document, type, selected.parent, { x: endOf(shape, 'x') + gap + width / 2, y });
-        connect(document, selectedID, id);
+        if (connectionBetween(document, selected, document.element(id))) connect(document, selectedID, id);
         return id;
     }
     const frame = shape && (isBand(shape) || isContainer(shape)) ? shape : document.shapes.find(isBand);
@@ -257,55 +324,4 @@ export function addLane(document, nearID) {
     makeRoom(document, axis, endOf(pool, axis) + 1, laneSize);
     document.setBounds(pool.element, { [sizeNames[axis]]: pool[sizeNames[axis]] + laneSize });
     return createLane(endOf(pool, axis), laneSize);
-}
-
-/** What was in a lane stays, and goes to the lane beside it. */
-function closeLaneGap(document, lane, gone) {
-    const axis = laneAxis(lane);
-    const touches = (one, other) => Math.abs(endOf(one, axis) - other[axis]) < 2;
-    const others = document.shapes.filter(
-        ({ element }) => element.family === 'lane' && element.parent === lane.element.parent && !gone.has(element.id),
-    );
-    const isBeside = other =>
-        document.tags.get(lane.element.id).parent.descendants().includes(document.tags.get(other.element.id));
-    const before = others.filter(other => isBeside(other) && touches(other, lane));
-    for (const other of before.length > 0 ? before : others.filter(one => isBeside(one) && touches(lane, one))) {
-        const size = other[sizeNames[axis]] + lane[sizeNames[axis]];
-        document.setBounds(other.element, { [axis]: Math.min(other[axis], lane[axis]), [sizeNames[axis]]: size });
-    }
-}
-
-const listNames = ['incoming', 'outgoing', 'flowNodeRef'];
-
-/** Removes elements with their parts, their lines, their drawings and the references to them. */
-export function remove(document, ids) {
-    const gone = withParts(document, ids);
-    const addInner = id =>
-        document.tags
-            .get(id)
-            ?.descendants()
-            .forEach(tag => tag.get('id') && gone.add(tag.get('id')));
-    [...gone].forEach(addInner);
-    const lines = [...document.model.elements.values()].filter(element => element.family === 'connection');
-    // Twice, because an association may end at a flow.
-    for (const line of [...lines, ...lines]) {
-        if (gone.has(referred(line.source)) || gone.has(referred(line.target))) addInner(line.id);
-    }
-    const lanes = ids.map(id => document.plane.shapes.get(id)).filter(shape => shape?.element.family === 'lane');
-    for (const lane of lanes) closeLaneGap(document, lane, gone);
-    for (const tag of document.root.descendants()) {
-        const isDrawing = gone.has(referred(tag.get('bpmnElement')));
-        const isListed = listNames.includes(tag.name) && gone.has(referred(tag.text));
-        if (isDrawing && tag.name === 'BPMNPlane') tag.parent.remove();
-        else if (isDrawing || isListed || (tag !== document.root && gone.has(tag.get('id')))) tag.remove();
-        for (const name of ['default', 'activityRef'])
-            if (gone.has(referred(tag.get(name)))) tag.set(name, undefined);
-    }
-    for (const id of gone) document.plane.shapes.delete(id);
-    if (lanes.length > 0)
-        assignLanes(
-            document,
-            document.shapes.map(shape => shape.element.id),
-        );
-    if (childrenOf(document.root, 'bpmn:process').length === 0) throw new Refusal('refusal.last-pool');
 }

@@ -6,9 +6,10 @@ import { isFlowNode } from '../diagram/model.mjs';
 import { drawnPlane, extentOf } from '../diagram/scene.mjs';
 import { stepFrom } from '../diagram/walking.mjs';
 import { h } from '../element.mjs';
-import { bend, isResizable, move, resize } from './arranging.mjs';
-import { connect, remove } from './building.mjs';
+import { bend, isResizable, labelBounds, move, moveLabel, resize } from './arranging.mjs';
+import { connect, reconnect } from './building.mjs';
 import { bandWidth, centreOf, contains, elementAt, endOf, isBand, shifted, snapped } from './geometry.mjs';
+import { remove } from './removing.mjs';
 
 const leftMargin = 140;
 const steps = { ArrowLeft: [-10, 0], ArrowRight: [10, 0], ArrowUp: [0, -10], ArrowDown: [0, 10] };
@@ -31,8 +32,15 @@ function handles(shape) {
     ];
 }
 
+const endHandles = ({ element, points }) =>
+    !element.type.startsWith('data') &&
+    Object.entries({ source: points[0], target: points.at(-1) }).map(([end, { x, y }]) =>
+        h('circle', { class: 'handle', 'data-handle': end, cx: x, cy: y, r: 6 }),
+    );
+
 /**
- * Its listener has `select(ids)`, `edit(operation)`, and `open(id)` for a double click or the Enter key.
+ * Its listener has `select(ids)`, `selectAll`, `edit(operation)`, `copy`, `cut`, `paste`, and `open(id)` for a double
+ * click or the Enter key.
  * A drag only shows an outline. The model changes once, at its end.
  */
 export class ModelerCanvas extends DiagramCanvas {
@@ -84,6 +92,7 @@ export class ModelerCanvas extends DiagramCanvas {
                 shapes.map(shape => outline(shape, 'selected')),
                 edges.map(edge => h('path', { class: 'selected is-line', d: roundedPath(edge.points) })),
                 shapes.length === 1 && !preview && handles(shapes[0]),
+                this.selection.length === 1 && edges.length === 1 && !preview && endHandles(edges[0]),
                 preview,
             ),
         ];
@@ -107,6 +116,14 @@ export class ModelerCanvas extends DiagramCanvas {
         return elementAt(this.plane, this.pointOf(event))?.id;
     }
 
+    /** The element whose label is at a point, unless a step lies above it. */
+    labelAt(point) {
+        const above = this.plane.shapes.get(elementAt(this.plane, point)?.id);
+        if (above && !isBand(above) && !above.isExpanded) return undefined;
+        const isHit = drawn => labelBounds(drawn) && contains(labelBounds(drawn), point);
+        return [...this.plane.shapes.values(), ...this.plane.edges.values()].find(isHit)?.element.id;
+    }
+
     enter(id) {
         if (id) this.listener.open(id);
     }
@@ -122,13 +139,14 @@ export class ModelerCanvas extends DiagramCanvas {
         this.svg.focus({ preventScroll: true });
         const start = this.pointOf(event);
         const handle = event.target.closest('[data-handle]')?.dataset.handle;
-        const id = handle ? this.selection[0] : this.elementAt(event);
+        const labelled = handle ? undefined : this.labelAt(start);
+        const id = handle ? this.selection[0] : (labelled ?? this.elementAt(event));
         const shape = this.plane.shapes.get(id);
         const isHead =
             shape?.element.family === 'pool' &&
             (shape.isHorizontal ? start.x - shape.x : start.y - shape.y) < bandWidth;
         const isPan = !id || (shape && isBand(shape) && !isHead);
-        const kind = handle ?? (isPan ? 'pan' : shape ? 'move' : 'bend');
+        const kind = handle ?? (labelled ? 'label' : isPan ? 'pan' : shape ? 'move' : 'bend');
         this.drag = { kind, id, start, event };
         if (handle || isPan) return;
         const others = this.selection.filter(other => other !== id);
@@ -141,14 +159,18 @@ export class ModelerCanvas extends DiagramCanvas {
         const { kind, id, start } = this.drag;
         const shape = this.plane.shapes.get(id);
         const by = { x: point.x - start.x, y: point.y - start.y };
-        if (kind === 'connect') {
+        if (kind === 'label') {
+            const bounds = labelBounds(shape ?? this.plane.edges.get(id));
+            return [outline({ ...bounds, ...shifted(bounds, by) }, 'ghost'), document => moveLabel(document, id, by)];
+        }
+        if (['connect', 'source', 'target'].includes(kind)) {
             const target = elementAt(this.plane, point);
             const frame = this.plane.shapes.get(target?.id);
-            const line = h('path', { class: 'ghost', d: roundedPath([centreOf(shape), point]) });
-            return [
-                [line, frame && outline(frame, 'ghost')],
-                target && (document => connect(document, id, target.id)),
-            ];
+            const fixed = shape ? centreOf(shape) : this.plane.edges.get(id).points.at(kind === 'source' ? -1 : 0);
+            const line = h('path', { class: 'ghost', d: roundedPath([fixed, point]) });
+            const join = document =>
+                shape ? connect(document, id, target.id) : reconnect(document, id, kind, target.id);
+            return [[line, frame && outline(frame, 'ghost')], target && join];
         }
         if (kind === 'resize') {
             const { x, y } = snapped(by);
@@ -199,10 +221,17 @@ export class ModelerCanvas extends DiagramCanvas {
     }
 
     keyPressed(event) {
-        if (event.ctrlKey || event.metaKey || event.altKey) return;
         const { selection, listener } = this;
         const [x, y] = steps[event.key] ?? [];
-        if (x !== undefined && event.shiftKey) {
+        const isMove = x !== undefined && event.shiftKey;
+        if (event.ctrlKey || event.metaKey) {
+            const action = { c: listener.copy, x: listener.cut, v: listener.paste, a: listener.selectAll }[event.key];
+            if (!action) return;
+            action();
+        } else if (event.altKey) {
+            if (!isMove) return;
+            listener.edit(document => moveLabel(document, selection[0], { x, y }), `label ${selection}`);
+        } else if (isMove) {
             listener.edit(document => move(document, selection, { x, y }), `move ${selection}`);
         } else if (x !== undefined || event.key === 'Home' || event.key === 'End') {
             const next = stepFrom(this.model, this.plane, selection[0], event.key);

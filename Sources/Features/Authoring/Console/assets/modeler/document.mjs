@@ -4,8 +4,7 @@ import { innerPlane, planesOf } from '../diagram/layout.mjs';
 import { families, isSubProcess, modelSpace, parseModel } from '../diagram/model.mjs';
 import { parseTree, Tag } from './tree.mjs';
 
-/** An edit that BPMN does not allow. The message is the key of a text. */
-export class Refusal extends Error {}
+export { Refusal } from '../editor/history.mjs';
 
 export const spaces = {
     bpmn: modelSpace,
@@ -14,6 +13,7 @@ export const spaces = {
     di: 'http://www.omg.org/spec/DD/20100524/DI',
     xsi: 'http://www.w3.org/2001/XMLSchema-instance',
     zeebe: 'http://camunda.org/schema/zeebe/1.0',
+    thalweg: 'urn:thalweg:bpmn:1',
 };
 
 /** The order in which BPMN's schema wants children. */
@@ -23,6 +23,9 @@ const order = [
     /^(auditing|monitoring|categoryValueRef|import|Bounds|waypoint)$/,
     /^incoming$/,
     /^outgoing$/,
+    /^(ioSpecification|property|sourceRef)$/,
+    /^(dataInputAssociation|targetRef)$/,
+    /^dataOutputAssociation$/,
     undefined,
     /EventDefinition$|LoopCharacteristics$/,
     /^(laneSet|childLaneSet|participant)$/,
@@ -172,6 +175,13 @@ export class ModelDocument {
         if (y) bounds?.set('y', Math.round(Number(bounds.get('y')) + y));
     }
 
+    /** Gives the label of a shape or a line a place of its own. */
+    setLabel(element, bounds) {
+        const name = element.family === 'connection' ? 'bpmndi:BPMNEdge' : 'bpmndi:BPMNShape';
+        const tag = this.ensure(this.drawingOf(element, name), 'bpmndi:BPMNLabel', 'dc:Bounds');
+        for (const key of ['x', 'y', 'width', 'height']) tag.set(key, Math.round(bounds[key]));
+    }
+
     /** @param {{x?: number, y?: number, width?: number, height?: number, isExpanded?: boolean}} changes */
     setBounds(element, changes) {
         const drawing = this.drawingOf(element, 'bpmndi:BPMNShape');
@@ -206,7 +216,7 @@ export class ModelDocument {
 
 /**
  * Applies one operation to a file. Undo needs nothing but the text from before.
- * @param {(document: ModelDocument) => string | undefined} operation returns the element to select
+ * @param {(document: ModelDocument) => string | string[] | undefined} operation returns what to select
  * @throws {Refusal}
  */
 export function edited(source, scope, operation) {
@@ -217,6 +227,7 @@ export function edited(source, scope, operation) {
 
 export const newModel = id => `<?xml version="1.0" encoding="UTF-8"?>
 <bpmn:definitions ${Object.entries(spaces)
+    .filter(([prefix]) => prefix !== 'thalweg')
     .map(([prefix, space]) => `xmlns:${prefix}="${space}"`)
     .join('\n    ')}
     id="Definitions_1" targetNamespace="urn:thalweg:models">

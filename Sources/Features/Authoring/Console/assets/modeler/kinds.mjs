@@ -34,6 +34,9 @@ const owners = {
     'zeebe:taskSchedule': ['userTask'],
     'zeebe:taskListeners': ['userTask'],
     'zeebe:priorityDefinition': ['userTask'],
+    'thalweg:assignment': ['userTask'],
+    'thalweg:serviceNode': ['serviceTask'],
+    'thalweg:region': ['transaction'],
 };
 const ownAttributes = [
     'messageRef',
@@ -70,6 +73,9 @@ export function setType(document, id, type) {
 export function setDefinition(document, id, kind) {
     const tag = document.tags.get(id);
     for (const child of tag.children) if (/EventDefinition$|^eventDefinitionRef$/.test(child.name)) child.remove();
+    // Only a plain start event has a form.
+    if (kind !== 'none') childOf(tag, 'bpmn:extensionElements', 'zeebe:formDefinition')?.remove();
+    prune(childOf(tag, 'bpmn:extensionElements'), tag);
     if (kind !== 'none') document.create(tag, `bpmn:${kind}EventDefinition`, { id: document.newID('Definition') });
 }
 
@@ -82,12 +88,17 @@ export function setID(document, id, next) {
     if (!/^[\p{L}_][\p{L}\p{N}_.-]*$/u.test(next)) throw new Refusal('refusal.id');
     if (document.ids.has(next)) throw new Refusal('refusal.taken');
     document.tags.get(id).set('id', next);
-    const renamed = text => text.trim().slice(0, -id.length) + next;
-    for (const tag of document.root.descendants()) {
-        for (const [name, value] of tag.attributes) {
-            if (referenceAttribute.test(name) && referred(value) === id) tag.set(name, renamed(value));
-        }
-        if (referenceTag.test(tag.name) && referred(tag.text) === id) tag.text = renamed(tag.text);
-    }
+    renameReferences(document.root.descendants(), new Map([[id, next]]));
     return next;
+}
+
+/** @param {Map<string, string>} names the new id for each old one */
+export function renameReferences(tags, names) {
+    const renamed = text => text.trim().slice(0, -referred(text).length) + names.get(referred(text));
+    for (const tag of tags) {
+        for (const [name, value] of tag.attributes) {
+            if (referenceAttribute.test(name) && names.has(referred(value))) tag.set(name, renamed(value));
+        }
+        if (referenceTag.test(tag.name) && names.has(referred(tag.text))) tag.text = renamed(tag.text);
+    }
 }

@@ -2,80 +2,44 @@
 
 import { isFlowNode, isSubProcess } from '../diagram/model.mjs';
 import { spokenName } from '../diagram/scene.mjs';
+import { control } from '../editor/controls.mjs';
+import { keyOfLinked, knownNames, linkWarning } from '../editor/links.mjs';
 import { h } from '../element.mjs';
-import { button, choice, field, word } from '../parts.mjs';
-import { hasText, t } from '../text.mjs';
-import { isResizable, reroute, resize } from './arranging.mjs';
-import { connect, connectionBetween, remove } from './building.mjs';
+import { button, choice, field } from '../parts.mjs';
+import { linkTo } from '../route.mjs';
+import { t } from '../text.mjs';
+import { align, alignments, isResizable, reroute, resize } from './arranging.mjs';
+import { canReconnect, connect, connectionBetween, reconnect } from './building.mjs';
 import { referred } from './document.mjs';
 import { propertiesOf, setProperty } from './properties.mjs';
+import { remove } from './removing.mjs';
 
-function pairRows(name, rows, set) {
-    const cell = (row, index, column) =>
-        h('input', {
-            value: row[column],
-            class: 'is-code',
-            spellcheck: 'false',
-            placeholder: t(column === 0 ? 'modeler.pair-name' : 'modeler.pair-value'),
-            'aria-label': `${t(column === 0 ? 'modeler.pair-name' : 'modeler.pair-value')} ${index + 1}`,
-            oninput: ({ target }) =>
-                set({ index, values: row.map((old, at) => (at === column ? target.value : old)) }),
-        });
-    const line = (row, index) =>
-        h(
+/** Opens the form or decision that an element links, with a way back. */
+function linkButton({ console, draft }, element, { link: kind, value: id }, isMissing) {
+    const key = () => keyOfLinked(console.data.drafts, { kind, id }, draft.tenantId);
+    const open = () => console.go(linkTo('editor', key(), { from: draft.key, step: element }));
+    const isEditable = ['form', 'decision'].includes(kind) && /^[^=\s]\S*$/.test(id);
+    return isEditable && button(t(`link.${isMissing ? 'create' : 'edit'}-${kind}`), open, { kind: 'plain' });
+}
+
+function controls(modeler, id) {
+    const { data } = modeler.console;
+    const jobs = data.catalogue?.jobs;
+    return propertiesOf(modeler.session.document, id, jobs).map(property => {
+        const { name, link: kind, value } = property;
+        const set = (next, isTyping) =>
+            modeler.edit(document => setProperty(document, id, name, next, jobs), isTyping && `${id} ${name}`);
+        const isOwn = kind === 'process' && modeler.draft.ids.includes(value);
+        const warning = kind && !isOwn && linkWarning(data, { kind, id: value });
+        return h(
             'div',
-            { class: 'pair', key: index },
-            [0, 1].map(column => cell(row, index, column)),
-            button('×', () => set({ index }), {
-                kind: 'plain',
-                'aria-label': t('modeler.remove-row', { row: index + 1 }),
-            }),
+            { key: name },
+            control({ ...property, suggestions: kind && knownNames(data, kind) }, set),
+            warning && h('p', { class: 'panel-warning' }, warning),
+            kind && linkButton(modeler, id, property, Boolean(warning)),
         );
-    return h(
-        'fieldset',
-        null,
-        h('legend', null, t(`property.${name}`)),
-        rows.map(line),
-        button(t('modeler.add-row'), () => set({ index: rows.length, values: ['', ''] }), { kind: 'plain' }),
-    );
+    });
 }
-
-function control({ edit }, id, { name, value, control: kind, options, group, isLate }) {
-    const label = t(`property.${name}`);
-    const change = next => document => setProperty(document, id, name, next);
-    const set = next => edit(change(next), `${id} ${name}`);
-    if (options) {
-        const text = option => (group ? word(group, option) : word('option', option));
-        return choice(
-            label,
-            value,
-            options.map(option => [option, text(option)]),
-            next => edit(change(next)),
-        );
-    }
-    if (kind === 'pairs') return pairRows(name, value, set);
-    if (kind === 'flag') {
-        const onchange = ({ target }) => edit(change(target.checked));
-        return h('label', { class: 'flag' }, h('input', { type: 'checkbox', checked: value, onchange }), ' ', label);
-    }
-    // An id is checked when it is complete. One that is refused goes back to what it was.
-    const onchange = ({ target }) => edit(change(target.value.trim())) || (target.value = value);
-    const events = isLate ? { onchange } : { oninput: ({ target }) => set(target.value) };
-    const props = {
-        value,
-        'data-property': name,
-        class: kind !== 'lines' && 'is-code',
-        spellcheck: 'false',
-        ...events,
-    };
-    const hint = hasText(`hint.${name}`) && t(`hint.${name}`);
-    return field(label, kind ? h('textarea', { rows: name === 'name' ? 1 : 2, ...props }) : h('input', props), hint);
-}
-
-const controls = (modeler, id) =>
-    propertiesOf(modeler.session.document, id).map(property =>
-        h('div', { key: property.name }, control(modeler, id, property)),
-    );
 
 function labelOf(document, element) {
     const end = id => document.element(referred(id))?.name ?? id;
@@ -103,6 +67,22 @@ function connectForm({ session: { document }, edit }, element) {
     );
 }
 
+function endChoices({ session: { document }, edit }, flow) {
+    const endChoice = end => {
+        const ends = document.shapes.filter(({ element }) => canReconnect(document, flow, end, element.id));
+        const options = ends.map(({ element }) => [element.id, labelOf(document, element)]);
+        const change = id => edit(next => reconnect(next, flow.id, end, id));
+        return options.length > 0 && choice(t(`modeler.${end}`), referred(flow[end]), options, change);
+    };
+    return h('div', { class: 'panel-fields', key: 'ends' }, ['source', 'target'].map(endChoice));
+}
+
+function alignButtons({ session: { selection }, edit }) {
+    const way = name => button(t(`align.${name}`), () => edit(document => align(document, selection, name)));
+    const ways = h('div', { class: 'actions' }, Object.keys(alignments).map(way));
+    return h('fieldset', { key: 'align' }, h('legend', null, t('modeler.align')), ways);
+}
+
 function sizeFields({ edit }, shape) {
     const input = (name, axis) => {
         const by = value => ({ x: 0, y: 0, [axis]: Math.min(Number(value) || shape[name], 20_000) - shape[name] });
@@ -122,6 +102,7 @@ function details(modeler, element) {
             h('fieldset', { key: 'process' }, h('legend', null, t('element.process')), controls(modeler, process)),
         shape && isResizable(shape) && sizeFields(modeler, shape),
         shape && connectForm(modeler, element),
+        element.family === 'connection' && endChoices(modeler, element),
     ];
 }
 
@@ -145,6 +126,7 @@ export function panel(modeler) {
                 button(t('modeler.reroute'), () => modeler.edit(next => reroute(next, element.id))),
             isClosed && button(t('modeler.open'), () => modeler.show(element.id)),
         ),
+        selection.length > 1 && alignButtons(modeler),
         element
             ? h(
                   'div',

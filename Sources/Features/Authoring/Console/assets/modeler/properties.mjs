@@ -1,54 +1,11 @@
 // The properties that the modeler offers, and where each one is in the XML.
 
 import { isFlowNode } from '../diagram/model.mjs';
-import { childOf, childrenOf, referred } from './document.mjs';
-import { definitionOf, definitionsFor, prune, setDefinition, setID, setType, typesFor } from './kinds.mjs';
+import { childOf, referred } from './document.mjs';
+import { extensionRows, isOtherMapping, isServiceNode, jobRows, jobType, setDataName, workRow } from './extensions.mjs';
+import { definitionOf, definitionsFor, setDefinition, setID, setType, typesFor } from './kinds.mjs';
+import { attribute, content, extensions, flag, pairs, setting } from './settings.mjs';
 import { Tag } from './tree.mjs';
-
-const extensions = 'bpmn:extensionElements';
-const itself = tag => tag;
-
-/** An attribute of the tag at the end of a path. */
-const attribute = (name, path = [], start = itself) => ({
-    get: tag => childOf(start(tag), ...path)?.get(name) ?? '',
-    set(tag, value, document) {
-        const holder = document.ensure(start(tag), ...path);
-        holder.set(name, value || undefined);
-        prune(holder, start(tag));
-    },
-});
-const setting = (tagName, name, start) => attribute(name, [extensions, `zeebe:${tagName}`], start);
-
-const content = (name, start = itself) => ({
-    get: tag => childOf(start(tag), name)?.text ?? '',
-    set(tag, value, document) {
-        const holder = document.ensure(start(tag), name);
-        holder.text = value;
-        if (value === '') holder.remove();
-    },
-});
-
-const flag = (name, usual) => ({
-    control: 'flag',
-    get: tag => (tag.get(name) === undefined ? usual : ['true', '1'].includes(tag.get(name))),
-    set: (tag, value) => tag.set(name, value),
-});
-
-/** Rows of two attributes. Rows that stay keep their other attributes. */
-function pairs(listName, rowName, columns) {
-    const rows = tag => childrenOf(childOf(tag, extensions, listName), rowName);
-    return {
-        control: 'pairs',
-        get: tag => rows(tag).map(row => columns.map(name => row.get(name) ?? '')),
-        set(tag, { index, values }, document) {
-            const list = document.ensure(tag, extensions, listName);
-            const row = rows(tag)[index] ?? document.create(list, rowName);
-            if (values) columns.forEach((name, column) => row.set(name, values[column]));
-            else row.remove();
-            prune(list, tag);
-        },
-    };
-}
 
 /** A property of the message, signal, error or escalation that an element refers to. */
 function shared(kind, property) {
@@ -99,7 +56,7 @@ const isLoop = element => ['parallel', 'sequential'].includes(element.loop);
 const catchesMessage = element => element.type === 'receiveTask' || (has('message')(element) && !element.isThrowing);
 const hasSetting = (name, tag) => Boolean(childOf(tag, extensions, `zeebe:${name}`));
 const isJob = (element, tag) =>
-    is('serviceTask', 'sendTask')(element) ||
+    (is('serviceTask', 'sendTask')(element) && !isServiceNode(element, tag)) ||
     (has('message')(element) && element.isThrowing) ||
     hasSetting('taskDefinition', tag);
 const isOwn = type => (element, tag) => element.type === type && !isJob(element, tag);
@@ -109,13 +66,45 @@ const mayBranch = (element, tag, document) =>
 const isInEventSubProcess = (element, tag) =>
     element.type === 'startEvent' && tag.parent.get('triggeredByEvent') === 'true';
 
-/** In the order of the panel: the name of the label, whom it is for, and how it is read and written. */
+const hasForm = (element, tag) =>
+    element.type === 'userTask' ||
+    (element.type === 'startEvent' && element.definitions.length === 0 && tag.parent.name === 'process');
+
+/** The id of a form, decision or process, and which of its versions is meant. */
+function linkRows(kind, name, applies, tagName, idName) {
+    const [id, binding, version] = [idName, 'bindingType', 'versionTag'].map(key => setting(tagName, key));
+    const setBinding = (tag, type, document) => {
+        if (type !== 'versionTag') version.set(tag, '', document);
+        binding.set(tag, type === 'latest' ? '' : type, document);
+    };
+    const setLinked = (tag, text, document) => {
+        if (text === '') setBinding(tag, 'latest', document);
+        id.set(tag, text, document);
+    };
+    const isLinked = (element, tag) => applies(element, tag) && id.get(tag) !== '';
+    const options = () => ['latest', 'deployment', 'versionTag'];
+    return [
+        [name, applies, { get: id.get, set: setLinked, link: kind }],
+        ['binding', isLinked, { options, get: tag => binding.get(tag) || 'latest', set: setBinding }],
+        ['version-tag', (element, tag) => isLinked(element, tag) && binding.get(tag) === 'versionTag', version],
+    ];
+}
+
+const naming = {
+    control: 'lines',
+    get: attribute('name').get,
+    set(tag, text, document) {
+        attribute('name').set(tag, text, document);
+        setDataName(tag, text, document);
+    },
+};
+
+/**
+ * In the order of the panel: the name of the label, whom it is for, and how it is read and written. `link` is the kind
+ * of thing that its value names.
+ */
 const table = [
-    [
-        'name',
-        element => !is('textAnnotation', 'group', 'association')(element),
-        { ...attribute('name'), control: 'lines' },
-    ],
+    ['name', element => !is('textAnnotation', 'group', 'association')(element), naming],
     ['text', is('textAnnotation'), { ...content('bpmn:text'), control: 'lines' }],
     [
         'id',
@@ -145,16 +134,19 @@ const table = [
     ['interrupting', is('boundaryEvent'), flag('cancelActivity', true)],
     ['interrupting', isInEventSubProcess, flag('isInterrupting', true)],
     ['by-event', is('subProcess'), flag('triggeredByEvent', false)],
-    ['job-type', isJob, setting('taskDefinition', 'type')],
+    workRow,
+    ['job-type', isJob, jobType],
     ['retries', isJob, setting('taskDefinition', 'retries')],
     ['expression', isOwn('scriptTask'), { ...setting('script', 'expression'), control: 'code' }],
     ['result', isOwn('scriptTask'), setting('script', 'resultVariable')],
-    ['decision', isOwn('businessRuleTask'), setting('calledDecision', 'decisionId')],
+    ...extensionRows,
+    ...linkRows('decision', 'decision', isOwn('businessRuleTask'), 'calledDecision', 'decisionId'),
     ['result', isOwn('businessRuleTask'), setting('calledDecision', 'resultVariable')],
-    ['called', is('callActivity'), setting('calledElement', 'processId')],
+    ...linkRows('process', 'called', is('callActivity'), 'calledElement', 'processId'),
     ['assignee', is('userTask'), setting('assignmentDefinition', 'assignee')],
     ['groups', is('userTask'), setting('assignmentDefinition', 'candidateGroups')],
-    ['form', is('userTask'), setting('formDefinition', 'formId')],
+    ['roles', is('userTask'), attribute('candidateRoles', [extensions, 'thalweg:assignment'])],
+    ...linkRows('form', 'form', hasForm, 'formDefinition', 'formId'),
     ['due', is('userTask'), setting('taskSchedule', 'dueDate')],
     ['message', catchesMessage, shared('message', attribute('name'))],
     [
@@ -208,31 +200,37 @@ const table = [
     ['item', isLoop, setting('loopCharacteristics', 'inputElement', loopOf)],
     ['results', isLoop, setting('loopCharacteristics', 'outputCollection', loopOf)],
     ['item-result', isLoop, setting('loopCharacteristics', 'outputElement', loopOf)],
-    ['inputs', isActivity, pairs('zeebe:ioMapping', 'zeebe:input', ['target', 'source'])],
+    ['inputs', isActivity, pairs('zeebe:ioMapping', 'zeebe:input', ['target', 'source'], isOtherMapping)],
     [
         'outputs',
         element => isFlowNode(element) && element.family !== 'gateway',
-        pairs('zeebe:ioMapping', 'zeebe:output', ['target', 'source']),
+        pairs('zeebe:ioMapping', 'zeebe:output', ['target', 'source'], isOtherMapping),
     ],
     ['headers', isJob, pairs('zeebe:taskHeaders', 'zeebe:header', ['key', 'value'])],
     ['documentation', () => true, { ...content('bpmn:documentation'), control: 'lines' }],
 ];
 
-function rowsFor(document, id) {
+function rowsFor(document, id, jobs) {
     const [element, tag] = [document.element(id), document.tags.get(id)];
-    return element && tag ? table.filter(([, applies]) => applies(element, tag, document)) : [];
+    const rows = element && tag ? table.filter(([, applies]) => applies(element, tag, document)) : [];
+    return rows.flatMap(row => (row[0] === 'job-type' ? [row, ...jobRows(tag, jobs)] : [row]));
 }
 
-/** @returns {{name: string, value: *, control?: string, options?: string[], group?: string, isLate?: boolean}[]} */
-export const propertiesOf = (document, id) =>
-    rowsFor(document, id).map(([name, , { get, options, control, group, isLate }]) => {
-        const value = get(document.tags.get(id), document);
+/**
+ * @param {object[]} [jobs] the built-in and plug-in jobs
+ * @returns {object[]} properties as `control` takes them
+ */
+export const propertiesOf = (document, id, jobs = []) =>
+    rowsFor(document, id, jobs).map(([name, , { get, options, ...shown }]) => {
+        const value = get(document.tags.get(id), document, jobs);
         // The file may have a value that the modeler does not offer.
-        const all = options && [...new Set([...options(document.element(id)), value])];
-        return { name, value, control, group, isLate, options: all };
+        const all = options && [...new Set([...options(document.element(id), jobs), value])];
+        return { name, value, ...shown, options: all };
     });
 
-export function setProperty(document, id, name, value) {
-    const [, , { set }] = rowsFor(document, id).find(row => row[0] === name);
-    set(document.tags.get(id), value, document);
+export function setProperty(document, id, name, value, jobs = []) {
+    const [, , { set }] = rowsFor(document, id, jobs).find(row => row[0] === name);
+    const result = set(document.tags.get(id), value, document, jobs);
+    // An element with a new id stays selected.
+    return name === 'id' ? result : undefined;
 }

@@ -1,14 +1,12 @@
 // One model in the modeler: its history, its selection, and the plane that is shown.
 
-import { edited, ModelDocument } from './document.mjs';
+import { History } from '../editor/history.mjs';
+import { childOf, edited, ModelDocument } from './document.mjs';
 
-const limits = { steps: 200, characters: 50_000_000 };
-
-export class ModelSession {
+export class ModelSession extends History {
     /** @throws {import('../diagram/xml.mjs').XMLError} */
     constructor(source) {
-        this.past = [];
-        this.future = [];
+        super();
         this.enter({ source, scope: '0', selection: [] });
     }
 
@@ -36,31 +34,14 @@ export class ModelSession {
         this.enter({ source: this.source, scope, selection: [] });
     }
 
-    /**
-     * @param {(document: ModelDocument) => string | undefined} operation
-     * @param {string} [series] edits that follow each other with the same name, such as typing, are undone together
-     * @throws {import('./document.mjs').Refusal} and then nothing has changed
-     */
-    edit(operation, series) {
+    /** @param {(document: ModelDocument) => string | string[] | undefined} operation */
+    applied(operation) {
         const { source, selected } = edited(this.source, this.scope, operation);
-        if (source === this.source) return;
-        const [before, isContinued] = [this.state, series && series === this.series];
-        this.enter({ source, scope: this.scope, selection: selected ? [selected] : this.selection });
-        if (!isContinued) this.past.push(before);
-        const kept = Math.min(limits.steps, Math.ceil(limits.characters / source.length));
-        Object.assign(this, { past: this.past.slice(-kept), future: [], series });
+        return { source, scope: this.scope, selection: selected ? [selected].flat() : this.selection };
     }
 
-    undo() {
-        this.travel(this.past, this.future);
-    }
-    redo() {
-        this.travel(this.future, this.past);
-    }
-
-    travel(from, to) {
-        if (from.length === 0) return;
-        to.push(this.state);
-        this.enter(from.pop());
+    hasStartForm(process) {
+        const starts = this.document.tags.get(process)?.children.filter(tag => tag.name === 'startEvent') ?? [];
+        return starts.some(tag => childOf(tag, 'bpmn:extensionElements', 'zeebe:formDefinition'));
     }
 }

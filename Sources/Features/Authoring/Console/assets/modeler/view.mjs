@@ -3,23 +3,34 @@
 import { isSubProcess } from '../diagram/model.mjs';
 import { spokenName } from '../diagram/scene.mjs';
 import { drawnShape } from '../diagram/shapes.mjs';
-import { changes, findings } from '../editor/feedback.mjs';
+import { findings } from '../editor/feedback.mjs';
+import { editorOf, tool, toolbar } from '../editor/history.mjs';
 import { h, remembering } from '../element.mjs';
-import { button, choice } from '../parts.mjs';
+import { choice } from '../parts.mjs';
 import { t } from '../text.mjs';
 import { addAt, addTo, sizeOf } from './building.mjs';
 import { ModelerCanvas } from './canvas.mjs';
-import { Refusal } from './document.mjs';
-import { around } from './geometry.mjs';
+import { copiedIDs, paste } from './clipboard.mjs';
+import { around, isBand } from './geometry.mjs';
 import { panel } from './panel.mjs';
+import { remove } from './removing.mjs';
 
 const palette = {
     event: ['startEvent', 'intermediateCatchEvent', 'intermediateThrowEvent', 'boundaryEvent', 'endEvent'],
-    activity: ['serviceTask', 'userTask', 'scriptTask', 'callActivity', 'subProcess'],
+    activity: [
+        'serviceTask',
+        'userTask',
+        'scriptTask',
+        'businessRuleTask',
+        'callActivity',
+        'subProcess',
+        'transaction',
+    ],
     gateway: ['exclusiveGateway', 'parallelGateway'],
     pool: ['participant'],
     lane: ['lane'],
     artifact: ['textAnnotation'],
+    data: ['dataObjectReference'],
 };
 const paletteSymbols = {
     intermediateCatchEvent: ['timer'],
@@ -30,31 +41,34 @@ const paletteSymbols = {
 const canvases = new WeakMap();
 const remembered = remembering();
 
-/** What the parts of the modeler do to a draft. `edit` says whether it was allowed. */
+/** Kept in the browser, so that it can be pasted into another model, also in another tab. */
+const clipboardKey = 'modeler clipboard';
+
 function modelerOf(console, draft) {
     const { session } = draft;
-    const redrawing =
-        action =>
-        (...values) => {
-            action(...values);
-            draft.change(session.source);
-        };
+    const editor = editorOf(console, draft);
     const modeler = {
-        session,
-        select: redrawing(ids => session.select(ids)),
-        show: redrawing(scope => session.show(scope)),
-        undo: redrawing(() => session.undo()),
-        redo: redrawing(() => session.redo()),
+        ...editor,
+        show: editor.redrawing(scope => session.show(scope)),
         canvas: () => canvases.get(session),
-        edit(operation, series) {
+        selectAll: () => editor.select(session.document.shapes.filter(one => !isBand(one)).map(one => one.element.id)),
+        /** @returns {boolean} whether anything was copied */
+        copy() {
+            const isEmpty = copiedIDs(session.document, session.selection).size === 0;
             try {
-                redrawing(() => session.edit(operation, series))();
-                return true;
-            } catch (error) {
-                if (!(error instanceof Refusal)) throw error;
-                console.tell(t(error.message));
+                if (!isEmpty) localStorage.setItem(clipboardKey, JSON.stringify(session.state));
+                console.tell(t(isEmpty ? 'refusal.copy' : 'modeler.copied'));
+                return !isEmpty;
+            } catch {
+                console.tell(t('editor.no-room'), true);
                 return false;
             }
+        },
+        cut: () => modeler.copy() && editor.edit(next => remove(next, [...copiedIDs(next, session.selection)])),
+        paste() {
+            const copied = JSON.parse(localStorage.getItem(clipboardKey));
+            if (copied) editor.edit(next => paste(next, copied));
+            else console.tell(t('refusal.copy'));
         },
         open(id) {
             const shape = session.document.plane.shapes.get(id);
@@ -68,7 +82,7 @@ function modelerOf(console, draft) {
 
 function icon(family, type) {
     const isRound = family === 'event' || family === 'gateway';
-    const size = isRound ? { width: 34, height: 34 } : { width: family === 'pool' ? 46 : 40, height: 32 };
+    const size = isRound ? { width: 34, height: 34 } : { width: { pool: 46, data: 24 }[family] ?? 40, height: 32 };
     const definitions = paletteSymbols[type] ?? [];
     const facts = { isInterrupting: true, isThrowing: type === 'intermediateThrowEvent', processID: 'p' };
     const box = `${size.width / 2 - 25} ${size.height / 2 - 20} 50 40`;
@@ -80,7 +94,7 @@ function icon(family, type) {
 function paletteButton(modeler, family, type) {
     const dropPoint = event =>
         event.currentTarget.hasPointerCapture(event.pointerId) && modeler.canvas().pointOf(event, false);
-    const label = t(`element.${type}`);
+    const label = t(type === 'transaction' ? 'modeler.region' : `element.${type}`);
     return h(
         'button',
         {
@@ -144,44 +158,26 @@ function planeChoice({ session: { document, scope }, show }) {
     return planes.size > 1 && choice(t('modeler.plane'), scope, options, show);
 }
 
-function tools(modeler) {
-    const { past, future } = modeler.session;
-    const tool = (label, sign, onclick, isIdle) =>
-        h(
-            'button',
-            { type: 'button', class: 'tool', 'aria-label': label, 'aria-disabled': isIdle && 'true', onclick },
-            sign,
-        );
-    return h(
-        'div',
-        { class: 'modeler-tools', role: 'group', 'aria-label': t('diagram.tools') },
-        tool(t('modeler.undo'), ['↶ ', t('modeler.undo')], modeler.undo, past.length === 0),
-        tool(t('modeler.redo'), ['↷ ', t('modeler.redo')], modeler.redo, future.length === 0),
+const tools = modeler =>
+    toolbar(
+        modeler,
+        tool(t('modeler.copy'), t('modeler.copy'), modeler.copy, modeler.session.selection.length === 0),
+        tool(t('modeler.paste'), t('modeler.paste'), modeler.paste),
         tool(t('diagram.reduce'), '−', () => modeler.canvas().reduce()),
         tool(t('diagram.enlarge'), '+', () => modeler.canvas().enlarge()),
         tool(t('diagram.fit'), t('diagram.fit'), () => modeler.canvas().fit()),
         planeChoice(modeler),
     );
-}
 
 export function modelerView(console, draft) {
     const modeler = modelerOf(console, draft);
-    const onkeydown = event => {
-        const key = (event.ctrlKey || event.metaKey) && event.key.toLowerCase();
-        // An id that is being typed is not in the model yet.
-        if ((key !== 'z' && key !== 'y') || event.target.dataset.property === 'id') return;
-        event.preventDefault();
-        if (key === 'y' || event.shiftKey) modeler.redo();
-        else modeler.undo();
-    };
     const buttons = Object.entries(palette).map(([family, types]) =>
         types.map(type => paletteButton(modeler, family, type)),
     );
-    const { hasChanges } = console.local;
     return [
         h(
             'div',
-            { class: 'modeler', key: 'modeler', onkeydown },
+            { class: 'modeler', key: 'modeler', onkeydown: modeler.onkeydown },
             tools(modeler),
             h('div', { class: 'palette', role: 'group', 'aria-label': t('modeler.palette') }, buttons),
             h('div', { class: 'modeler-sheet' }, canvas(modeler, draft)),
@@ -189,13 +185,5 @@ export function modelerView(console, draft) {
         ),
         h('p', { class: 'more', id: 'modeler-keys', key: 'keys' }, t('modeler.keys')),
         findings(draft, finding => modeler.select([finding.elementId])),
-        console.data.latest &&
-            (hasChanges
-                ? changes(console, draft)
-                : h(
-                      'p',
-                      { key: 'ask' },
-                      button(t('editor.show-changes'), () => console.change({ hasChanges: true })),
-                  )),
     ];
 }

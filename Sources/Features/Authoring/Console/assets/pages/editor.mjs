@@ -1,80 +1,99 @@
-// Writes bundles and draws models. The key of the address is that of a process definition, or of a draft.
+// The frame of all editors. The key of the address is that of a process definition, of a draft, or a `fileKey`.
 
+import { decisionView } from '../decision-editor/view.mjs';
 import { actions } from '../editor/actions.mjs';
 import { bundleView } from '../editor/bundle.mjs';
 import { Draft, storedDrafts } from '../editor/draft.mjs';
-import { sourceOf } from '../editor/files.mjs';
+import { changesOnRequest } from '../editor/feedback.mjs';
+import { decodedFile, deployedFiles, fileKey, fileOfKey, sourceOf } from '../editor/files.mjs';
+import { formatNamed } from '../editor/formats.mjs';
+import { loadCatalogue } from '../editor/links.mjs';
 import { loadStart, startView } from '../editor/start.mjs';
 import { h } from '../element.mjs';
-import { newModel } from '../modeler/document.mjs';
+import { formEditorView } from '../form-editor/view.mjs';
 import { modelerView } from '../modeler/view.mjs';
 import { heading, nothing } from '../parts.mjs';
-import { usualTenant } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 
-const newBundle = `name: my-bundle
-inputs:
-  who: {type: string, default: world}
-steps:
-  - id: greeting
-    set: Hello, \${{ who }}
-  - id: pause
-    wait: 1s
-outputs:
-  text: =greeting
-`;
+const views = { bundle: bundleView, model: modelerView, form: formEditorView, decision: decisionView };
+/** For so many milliseconds, the names that the modeler suggests are not read again. */
+const catalogueTime = 30_000;
 
-async function originOf(reader, console, key) {
-    if (key === 'new-bundle') return { fileName: 'my-bundle.bundle.yaml', text: newBundle };
-    if (key === 'new-model') return { fileName: 'my-process.bpmn', text: newModel('my-process') };
-    const definition = /^\d{1,19}$/.test(key) && (await reader.find(`/v2/process-definitions/${key}`));
-    if (definition) return { fileName: definition.resourceName, text: await sourceOf(definition), definition };
-    return storedDrafts(console).some(draft => draft.key === key) ? {} : undefined;
-}
+const blank = (format, id = format.newID) => ({ fileName: id + format.ending, text: format.blank(id) });
 
-async function load(reader, console) {
-    const { local, route } = console;
-    if (!route.key) return loadStart(reader);
-    if (!local.draft) {
-        const origin = await originOf(reader, console, route.key);
-        local.schema ??= await reader.get('/thalweg/v1/bundles/schema.json');
-        reader.signal.throwIfAborted();
-        if (!origin) return {};
-        local.draft = new Draft(console, route.key, origin);
-        local.draft.session?.select([route.query.step]);
-    }
-    const { draft } = local;
-    // A check that has failed is repeated.
-    if (draft.problem) draft.check();
-    const { processID, definition } = draft;
-    const tenantId = definition?.tenantId ?? usualTenant(console);
-    const filter = { processDefinitionId: processID, tenantId, isLatestVersion: true };
-    const [latest] = /^[^\s]{1,256}$/.test(processID ?? '')
-        ? (await reader.search('/v2/process-definitions/search', filter)).items
-        : [];
-    const isKnown = latest?.processDefinitionKey === console.data?.latest?.processDefinitionKey;
+/** A form or decision that is not deployed begins as a draft with that id. */
+async function linkedOrigin(reader, { kind, id, tenantId }) {
+    const [file, ...imports] = (await deployedFiles(reader, kind, id, tenantId)) ?? [];
+    if (!file) return { ...blank(formatNamed(kind), id), id, tenantId, isUnsaved: true };
+    const base = { key: file.key, version: file.version };
     return {
-        draft,
-        processID,
-        latest,
-        latestText: isKnown ? console.data?.latestText : latest && (await sourceOf(latest)),
+        fileName: file.name,
+        format: formatNamed(kind),
+        text: decodedFile(file.content),
+        id,
+        tenantId,
+        base,
+        imports,
     };
 }
 
+async function originOf(reader, console, key) {
+    const format = key.startsWith('new-') && formatNamed(key.slice('new-'.length));
+    if (format) return blank(format);
+    if (fileOfKey(key)) return linkedOrigin(reader, fileOfKey(key));
+    const definition = /^\d{1,19}$/.test(key) && (await reader.find(`/v2/process-definitions/${key}`));
+    if (!definition) return storedDrafts(console).some(draft => draft.key === key) ? {} : undefined;
+    const { resourceName: fileName, processDefinitionId: id, tenantId, version } = definition;
+    return { fileName, text: await sourceOf(key, fileName), id, tenantId, base: { key, version } };
+}
+
+/** The deployed version that a draft would supersede: its `key`, `version`, `text`, and the key that `opens` it. */
+async function latestOf(reader, { format: { kind }, id, tenantId }, known) {
+    if (!/^[^\s]{1,256}$/.test(id ?? '')) return undefined;
+    if (kind !== 'process') {
+        const [file] = (await deployedFiles(reader, kind, id, tenantId)) ?? [];
+        return file && { ...file, text: decodedFile(file.content), opens: fileKey(kind, id, tenantId) };
+    }
+    const filter = { processDefinitionId: id, tenantId, isLatestVersion: true };
+    const [found] = (await reader.search('/v2/process-definitions/search', filter)).items;
+    if (!found) return undefined;
+    const { processDefinitionKey: key, version, resourceName } = found;
+    return key === known?.key ? known : { key, version, opens: key, text: await sourceOf(key, resourceName) };
+}
+
+async function load(reader, console) {
+    const { local, route, now } = console;
+    if (!route.key) return loadStart(reader, console);
+    if (!local.draft) {
+        const origin = await originOf(reader, console, route.key);
+        reader.signal.throwIfAborted();
+        if (!origin) return {};
+        local.draft = new Draft(console, route.key, origin);
+        local.draft.session?.select([local.draft.format.kind === 'process' ? route.query.step : origin.id]);
+    }
+    const { draft } = local;
+    if (draft.isBundle) local.schema ??= await reader.get('/thalweg/v1/bundles/schema.json');
+    if (draft.format.kind === 'process' && !(now - local.catalogue?.at < catalogueTime)) {
+        local.catalogue = { ...(await loadCatalogue(reader, console, draft.tenantId)), at: now };
+    }
+    // A check that has failed is repeated.
+    if (draft.problem) draft.check();
+    const { id } = draft;
+    const latest = await latestOf(reader, draft, console.data?.latest);
+    return { draft, id, latest, catalogue: local.catalogue, drafts: storedDrafts(console) };
+}
+
 function state({ latest, draft }) {
-    const { definition, isChanged, isStored } = draft;
-    const isBehind = definition && latest && latest.processDefinitionKey !== definition.processDefinitionKey;
+    const { base, isChanged, isStored } = draft;
+    const isBehind = base && latest && latest.key !== base.key;
     const saving = isStored
         ? h('span', { class: 'sign is-active' }, t('editor.kept'))
         : h('span', { class: 'sign is-bad' }, t('editor.no-room'));
     return [
         isChanged && saving,
-        definition ? t('editor.version', definition) : t('editor.not-deployed'),
-        isBehind && [
-            ' · ',
-            h('a', { href: linkTo('editor', latest.processDefinitionKey) }, t('editor.newer', latest)),
-        ],
+        base ? t('editor.version', base) : t('editor.not-deployed'),
+        isBehind && [' · ', h('a', { href: linkTo('editor', latest.opens) }, t('editor.newer', latest))],
     ];
 }
 
@@ -89,7 +108,8 @@ function view(console) {
         h(
             'div',
             { class: 'editor-body', key: draft.since },
-            (draft.isBundle ? bundleView : modelerView)(console, draft),
+            views[draft.format.name](console, draft),
+            !draft.isBundle && changesOnRequest(console, draft),
         ),
     ];
 }

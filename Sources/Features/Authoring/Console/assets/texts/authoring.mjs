@@ -1,4 +1,4 @@
-// Texts of both editors: English, German.
+// Texts of all editors: English, German.
 
 export const authoringTexts = {
     'page.editor': ['Editor', 'Editor'],
@@ -8,7 +8,6 @@ export const authoringTexts = {
     'editor.new-model': ['New model', 'Neues Modell'],
     'editor.new-model-about': ['Draw a process in BPMN.', 'Einen Prozess in BPMN zeichnen.'],
     'editor.open': ['Open a file', 'Datei öffnen'],
-    'editor.open-about': ['A bundle or a model from this computer.', 'Ein Bundle oder Modell von diesem Computer.'],
     'editor.drafts': ['Drafts in this browser', 'Entwürfe in diesem Browser'],
     'editor.processes': ['Deployed processes', 'Bereitgestellte Prozesse'],
     'editor.no-processes': [
@@ -17,15 +16,10 @@ export const authoringTexts = {
     ],
     'editor.file': ['File', 'Datei'],
     'editor.changed': ['Changed', 'Geändert'],
-    'editor.file-kind': [
-        '{name} is neither a bundle nor a model. Choose a .yaml or .bpmn file.',
-        '{name} ist weder Bundle noch Modell. Eine .yaml- oder .bpmn-Datei wählen.',
-    ],
     'editor.file-size': [
         '{name} is larger than {limit} MiB. Edit it with another program.',
         '{name} ist größer als {limit} MiB. Mit einem anderen Programm bearbeiten.',
     ],
-    'editor.file-broken': ['{name} is not a BPMN model. {detail}.', '{name} ist kein BPMN-Modell. {detail}.'],
     'editor.no-room': ['No room for drafts: discard some', 'Kein Platz für Entwürfe: einige verwerfen'],
     'editor.missing': ['This process or draft no longer exists.', 'Diesen Prozess oder Entwurf gibt es nicht mehr.'],
     'editor.kept': ['Draft saved in this browser', 'Entwurf in diesem Browser gespeichert'],
@@ -78,4 +72,57 @@ export const authoringTexts = {
         'Only the first {count} lines are shown.',
         'Nur die ersten {count} Zeilen werden gezeigt.',
     ],
+    'editor.new-form': ['New form', 'Neues Formular'],
+    'editor.new-form-about': ['Ask people for values.', 'Menschen nach Werten fragen.'],
+    'editor.new-decision': ['New decision', 'Neue Entscheidung'],
+    'editor.new-decision-about': ['Write rules in a table.', 'Regeln in einer Tabelle schreiben.'],
+    'editor.open-about': [
+        'A bundle, model, form or decision from this computer.',
+        'Bundle, Modell, Formular oder Entscheidung von diesem Computer.',
+    ],
+    'editor.file-kind': [
+        '{name} is no bundle, model, form or decision. Choose a .yaml, .bpmn, .form or .dmn file.',
+        '{name} ist weder Bundle, Modell, Formular noch Entscheidung. Eine .yaml-, .bpmn-, .form- oder ' +
+            '.dmn-Datei wählen.',
+    ],
+    'editor.file-broken': ['{name} cannot be read. {detail}.', '{name} lässt sich nicht lesen. {detail}.'],
+    'editor.deploy-linked': [
+        'Processes that link the latest version of {name} will use this file from now on.',
+        'Prozesse, die auf die neueste Version von {name} verweisen, verwenden ab jetzt diese Datei.',
+    ],
+    'editor.with': [
+        'These files are deployed with it, and become the latest versions: {files}.',
+        'Diese Dateien werden mit bereitgestellt und werden zur neuesten Version: {files}.',
+    ],
+    'editor.back': ['Back to the process', 'Zurück zum Prozess'],
+    'editor.try': ['Try it', 'Ausprobieren'],
+    'editor.up': ['Move up', 'Nach oben'],
+    'editor.down': ['Move down', 'Nach unten'],
+    'page.forms': ['Forms', 'Formulare'],
+    'page.decisions': ['Decisions', 'Entscheidungen'],
+    'listed.forms-hint': [
+        'What people fill in to start a process or to complete a task.',
+        'Was Menschen ausfüllen, um einen Prozess zu starten oder eine Aufgabe abzuschließen.',
+    ],
+    'listed.forms-empty': ['No form is deployed yet.', 'Noch ist kein Formular bereitgestellt.'],
+    'listed.decisions-hint': [
+        'Tables of rules and expressions that processes evaluate.',
+        'Regeltabellen und Ausdrücke, die Prozesse auswerten.',
+    ],
+    'listed.decisions-empty': ['No decision is deployed yet.', 'Noch ist keine Entscheidung bereitgestellt.'],
+    'link.missing-form': [
+        'No form “{id}” is deployed or drafted.',
+        'Ein Formular „{id}“ ist weder bereitgestellt noch entworfen.',
+    ],
+    'link.missing-decision': [
+        'No decision “{id}” is deployed or drafted.',
+        'Eine Entscheidung „{id}“ ist weder bereitgestellt noch entworfen.',
+    ],
+    'link.missing-process': ['No process “{id}” is deployed.', 'Ein Prozess „{id}“ ist nicht bereitgestellt.'],
+    'link.missing-resource': ['No file “{id}” is deployed.', 'Eine Datei „{id}“ ist nicht bereitgestellt.'],
+    'link.missing-connection': ['No connection “{id}” exists.', 'Eine Verbindung „{id}“ gibt es nicht.'],
+    'link.create-form': ['Create the form', 'Formular anlegen'],
+    'link.edit-form': ['Edit the form', 'Formular bearbeiten'],
+    'link.create-decision': ['Create the decision', 'Entscheidung anlegen'],
+    'link.edit-decision': ['Edit the decision', 'Entscheidung bearbeiten'],
 };
