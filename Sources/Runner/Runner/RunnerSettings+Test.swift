@@ -33,7 +33,7 @@ extension RunnerSettings {
             input: .pipe,
             output: .file(folder + "/result"),
             errors: "/dev/null",
-            environment: ["SWIFT_BACKTRACE": "enable=no"]
+            environment: RunnerSupervisor.proxyOverrides.merging(["SWIFT_BACKTRACE": "enable=no"]) { $1 }
         )
         child.writeLine(String(decoding: connection, as: UTF8.self))
         guard let ending = child.waitForEnd(seconds: Double(Self.testSeconds)) else {

@@ -1,5 +1,6 @@
 import CommandLineClient
 import Glibc
+import OutboundHTTP
 import ProcessKit
 import Synchronization
 
@@ -73,6 +74,11 @@ package final class RunnerSupervisor: Sendable {
         pthread_sigmask(SIG_SETMASK, &blocked, nil)
     }
 
+    /// The runner of a node that ignores its proxies still follows `HTTPS_PROXY`, as it has in every release.
+    static var proxyOverrides: [String: String] {
+        ProxySettings.current.summary == nil ? ["HTTP_PROXY": "", "http_proxy": ""] : [:]
+    }
+
     static func runnerCommand() throws -> [String] {
         // If a package has replaced the file, the link still leads to this version.
         let path = try ProcessKit.SystemText.ownExecutable()
@@ -89,7 +95,8 @@ package final class RunnerSupervisor: Sendable {
             try Self.runnerCommand() + ["--supervised", "--url", url] + self.settings.arguments,
             input: .pipe,
             output: .descriptor(ends[1]),
-            errors: "/dev/null"
+            errors: "/dev/null",
+            environment: Self.proxyOverrides
         )
         process.writeLine(self.token)
         self.figures.withLock { $0.starts += 1 }

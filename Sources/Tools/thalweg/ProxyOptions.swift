@@ -31,8 +31,6 @@ struct ProxyOptions: ParsableArguments {
             return logger.notice("outbound requests use a proxy", metadata: ["proxies": "\(summary)"])
         }
         ProxySettings.current = .none
-        // The node's runner inherits the environment. It has always followed HTTPS_PROXY.
-        for name in ["HTTP_PROXY", "http_proxy"] { unsetenv(name) }
         guard useProxy == nil else { return }
         logger.warning(
             "the proxy is ignored, as before the upgrade; choose --use-proxy or --no-use-proxy",
