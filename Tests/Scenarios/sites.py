@@ -19,9 +19,23 @@ class Link:
 
     def __init__(self, sites, add_cleanup):
         self.sites, self.is_cut, self.crossing = sites, False, set()
-        self.loop = asyncio.new_event_loop()
-        threading.Thread(target=self.loop.run_forever, daemon=True).start()
-        add_cleanup(self.loop.call_soon_threadsafe, self.loop.stop)
+        self.loop, self.servers = asyncio.new_event_loop(), []
+        self.thread = threading.Thread(target=self.loop.run_forever)
+        self.thread.start()
+        add_cleanup(self.close)
+
+    def close(self):
+        """Call it once the nodes have ended, which ends their connections."""
+
+        async def drain():
+            for server in self.servers:
+                server.close()
+            await asyncio.gather(*asyncio.all_tasks() - {asyncio.current_task()})
+
+        asyncio.run_coroutine_threadsafe(drain(), self.loop).result()
+        self.loop.call_soon_threadsafe(self.loop.stop)
+        self.thread.join()
+        self.loop.close()
 
     def relay(self, node, port, target):
         async def serve(reader, writer):
@@ -33,7 +47,8 @@ class Link:
                     await asyncio.gather(self.copy(reader, other_writer), self.copy(other_reader, writer))
             writer.close()
 
-        asyncio.run_coroutine_threadsafe(asyncio.start_server(serve, "127.0.0.1", port), self.loop).result()
+        listening = asyncio.start_server(serve, "127.0.0.1", port)
+        self.servers.append(asyncio.run_coroutine_threadsafe(listening, self.loop).result())
 
     async def copy(self, reader, writer):
         with suppress(OSError):
@@ -49,7 +64,7 @@ class Link:
         own = {f"socket:[{row[9]}]" for row in rows if (row[1][-4:], row[2][-4:]) == (f"{source:04X}", f"{port:04X}")}
         for node, process in list(self.sites.processes.items()):
             with suppress(OSError):
-                for descriptor in os.scandir(f"/proc/{process.pid}/fd"):
+                for descriptor in Path(f"/proc/{process.pid}/fd").iterdir():
                     with suppress(OSError):
                         if os.readlink(descriptor) in own:
                             return self.sites.site(node)

@@ -52,10 +52,10 @@ class StandbyTests(unittest.TestCase):
         self.assert_has(south, *before, after)
         kept = f"node{sites.south[0]}/{report['keptIn']}"
         entries = "".join(
-            sites.run("log", "show", "--data", kept, "--group", str(group["group"]), "--from", str(group["index"] + 1), "--events")
+            sites.run("log", "show", "--data", kept, "--group", str(group["group"]), "--from", str(group["index"] + 1), "--all", "--events")
             for group in report["groups"][1:]
         )
-        self.assertIn(min(lost.acknowledged), entries)
+        self.assertEqual({name for name in lost.acknowledged if f'"{name}"' not in entries}, set())
 
         back = self.switch_over(sites, 1, "south")
         sites.wait_for_roles(sites.south, sites.north)

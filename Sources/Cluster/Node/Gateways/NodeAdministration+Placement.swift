@@ -81,8 +81,12 @@ extension NodeAdministration {
         let deadline = ContinuousClock.now + timeout
         if let refusal = refusal(ofStandbyChange: change) { return refusal }
         if case .switchOver(let sites) = change { return await switchOver(to: sites, until: deadline) }
-        // With one group, every learner follows it.
-        if case .addStandby = change, !groups.placement.isInUse { return .done }
+        if case .addStandby(let added) = change {
+            // With one group, every learner follows it.
+            guard groups.placement.isInUse else { return .done }
+            // A follower hears of a new member a moment after the leader.
+            _ = await wait(until: min(deadline, .now + .seconds(5))) { $0.members.contains(added) }
+        }
         if link == nil ? groups.placement.table == nil : !groups.placement.isInUse {
             let outcome = await beginPlacing(for: change, link?.reach ?? MemberReach(node: node), until: deadline)
             guard outcome == .done else { return outcome }
