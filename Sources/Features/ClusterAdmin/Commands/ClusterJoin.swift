@@ -48,6 +48,9 @@ extension CommonOptions {
                 view = try await session.clusterView()
             }
             var members = try Self.checked(wish, view, at: session.connection.address.base)
+            // A cluster with one group does not tell standby nodes from other learners.
+            let isPlacedStandby = wish.isStandby && Self.instanceGroups(view) > 1
+            if isPlacedStandby { try await Self.awaitStandbyLevel(session) }
             try await Self.removeReplaced(by: wish, from: &members, session)
             let known = members.first { $0.node == node.number }
             if known == nil {
@@ -55,8 +58,7 @@ extension CommonOptions {
                     try await session.connection.send(.addMember(node, address: wish.address))
                 }
             }
-            // A cluster with one group does not tell standby nodes from other learners.
-            if wish.isStandby, Self.instanceGroups(view) > 1 {
+            if isPlacedStandby {
                 var body = JSONFields()
                 body["nodeId"] = .integer(node.number)
                 _ = try await session.connection.send(.changePlacement("standby", body))
@@ -79,6 +81,18 @@ extension CommonOptions {
             Console.note("node \(node) is a learner now; start it with: \(start)")
             try await session.promote(node, within: timeout)
         }
+    }
+
+    /// A new cluster takes a moment to reach its level, and a member that has not started would hold it back.
+    private static func awaitStandbyLevel(_ session: Session) async throws {
+        for _ in 0..<50 {
+            let level = try await session.connection.send(.clusterStatus).member("featureLevel")?.integerValue
+            if level ?? 0 >= 3 { return }
+            try await Task.sleep(for: .milliseconds(200))
+        }
+        throw ClientFailure.refused(
+            "a standby site with several groups needs feature level 3; finish the upgrade (thalweg upgrade status)"
+        )
     }
 
     /// Describes a node that has joined as a learner, and what to do next.
