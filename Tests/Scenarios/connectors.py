@@ -41,6 +41,19 @@ def properties(values):
     return f"<extensionElements><zeebe:properties>{entries}</zeebe:properties></extensionElements>"
 
 
+def multipart(*parts):
+    """A body of `(name, file name or None, content)`, and its content type."""
+    body = b""
+    for name, file, content in parts:
+        described = f'; filename="{file}"\r\nContent-Type: application/octet-stream' if file is not None else ""
+        body += f'--part\r\nContent-Disposition: form-data; name="{name}"{described}\r\n\r\n'.encode() + content + b"\r\n"
+    return body + b"--part--\r\n", "multipart/form-data; boundary=part"
+
+
+def upload_document(api, content):
+    return api.call("POST", "/v2/documents", *multipart(("file", "file", content)))
+
+
 class Echo:
     """Responds with the request as JSON. `?status=` sets the status, `?to=` redirects, and `/stall` never responds.
 

@@ -292,6 +292,10 @@ class ServerTests(ConnectorCase):
         select |= {"data.query": "select name from items where id = :id"}
         self.assertEqual(self.complete(SQL, select)["result"], {"resultSet": [{"name": name}]})
         self.assert_not_stored(PASSWORD)
+        for names, condition, ids in [([name, "?"], "in (<names>)", [1, 2]), ([], "not in (<names>)", [1, 2]), (["?"], "in ('<names>', <names>)", [2])]:
+            listed = {"data.query": f"select id from items where name {condition} order by id", "data.variables": "={names: names}"}
+            rows = self.complete(SQL, select | listed, variables={"names": names})["result"]["resultSet"]
+            self.assertEqual([row["id"] for row in rows], ids)
         self.assertIn("more '?'", self.failure(SQL, detailed | insert | {"data.variables": "=[1]"}))
         self.assertIn("chooses the server", self.failure(SQL, select | {"connection.uri": "=uri"}, variables={"uri": uri}))
         self.assertIn("NETWORK", self.failure(SQL, select | {"connection.uri": uri + "&ssl=true"}))

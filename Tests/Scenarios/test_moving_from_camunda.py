@@ -17,6 +17,7 @@ from harness import (
     Thalweg,
     binary_under_test,
     free_port,
+    start_thalweg,
     temporary_folder,
     wait_for,
 )
@@ -44,8 +45,8 @@ class CheckTests(unittest.TestCase):
         token = {"inbound.auth.type": "JWT", "inbound.auth.jwt.jwkUrl": "{{secrets.KEYS}}"}
         files = {
             "rest.bpmn": (task_model("a", REST, {"url": "{{secrets.URL}}"}), "runs", ["runs", "setup"]),
-            "faulty.bpmn": (task_model("b", REST, {}, {"errorExpression": "=if"}), "unsupported", ["unsupported"]),
-            "imap.bpmn": (task_model("c", MAIL, {"protocol": "imap"}), "unsupported", ["unsupported"]),
+            "faulty.bpmn": (task_model("b", REST, {"url": "=url"}, {"errorExpression": "=if"}), "unsupported", ["unsupported"]),
+            "imap.bpmn": (task_model("c", MAIL, {"protocol": "imap", "data": "=data"}), "unsupported", ["unsupported"]),
             "slack.bpmn": (task_model("d", "io.camunda:slack:1", {}), "worker", ["worker"]),
             "deep/own.BPMN": (task_model("e", "own", {"key": "{{secrets.KEY}}"}), "worker", ["worker", "warning"]),
             "shell.bpmn": (task_model("f", "thalweg:shell@plant", {}), "runs", ["runs"]),
@@ -54,7 +55,10 @@ class CheckTests(unittest.TestCase):
             "jwt.bpmn": (inbound("io.camunda:webhook:1", **{"inbound.auth.type": "JWT"}), "unsupported", ["unsupported"]),
             "roles.bpmn": (inbound("io.camunda:webhook:1", **token), "runs", ["runs", "setup"]),
             "more.bpmn": (inbound("io.camunda:webhook:1", **token, **{"inbound.auth.jwt.more": "a"}), "unsupported", ["unsupported"]),
-            "upload.bpmn": (inbound("io.camunda:webhook:1", resultExpression="={a: documents}"), "unsupported", ["unsupported"]),
+            "upload.bpmn": (inbound("io.camunda:webhook:1", resultExpression="={a: documents}"), "runs", ["runs"]),
+            "pom.xml": ("<artifactId>camunda-tasklist-client-java</artifactId><!-- java-client-operate -->", "unsupported", ["unsupported"]),
+            "deep/build.gradle.kts": ('implementation("io.camunda.spring:java-client-operate:8.7.0")', "unsupported", ["unsupported"]),
+            "package.json": ('{"dependencies": {"@camunda8/sdk": "^8.8"}}', "runs", ["warning"]),
             "stored.bpmn": (task_model("h", REST, {"url": "=url", "storeResponse": "=true"}), "runs", ["runs"]),
             "unmapped.bpmn": (task_model("i", REST, {"method": "GET"}), "unsupported", ["unsupported"]),
             "backoff.bpmn": (task_model("j", REST, {"url": "=url"}, {"retryBackoff": "soon"}), "unsupported", ["unsupported"]),
@@ -64,7 +68,7 @@ class CheckTests(unittest.TestCase):
             "broken.dmn": ("", "unsupported", ["unsupported"]),
             "broken.form": ("{", "unsupported", ["unsupported"]),
         }
-        for name, (text, _, _) in (files | dict.fromkeys(["target/a.bpmn", ".git/a.bpmn", "a.txt"], ("", 0, 0))).items():
+        for name, (text, _, _) in (files | dict.fromkeys(["target/a.bpmn", ".git/a.bpmn", "a.txt", "deep/pom.xml"], ("", 0, 0))).items():
             (self.folder / name).parent.mkdir(exist_ok=True)
             (self.folder / name).write_text(text, encoding={"hook.bpmn": "utf-16", "windows.form": "cp1252"}.get(name, "utf-8"))
         (self.folder / "loop").symlink_to(".")
@@ -87,6 +91,17 @@ class CheckTests(unittest.TestCase):
 
 
 class GuideTests(unittest.TestCase):
+    def test_a_v1_request_gets_the_operation_that_the_table_names(self):
+        api = start_thalweg(self.addCleanup, runner=False).api
+        paths = api.call("GET", "/v2/openapi.json")["paths"]
+        rows = re.findall(r"^\| `(\w+) (/v1/\S+)` \| `(\w+) (/v2/\S+)`", PAGE, re.MULTILINE)
+        self.assertGreater(len(rows), 25)
+        for method, path, new_method, new_path in rows:
+            status, problem = api.send(method, re.sub(r"{\w+}", "7", path))
+            self.assertEqual((status, problem["detail"].partition("Use ")[2]), (501, f"{new_method} {new_path}"))
+            self.assertIn(new_method.lower(), paths.get(new_path) or paths[new_path.removeprefix("/v2")])
+        self.assertEqual(api.send("GET", "/v1/other")[0], 501)
+
     def test_from_the_check_to_a_completed_instance(self):
         if not list(PYTHON.parents[1].glob("lib/*/site-packages/pyzeebe")):
             self.skipTest("pyzeebe is not installed; run scripts/setup --tests")

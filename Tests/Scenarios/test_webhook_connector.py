@@ -7,8 +7,9 @@ import json
 import random
 import subprocess
 import time
+import urllib.request
 
-from connectors import ConnectorCase, Echo, model, properties
+from connectors import ConnectorCase, Echo, model, multipart, properties
 from harness import LONG, SEED, long, start_thalweg, temporary_folder, wait_for
 
 KEY = "key-of-the-sender"
@@ -103,6 +104,85 @@ class WebhookTests(ConnectorCase):
         self.instance = instance["processInstanceKey"]
         self.assertEqual(self.variables()["call"]["request"]["body"]["kind"], "payment")
         self.assertEqual(self.call("shop", b'{"kind": "payment"}'), 422)
+
+    def deploy_waiting(self, name, message, settings=None):
+        """A process that waits for a job, and then for the webhook."""
+        settings = {"correlationKeyExpression": "=request.body.id"} | (settings or {})
+        body = f"""<startEvent id="start"/><sequenceFlow id="one" sourceRef="start" targetRef="ask"/>
+          <serviceTask id="ask"><extensionElements><zeebe:taskDefinition type="ask"/></extensionElements></serviceTask>
+          <sequenceFlow id="two" sourceRef="ask" targetRef="wait"/>
+          <receiveTask id="wait" messageRef="a">{webhook(name, settings)}</receiveTask>"""
+        subscription = '<extensionElements><zeebe:subscription correlationKey="=id"/></extensionElements>'
+        self.thalweg.api.deploy({f"{name}.bpmn": model(name, body, f'<message id="a" name="{message}">{subscription}</message>')})
+
+    def start_waiting(self, name, order):
+        body = {"processDefinitionId": name, "variables": {"id": order}}
+        return self.thalweg.api.call("POST", "/v2/process-instances", body)["processInstanceKey"]
+
+    def advance(self, instance):
+        self.instance = instance
+        self.thalweg.api.call("POST", f"/v2/jobs/{self.search('/v2/jobs')[0]['jobKey']}/completion", {})
+
+    def await_subscriptions(self, name, count):
+        wait_for("the subscriptions", lambda: len(self.thalweg.api.search("/v2/message-subscriptions", processDefinitionId=name)) == count)
+
+    def test_older_versions_get_their_callbacks(self):
+        self.deploy_waiting("renamed", "first")
+        waiting, early = self.start_waiting("renamed", "a"), self.start_waiting("renamed", "b")
+        self.advance(waiting)
+        self.deploy_waiting("renamed", "second")
+        self.deploy_waiting("renamed", "third")
+        new = self.start_waiting("renamed", "c")
+        self.advance(new)
+        self.await_subscriptions("renamed", 2)
+        path, conditions = "/v2/process-definitions/statistics/message-subscriptions", {"processDefinitionId": "renamed"}
+        first = self.thalweg.api.call("POST", path, {"filter": conditions, "page": {"limit": 1}})
+        rest = self.thalweg.api.call("POST", path, {"filter": conditions, "page": {"after": first["page"]["endCursor"]}})
+        counts = {"processDefinitionId": "renamed", "tenantId": "<default>", "activeSubscriptions": 1, "processInstancesWithActiveSubscriptions": 1}
+        keys = sorted({row["processDefinitionKey"] for row in self.instances("renamed")})
+        self.assertEqual(first["items"] + rest["items"], [counts | {"processDefinitionKey": key} for key in keys])
+        for order in "abc":
+            self.assertEqual(self.call("renamed", json.dumps({"id": order})), 200, self.text)
+        self.advance(early)
+        for self.instance, order in [(waiting, "a"), (early, "b"), (new, "c")]:
+            self.assertEqual(self.variables()["call"]["request"]["body"], {"id": order})
+
+    def test_the_latest_version_guards_a_message_that_it_shares(self):
+        self.deploy_waiting("guarded", "shared")
+        self.advance(self.start_waiting("guarded", "a"))
+        key = {"inbound.auth.type": "APIKEY", "inbound.auth.apiKeyLocator": "=request.body.key", "inbound.auth.apiKey": "right"}
+        self.deploy_waiting("guarded", "shared", key)
+        self.assertEqual([self.call("guarded", json.dumps({"id": "a", "key": key})) for key in ("wrong", "right")], [401, 200])
+        self.variables()
+
+    def test_synchronous_responses(self):
+        self.deploy("now", {"synchronousResponse": "true", "resultVariable": "", "resultExpression": "={id: request.body.id}"})
+        self.assertEqual((self.call("now", b'{"id": 7}'), json.loads(self.text)["variables"]), (200, {"id": 7}))
+        self.deploy_waiting("taken", "taken", {"synchronousResponse": "true"})
+        self.assertEqual(self.call("taken", b'{"id": "a"}'), 404)
+        self.advance(self.start_waiting("taken", "a"))
+        self.await_subscriptions("taken", 1)
+        self.assertEqual(self.call("taken", b'{"id": "a"}'), 200, self.text)
+        self.assertEqual(str(json.loads(self.text)["processInstanceKey"]), self.instance)
+
+    def test_large_bodies_and_uploads(self):
+        self.deploy("large", {"resultVariable": "", "resultExpression": "={body: request.body, files: documents}"})
+        body = {"rows": [{"id": number, "text": "a" * 600} for number in range(5_000)]}
+        self.assertEqual(self.call("large", json.dumps(body)), 200, self.text)
+        self.instance = str(json.loads(self.text)["processInstanceKey"])
+        (row,) = wait_for("the variable", lambda: self.search("/v2/variables", name="body"))
+        self.assertEqual(json.loads(self.thalweg.api.call("GET", f"/v2/variables/{row['variableKey']}")["value"]), body)
+        chance = random.Random(SEED)
+        files = [("scan", f"größe {size}.bin", chance.randbytes(size)) for size in (0, 100, 300_000)]
+        body, kind = multipart(("note", None, "ä".encode()), *files, ("tag", None, b"a"), ("tag", None, b"b"), ("none", "", b""))
+        variables = self.started("large", body, headers={"Content-Type": kind})
+        self.assertEqual(variables["body"], {"note": "ä", "tag": ["a", "b"]})
+        for document, (_, name, content) in zip(variables["files"], files, strict=True):
+            with urllib.request.urlopen(f"{self.thalweg.api.url}/v2/documents/{document['documentId']}") as response:
+                self.assertEqual((document["metadata"]["fileName"], response.read()), (name, content))
+        self.deploy("large", {"inbound.auth.type": "BASIC", "inbound.auth.username": "a", "inbound.auth.password": "b"})
+        self.assertEqual([self.call("large", data, headers={"Content-Type": kind}) for data in (body, body[:-20])], [401, 400])
+        self.assertEqual(len(self.thalweg.api.search("/thalweg/v1/objects", collection="documents")), len(files))
 
     def test_signatures(self):
         body = b'{"a":  1}'

@@ -107,7 +107,7 @@ final class SearchWorld {
                 let row: [ViewValue] = [
                     .integer(definition.key), .text(processID), .of(name), .text(processID + ".bpmn"),
                     .integer(definition.version), .of(definition.versionTag), .text("<default>"), .integer(0),
-                    .integer(version == versions ? 1 : 0), .integer(resource), .text("ACTIVE"),
+                    .integer(version == versions ? 1 : 0), .integer(resource), .text("ACTIVE"), .null,
                 ]
                 self.rows[.processDefinition]?.append(
                     Row(row: ViewRow(values: row), instance: definition.key, tags: [])
