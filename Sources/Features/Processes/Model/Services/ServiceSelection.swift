@@ -169,19 +169,24 @@ struct ServiceSelector: EnginePart, UsesTransaction, UsesDecisions, UsesExpressi
     {
         let whole = try select(query, from: all, among: nil, at: active).selection
         guard whole.eligible.isEmpty, query.decision == nil, query.mayRead("sort") else { return whole }
-        let (names, readsPrice) = (all.sparseNames.filter(query.mayRead), query.mayRead("price"))
-        func isComplete(_ place: Int) -> Bool {
-            let offer = all.offers[place]
-            return (offer.price != nil || !readsPrice) && names.allSatisfy { offer.attributes[$0] != nil }
+        let names = (["price"] + all.sparseNames).filter(query.mayRead)
+        func lacks(_ place: Int, anyOf keys: [String]) -> Bool {
+            keys.contains { $0 == "price" ? all.offers[place].price == nil : all.offers[place].attributes[$0] == nil }
         }
-        let lacking = all.healthy.filter { !isComplete($0) }
-        guard !lacking.isEmpty else { return whole }
-        var selection = try select(query, from: all, among: all.healthy.filter(isComplete), at: active).selection
-        for place in lacking
-        where try select(query, from: all, among: [place], at: active).selection.eligible == [place] {
-            selection.eligible.append(place)
+        // The rule may sort by one value and only filter by the others, so each is tried alone first.
+        for keys in names.map({ [$0] }) + (names.count > 1 ? [names] : []) {
+            let (lacking, rest) = (
+                all.healthy.filter { lacks($0, anyOf: keys) }, all.healthy.filter { !lacks($0, anyOf: keys) }
+            )
+            guard !lacking.isEmpty else { continue }
+            var selection = try select(query, from: all, among: rest, at: active).selection
+            guard !selection.eligible.isEmpty || keys == names else { continue }
+            selection.eligible += try lacking.filter {
+                try select(query, from: all, among: [$0], at: active).selection.eligible == [$0]
+            }
+            return selection
         }
-        return selection
+        return whole
     }
 
     /// - Parameter part: the providers that the rule sees; nil for all healthy ones.
