@@ -7,7 +7,6 @@ package struct TraceSettings: Sendable {
     let target: WebTarget
     let headers: [(String, String)]
     let authorityFile: String?
-    /// The attributes of the resource.
     let resource: [(String, String)]
     package let serviceName: String
 

@@ -112,7 +112,6 @@ package struct JobArguments: Sendable {
     /// A text, or a number or boolean as one.
     package func scalar(_ name: String) throws -> String? { try read(name, "a text or a number") { $0.scalarText } }
 
-    /// One of the declared words.
     package func word(_ name: String) throws -> String {
         guard case .words(let words) = type(of: name) else { return try required(name) }
         let word = try text(name)
@@ -166,7 +165,6 @@ package struct JobArguments: Sendable {
         return map
     }
 
-    /// A list of objects.
     package func objects(_ name: String) throws -> [JobArguments]? {
         try list(name)?.map { value in
             guard case .list(.object(let members)) = type(of: name) else {

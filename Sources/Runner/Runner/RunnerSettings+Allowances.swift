@@ -36,7 +36,6 @@ extension RunnerSettings {
         return allowances
     }
 
-    /// The folders of all tenants.
     package var folderPaths: [String] { Self.entries(self.folders).map(\.value) }
 
     func validateAllowances() throws {

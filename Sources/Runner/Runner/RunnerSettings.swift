@@ -76,7 +76,6 @@ package struct RunnerSettings: Sendable {
         }
     }
 
-    /// All job types that it asks for.
     package var jobTypes: [String] { self.kinds.flatMap(self.jobTypes(of:)) + self.watchTypes }
 
     /// The same as options of `thalweg runner`.

@@ -40,7 +40,6 @@ package struct TemplateFormats: Sendable {
     private static let languages = Set(Locale.availableIdentifiers.map { String($0.prefix { $0 != "_" }) })
 }
 
-/// Formats the values of one rendering.
 final class ValueFormatter {
     private static let styles: [String: DateFormatter.Style] = [
         "short": .short, "medium": .medium, "long": .long, "full": .full,

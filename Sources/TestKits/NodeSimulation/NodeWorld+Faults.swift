@@ -164,7 +164,6 @@ extension NodeWorld {
         self.plan(on: host, after: self.draw(500...3_000)) { host.isCrowded = false }
     }
 
-    /// Ends all faults.
     func healAll() {
         self.cuts = []
         for host in self.hosts where !host.isGone {

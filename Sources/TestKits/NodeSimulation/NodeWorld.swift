@@ -80,7 +80,6 @@ final class NodeWorld: SimulatedWorld {
     /// Without those that the operator has not asked for yet.
     var presentGroups: [GroupID] { self.options.groupNumbers(through: self.growth.wanted) }
 
-    /// The checkers of the instance groups, in order.
     var instanceCheckers: [GroupChecker] {
         self.groupNumbers.filter { $0 != EngineGroups.cluster }.compactMap { self.checkers[$0] }
     }
@@ -90,7 +89,6 @@ final class NodeWorld: SimulatedWorld {
         self.instanceCheckers.first { $0.events.instanceByBusinessID[name] != nil }
     }
 
-    /// The checker of the group that owns this key.
     func checker(of key: Key) -> GroupChecker? { self.checkers[key.group ?? EngineGroups.instances] }
 
     /// Runs a phase with faults and one without, in which everything must settle.

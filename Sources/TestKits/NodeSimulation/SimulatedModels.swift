@@ -10,7 +10,6 @@ enum SimulatedModels: String, CaseIterable {
     case parallel
     /// A second and a half of waiting.
     case timer
-    /// A message.
     case message
     /// A job that fails, first with retries and then permanently, in a scope with a timer.
     case risky
@@ -109,7 +108,6 @@ struct SimulatedModelReader: ModelReader {
 }
 
 extension VariableDocument {
-    /// One variable.
     static func one(_ name: String, _ value: String) -> VariableDocument {
         VariableDocument([.init(name: name, value: Array(value.utf8))])
     }

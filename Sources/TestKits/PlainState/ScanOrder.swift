@@ -25,7 +25,6 @@ enum PlainValue: Hashable, Comparable {
     }
 }
 
-/// The values of a row, by column.
 struct ColumnValues {
     private let values: [String: PlainValue]
 
@@ -38,7 +37,6 @@ struct ColumnValues {
     subscript(column: String) -> PlainValue { values[column] ?? .other }
 }
 
-/// The filter and order of a scan.
 struct ScanOrder<Element: Record> {
     private let scan: Scan<Element>
     private let parts: [Index.Part]

@@ -135,7 +135,6 @@ package struct DiskImage: Sendable {
         }
     }
 
-    /// Silently flips one bit.
     package mutating func flipBit(of path: String, at bit: Int) {
         guard let count = self.files[path]?.bytes.count, bit / 8 < count else { return }
         self.files[path]?.bytes[bit / 8] ^= 1 << UInt8(bit % 8)

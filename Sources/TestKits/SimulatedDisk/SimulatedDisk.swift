@@ -42,7 +42,6 @@ package final class SimulatedDisk: @unchecked Sendable {
         var isOff = false
         /// How much of its data a failed sync leaves on the device.
         var lossOfFailedSyncs = DiskImage.Loss.losesAll
-        /// A sync has failed.
         var hasFailedSync = false
         /// Syncs are acknowledged but not performed.
         var ignoresSyncs = false

@@ -13,7 +13,6 @@ package struct EventQueue<Event> {
 
     package var isEmpty: Bool { self.heap.isEmpty }
 
-    /// Schedules an event.
     package mutating func plan(_ event: Event, at time: Int) {
         self.planned += 1
         self.heap.append(Item(time: time, order: self.planned, event: event))

@@ -124,7 +124,6 @@ extension Scenario {
     }
 }
 
-/// All scenarios, by name.
 package enum Scenarios {
     package static let all: [any Scenario] = [KeyValueScenario(), RaftScenario()]
     /// The scenario that must find every injected bug.

@@ -2,7 +2,6 @@
 package protocol SimulatedWorld {
     associatedtype Event
 
-    /// The scheduled events.
     var queue: EventQueue<Event> { get set }
     /// Milliseconds since the beginning.
     var now: Int { get set }

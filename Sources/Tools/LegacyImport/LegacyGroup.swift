@@ -30,7 +30,6 @@ struct LegacyGroup {
 
     var id: GroupID { status.group }
 
-    /// Opens all groups of a folder.
     static func all(in folder: String, node: NodeID) throws -> [LegacyGroup] {
         let path = "\(folder)/log/raft.db"
         // SQLite would silently drop everything after a damaged frame.

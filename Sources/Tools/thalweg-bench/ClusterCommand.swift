@@ -1,7 +1,6 @@
 import ArgumentParser
 import Glibc
 
-/// Three nodes on this machine, compared with three etcd members.
 struct ClusterCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
@@ -21,7 +20,6 @@ struct ClusterCommand: ParsableCommand {
             """
     )
 
-    /// The parts of a run.
     enum Part: String, CaseIterable, ExpressibleByArgument {
         /// Many clients, compared with etcd.
         case throughput

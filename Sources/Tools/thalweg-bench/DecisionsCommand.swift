@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// A large decision table, without a server.
 struct DecisionsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "decisions",

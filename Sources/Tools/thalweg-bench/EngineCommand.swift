@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// The process engine over its state, without a server.
 struct EngineCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "engine",

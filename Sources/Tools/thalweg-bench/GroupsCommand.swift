@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// The gains and costs of more instance groups.
 struct GroupsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "groups",
@@ -15,7 +14,6 @@ struct GroupsCommand: ParsableCommand {
             """
     )
 
-    /// The parts of a run.
     enum Part: String, CaseIterable, ExpressibleByArgument {
         case latencyBound = "latency-bound"
         case nodeBound = "node-bound"

@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// Built-in jobs, bundles and schedules.
 struct JobsCommand: ParsableCommand {
     /// The parts that can be measured separately.
     enum Part: String, CaseIterable, ExpressibleByArgument {

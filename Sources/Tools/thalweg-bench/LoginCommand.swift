@@ -1,7 +1,6 @@
 import ArgumentParser
 import ProcessKit
 
-/// The cost of TLS and login, and how unauthenticated clients and other tenants affect a client.
 struct LoginCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "login",

@@ -2,7 +2,6 @@ import ArgumentParser
 
 extension LoopKind: ExpressibleByArgument {}
 
-/// Long multi-instance loops on a running server.
 struct LoopsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "loops",

@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// A batch migration during a load.
 struct MigrationCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "migration",

@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// The object store's throughput, compared with the disk's.
 struct ObjectsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "objects",

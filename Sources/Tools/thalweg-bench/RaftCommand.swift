@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// The consensus core and its durable log, without a server.
 struct RaftCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "raft",
@@ -13,7 +12,6 @@ struct RaftCommand: ParsableCommand {
             """
     )
 
-    /// The parts of a run.
     enum Part: String, CaseIterable, ExpressibleByArgument {
         /// Three replicas in memory.
         case core

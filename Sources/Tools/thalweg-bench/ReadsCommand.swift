@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// Reads alone, and during a load.
 struct ReadsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "reads",

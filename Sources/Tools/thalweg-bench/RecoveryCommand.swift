@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// What backups cost, and how long they take to restore.
 struct RecoveryCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recovery",

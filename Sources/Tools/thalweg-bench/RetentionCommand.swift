@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// Whether the data folder stops growing when finished instances are kept for a limited time.
 struct RetentionCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "retention",

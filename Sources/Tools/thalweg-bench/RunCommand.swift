@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// Disk, latency, throughput, memory and start-up, side by side in one run.
 struct RunCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run",
@@ -13,7 +12,6 @@ struct RunCommand: ParsableCommand {
             """
     )
 
-    /// The parts of a run.
     enum Part: String, CaseIterable, ExpressibleByArgument {
         /// The disk, an empty request and one client in sequence.
         case latency

@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// The same load for a long time.
 struct SoakCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "soak",

@@ -1,6 +1,5 @@
 import ArgumentParser
 
-/// A very large number of waiting instances.
 struct WaitingCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "waiting",

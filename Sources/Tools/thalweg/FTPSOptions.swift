@@ -4,7 +4,6 @@ import Glibc
 import HTTPAPI
 import Node
 
-/// The options of the FTPS server.
 struct FTPSOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Serve the objects by FTPS on this port. Needs --tls-cert.", valueName: "port"))
     var ftpsPort: Int?

@@ -29,7 +29,6 @@ import StateMachine
 import SubscriptionsFeature
 import TracingFeature
 
-/// Runs a node until it is asked to stop.
 struct ServeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "serve",

@@ -1,4 +1,3 @@
-/// The version of this binary.
 enum ThalwegVersion {
     static let current = "0.3.0"
 }

@@ -2,7 +2,6 @@ package import ArgumentParser
 import JSON
 import ProcessKit
 
-/// `context`: saved servers and logins.
 package struct ContextCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "context",

@@ -4,7 +4,6 @@ import Glibc
 package enum FileContents {
     /// The size limit for a deployed file. The server's own limit is lower.
     package static let deploymentBytesLimit = 16 << 20
-    /// The size limit for a file of variables.
     static let variablesBytesLimit = 16 << 20
 
     /// The bytes of the file at `path`; a usage failure when it cannot be read or is larger than `limit`.
@@ -17,7 +16,6 @@ package enum FileContents {
         return try Self.readAll(descriptor, name: path, limit: limit)
     }
 
-    /// Everything on standard input.
     package static func readStandardInput(limit: Int) throws(ClientFailure) -> [UInt8] {
         try Self.readAll(STDIN_FILENO, name: "standard input", limit: limit)
     }

@@ -27,7 +27,6 @@ package struct WorkerState: Equatable, Sendable {
         case started
         /// A poll brought jobs, or none.
         case polled([ActivatedJob])
-        /// A poll failed transiently.
         case pollFailed(String, jitter: Double)
         /// A poll was rejected permanently.
         case pollRefused(ClientFailure)
@@ -42,13 +41,11 @@ package struct WorkerState: Equatable, Sendable {
     enum Action: Equatable, Sendable {
         /// Request up to `count` jobs, with or without long polling.
         case poll(count: Int, isLong: Bool)
-        /// Cancel the poll in progress.
         case cancelPoll
         case run(ActivatedJob)
         /// Return a job unprocessed, so that other workers can take it immediately.
         case handBack(ActivatedJob)
         case wait(Duration)
-        /// Print a note.
         case say(Note)
         /// Kill the running commands.
         case killAll
@@ -90,7 +87,6 @@ package struct WorkerState: Equatable, Sendable {
         }
     }
 
-    /// The state of polling.
     private enum Asking: Equatable, Sendable {
         /// Legal next: polling, waiting.
         case idle

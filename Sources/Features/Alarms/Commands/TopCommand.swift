@@ -1,7 +1,6 @@
 import ArgumentParser
 import CommandLineClient
 
-/// `top`: the cluster, live.
 struct TopCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "top",

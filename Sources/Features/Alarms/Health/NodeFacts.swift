@@ -3,7 +3,6 @@ package import Identifiers
 
 /// Everything that a node measures for its `HealthMonitor`.
 package struct NodeFacts: Sendable {
-    /// A member of the cluster.
     package struct Member: Hashable, Sendable {
         package var node: NodeID
         package var isVoter: Bool

@@ -2,7 +2,6 @@ package import Identifiers
 package import Records
 package import StateMachine
 
-/// One line of the history of alarms.
 package struct AlarmHistoryRecord: Hashable, Sendable {
     /// Counts the lines from 1.
     package var key = Key(0)

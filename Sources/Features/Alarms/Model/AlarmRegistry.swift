@@ -2,7 +2,6 @@ package import Identifiers
 package import Records
 import StateMachine
 
-/// The state of an alarm.
 package enum AlarmState: String, Hashable, Sendable {
     case raised
     /// Somebody is handling it. There are no reminders unless it escalates.

@@ -9,7 +9,6 @@ package struct AlarmSnapshot: Sendable {
     /// Whether the node keeps them on its own.
     package var isWithoutQuorum: Bool
     package var now: GroupTime
-    /// Where the runbook is.
     package var runbook: String
     /// The names of the node's channels.
     package var channels: [String]

@@ -4,7 +4,6 @@ import CommandLineClient
 import Foundation
 import Node
 
-/// `backup`: takes, lists and verifies backups.
 struct BackupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "backup",

@@ -4,7 +4,6 @@ import JSON
 import ProcessKit
 import Synchronization
 
-/// `backup create`: makes a running server take a backup, and waits for it.
 struct BackupCreateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "create",

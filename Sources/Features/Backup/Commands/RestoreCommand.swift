@@ -67,7 +67,6 @@ struct FounderOptions: ParsableArguments {
     }
 }
 
-/// `restore`: makes a data folder from a backup.
 struct RestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
@@ -123,7 +122,6 @@ struct RestoreCommand: AsyncParsableCommand {
     }
 }
 
-/// `recover`: makes a new cluster from the survivors of a lost majority.
 struct RecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",

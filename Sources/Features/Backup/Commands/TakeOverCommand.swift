@@ -1,7 +1,6 @@
 import ArgumentParser
 import Node
 
-/// `take-over`: makes the standby site the main site after that is lost.
 struct TakeOverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "take-over",

@@ -10,7 +10,6 @@ import PluginManifest
 import PluginStore
 package import ProcessEngine
 
-/// Routes that are specific to bundles.
 package enum BundleRoutes {
     static let routes: [Route] = [
         // Editors fetch it without credentials.

@@ -8,7 +8,6 @@ import JSON
 import ProcessesCommands
 import ResourceFiles
 
-/// `bundle`: jobs in a YAML file.
 struct BundleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "bundle",

@@ -4,7 +4,6 @@ import CommandLineClient
 import JSON
 import ProcessesCommands
 
-/// `bundle run`: deploys a bundle, starts it, and follows the run.
 struct BundleRunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run",

@@ -5,7 +5,6 @@ import JSON
 import JobKit
 import Rows
 
-/// `files`: local files with rows.
 struct FilesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "files",

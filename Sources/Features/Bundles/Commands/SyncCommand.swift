@@ -2,7 +2,6 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `sync`: shows and repairs the differences between two databases.
 struct SyncCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "sync",

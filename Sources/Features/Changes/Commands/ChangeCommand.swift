@@ -2,7 +2,6 @@ package import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `change`: gives one running instance another model.
 package struct ChangeCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "change",

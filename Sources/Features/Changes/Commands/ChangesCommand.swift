@@ -2,7 +2,6 @@ package import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `changes`: lists who changed running instances, and why.
 package struct ChangesCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "changes",

@@ -2,7 +2,6 @@ package import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `promote`: deploys the private version of an instance.
 package struct PromoteCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "promote",

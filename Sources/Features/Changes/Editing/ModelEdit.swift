@@ -1,4 +1,3 @@
-/// One edit of a process model.
 package struct ModelEdit: Hashable, Sendable {
     package enum Operation: String, Sendable, CaseIterable {
         case insert = "INSERT"

@@ -1,7 +1,6 @@
 import CommandLineClient
 import JSON
 
-/// Requests for cluster administration.
 extension APIRequest {
     /// Longer than the server waits for a change to be carried out, because its response says more.
     private static let changeTimeout: Duration = .seconds(45)

@@ -5,7 +5,6 @@ import Foundation
 import Gateway
 import Node
 
-/// `cluster`: creates and inspects a cluster, and changes its members.
 struct ClusterCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
@@ -69,7 +68,6 @@ struct FormatOptions: ParsableArguments {
 
 }
 
-/// `cluster init`: formats a founder's data folder.
 struct ClusterInitCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "init",
@@ -127,7 +125,6 @@ struct ClusterInitCommand: ParsableCommand {
     }
 }
 
-/// `cluster join`: formats the data folder of a node for a running cluster.
 struct ClusterJoinCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "join",
@@ -164,7 +161,6 @@ struct ClusterJoinCommand: AsyncParsableCommand {
     func run() async throws { try await options.join(waitsToPromote: promote, asVoter: voter, asStandby: standby) }
 }
 
-/// `cluster replace`: removes lost members and joins in their place.
 struct ClusterReplaceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "replace",

@@ -3,7 +3,6 @@ import CommandLineClient
 import JSON
 import Synchronization
 
-/// `cluster compare`: in which rows do the members' states differ?
 struct ClusterCompareCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "compare",

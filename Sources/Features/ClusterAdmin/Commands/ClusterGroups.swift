@@ -2,7 +2,6 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `cluster groups`: which nodes have which groups of instances.
 struct ClusterGroupsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "groups",

@@ -3,7 +3,6 @@ import ClusterCertificates
 import Gateway
 import Node
 
-/// `cluster open`: turns a single server into the first node of a cluster.
 struct ClusterOpenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "open",

@@ -3,7 +3,6 @@ import Foundation
 import Logging
 import Node
 
-/// `cluster reset-state`: replaces a node's state with the leader's.
 struct ClusterResetStateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "reset-state",

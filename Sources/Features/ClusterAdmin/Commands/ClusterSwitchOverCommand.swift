@@ -2,7 +2,6 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `cluster switch-over`: swaps the roles of the main site and the standby site.
 struct ClusterSwitchOverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "switch-over",

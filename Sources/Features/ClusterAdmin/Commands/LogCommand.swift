@@ -3,7 +3,6 @@ import CommandLineClient
 import Node
 import StateMachine
 
-/// `log`: inspects a stopped server's Raft log.
 struct LogCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "log",
@@ -16,7 +15,6 @@ struct LogCommand: ParsableCommand {
     )
 }
 
-/// `log show`: prints entries.
 struct LogShowCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",

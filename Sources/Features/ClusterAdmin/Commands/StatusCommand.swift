@@ -2,7 +2,6 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `status`: the cluster's health and workload.
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",

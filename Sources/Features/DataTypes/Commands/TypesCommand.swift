@@ -38,7 +38,6 @@ package struct TypesCommand: AsyncParsableCommand {
         }
     }
 
-    /// Formats a violation.
     static func line(_ violation: JSONValue) -> String {
         let pointer = violation.text("pointer")
         return TerminalText.sanitized("\(pointer.isEmpty ? "the value" : pointer) \(violation.text("message"))")

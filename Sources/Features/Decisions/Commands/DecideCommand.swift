@@ -2,7 +2,6 @@ package import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `decide`: evaluates a deployed decision.
 package struct DecideCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "decide",

@@ -2,7 +2,6 @@ package import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `decisions`: lists deployed decisions.
 package struct DecisionsCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "decisions",

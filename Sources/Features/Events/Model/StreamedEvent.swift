@@ -14,7 +14,6 @@ package protocol StreamedEvent: EventKind {
     func publish(_ note: EventNote, to sink: inout EventSink)
 }
 
-/// What an event belongs to.
 package struct EventOwner: Hashable, Sendable {
     /// Nil where it is not known.
     package var tenantID: String?

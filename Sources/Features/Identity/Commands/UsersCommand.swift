@@ -2,7 +2,6 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `admin`: the first administrator.
 struct AdminCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "admin",

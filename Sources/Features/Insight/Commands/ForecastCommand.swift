@@ -2,7 +2,6 @@ package import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `forecast`: when a running instance is expected to complete.
 package struct ForecastCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "forecast",

@@ -2,7 +2,6 @@ package import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `insight`: where the instances of a process spend their time.
 package struct InsightCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "insight",

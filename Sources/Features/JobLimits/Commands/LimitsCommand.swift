@@ -3,7 +3,6 @@ import CommandLineClient
 import JSON
 import ProcessKit
 
-/// `limits`: how many jobs may call another system at once, and how often.
 package struct LimitsCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "limits",

@@ -4,7 +4,6 @@ import JSON
 
 package var lakeCommands: Subcommands { [.data: [LakeCommand.self]] }
 
-/// `lake`: the tables that `serve --lake` keeps.
 struct LakeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lake",

@@ -7,7 +7,6 @@ import ObjectsCommands
 import ProcessKit
 import Synchronization
 
-/// `lake export`: event logs for process mining.
 struct LakeExportCommand: AsyncParsableCommand {
     enum Format: String, CaseIterable, ExpressibleByArgument {
         case ocel, xes

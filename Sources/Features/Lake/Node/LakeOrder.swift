@@ -53,7 +53,6 @@ struct LakeOrder: PeerRequest {
     }
 }
 
-/// The result of an order.
 enum LakeAnswer: Sendable {
     case done(JSONValue)
     case failed(String)

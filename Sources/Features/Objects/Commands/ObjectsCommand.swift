@@ -3,7 +3,6 @@ import CommandLineClient
 import Glibc
 import JSON
 
-/// `objects`: the store for documents and data.
 struct ObjectsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "objects",

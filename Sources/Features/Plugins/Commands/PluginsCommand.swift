@@ -6,7 +6,6 @@ import PluginAuthoring
 import PluginHost
 import ProcessKit
 
-/// `plugins`: installing and operating plug-ins.
 package struct PluginsCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "plugins",

@@ -4,7 +4,6 @@ import JSON
 import NIOHTTP1
 import ProcessEngine
 
-/// Deployed resources.
 enum ResourceRoutes {
     static let routes: [Route] = [
         Route.search("/v2/resources/search", .file, needs: .login, audit: .resource),

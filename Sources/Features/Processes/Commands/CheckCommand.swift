@@ -4,7 +4,6 @@ import Glibc
 import JSON
 import ProcessKit
 
-/// `check`: reports what a project needs in order to run on Thalweg.
 package struct CheckCommand: ParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "check",

@@ -51,7 +51,6 @@ struct OutcomeRules: Equatable, Sendable {
 
     /// The wait before a failed job is offered again.
     let backoff: Duration
-    /// The limit on standard output.
     let outputLimitBytes: Int
 
     /// What to report for a job with `retries` left whose command ended like this.

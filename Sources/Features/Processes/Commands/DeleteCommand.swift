@@ -1,7 +1,6 @@
 import ArgumentParser
 import CommandLineClient
 
-/// `delete`: deletes deployed process definitions.
 struct DeleteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete",

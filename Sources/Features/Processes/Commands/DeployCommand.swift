@@ -5,7 +5,6 @@ import JSON
 import JSONSchema
 import ResourceFiles
 
-/// `deploy`: sends models and the files they link to as one deployment.
 package struct DeployCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "deploy",

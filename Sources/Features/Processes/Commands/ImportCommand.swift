@@ -3,7 +3,6 @@ import BPMNParsing
 import CommandLineClient
 import JSON
 
-/// `import`: converts models of other systems to BPMN.
 struct ImportCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "import",

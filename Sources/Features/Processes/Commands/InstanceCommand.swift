@@ -2,7 +2,6 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `instance`: everything about one process instance.
 struct InstanceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "instance",

@@ -8,7 +8,6 @@ import DMN
 import JSON
 import ResourceFiles
 
-/// `lint`: checks models as a deployment does, without a server.
 package struct LintCommand: ParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "lint",

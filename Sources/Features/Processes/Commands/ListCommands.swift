@@ -2,7 +2,6 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `instances`: lists process instances.
 struct InstancesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "instances",
@@ -73,7 +72,6 @@ struct InstancesCommand: AsyncParsableCommand {
 
 }
 
-/// `incidents`: lists incidents.
 struct IncidentsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "incidents",
@@ -107,7 +105,6 @@ struct IncidentsCommand: AsyncParsableCommand {
     }
 }
 
-/// `jobs`: lists jobs.
 struct JobsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "jobs",

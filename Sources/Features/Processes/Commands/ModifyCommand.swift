@@ -2,7 +2,6 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `modify`: activates, moves or terminates elements of a process instance.
 struct ModifyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "modify",

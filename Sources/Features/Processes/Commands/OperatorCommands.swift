@@ -2,7 +2,6 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `cancel`: ends process instances.
 struct CancelCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cancel",
@@ -66,7 +65,6 @@ struct CancelCommand: AsyncParsableCommand {
     }
 }
 
-/// `resolve`: resolves incidents.
 struct ResolveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "resolve",
@@ -144,7 +142,6 @@ struct ResolveCommand: AsyncParsableCommand {
     }
 }
 
-/// `publish`: publishes a message.
 struct PublishCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "publish",
@@ -202,7 +199,6 @@ struct PublishCommand: AsyncParsableCommand {
     }
 }
 
-/// `variables`: changes the data of running instances.
 struct VariablesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "variables",

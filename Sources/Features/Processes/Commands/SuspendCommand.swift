@@ -1,7 +1,6 @@
 import ArgumentParser
 import CommandLineClient
 
-/// `suspend`: suspends process instances.
 struct SuspendCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "suspend",
@@ -38,7 +37,6 @@ struct SuspendCommand: AsyncParsableCommand {
     }
 }
 
-/// `resume`: resumes suspended process instances.
 struct ResumeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "resume",

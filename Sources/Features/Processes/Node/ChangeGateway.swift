@@ -46,7 +46,6 @@ package struct ProcessName: Hashable, Comparable, Sendable {
     }
 }
 
-/// The changes to one process.
 package struct ProcessChanges: Hashable, Sendable {
     /// Whether a version was deployed or deleted.
     package var hasOtherVersions = false

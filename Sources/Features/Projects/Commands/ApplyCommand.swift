@@ -7,7 +7,6 @@ import ProcessEngine
 import ProcessKit
 import ProcessesCommands
 
-/// `apply`: makes a tenant match a project.
 package struct ApplyCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "apply",

@@ -3,7 +3,6 @@ import CommandLineClient
 import JSON
 import ProcessKit
 
-/// `export`: writes a tenant as a project.
 package struct ExportCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "export",

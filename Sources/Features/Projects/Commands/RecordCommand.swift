@@ -5,7 +5,6 @@ import CommandLineClient
 import JSON
 import ProcessKit
 
-/// `test record`: writes a test from an instance's history.
 struct RecordCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "record",

@@ -4,7 +4,6 @@ import JSON
 import ProcessKit
 import ProjectTesting
 
-/// `test`: runs a project's tests, or records one.
 package struct TestCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "test",

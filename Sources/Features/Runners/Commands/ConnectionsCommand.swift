@@ -5,7 +5,6 @@ import JSON
 import JobKit
 import ProcessKit
 
-/// `connections`: how built-in jobs reach other systems.
 struct ConnectionsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "connections",

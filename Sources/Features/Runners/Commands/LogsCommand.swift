@@ -2,7 +2,6 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `logs`: what built-in jobs have written.
 struct LogsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "logs",
@@ -126,7 +125,6 @@ struct LogsCommand: AsyncParsableCommand {
     }
 }
 
-/// `locks`: lists the locks of built-in jobs and their holders.
 struct LocksCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "locks",

@@ -6,7 +6,6 @@ import JobKit
 import ProcessKit
 import TimeZones
 
-/// `pdf`: helps to write templates.
 struct PDFCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pdf",

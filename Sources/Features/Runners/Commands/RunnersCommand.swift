@@ -3,7 +3,6 @@ import CommandLineClient
 import JSON
 import ProcessKit
 
-/// `runners`: the runners that work for the cluster.
 struct RunnersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "runners",

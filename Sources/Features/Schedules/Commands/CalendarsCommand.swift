@@ -2,7 +2,6 @@ import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `calendars`: working days and holidays of schedules.
 struct CalendarsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "calendars",

@@ -48,7 +48,6 @@ package struct StartOrder: Hashable, Sendable {
     /// Each value is JSON in canonical form.
     package let variables: [Variable]
 
-    /// One variable of the instance.
     package struct Variable: Hashable, Sendable {
         package let name: String
         package let value: [UInt8]

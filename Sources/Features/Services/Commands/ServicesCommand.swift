@@ -2,7 +2,6 @@ package import ArgumentParser
 import CommandLineClient
 import JSON
 
-/// `services`: the service repository, and what service nodes have bound.
 package struct ServicesCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "services",

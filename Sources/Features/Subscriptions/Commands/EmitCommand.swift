@@ -4,7 +4,6 @@ import JSON
 
 package var subscriptionCommands: Subcommands { [.data: [SubscriptionsCommand.self, EmitCommand.self]] }
 
-/// `emit`: publishes an event.
 struct EmitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "emit",

@@ -2,7 +2,6 @@ import Identifiers
 package import Records
 package import StateMachine
 
-/// Reads one subscription.
 package struct ReadSubscription: SubscriptionCommand {
     /// What the caller wants it for.
     package enum Reading: UInt8, NumberedWord {

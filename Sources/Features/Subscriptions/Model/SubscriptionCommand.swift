@@ -4,7 +4,6 @@ import Identity
 package import Records
 package import StateMachine
 
-/// A command about one subscription.
 package protocol SubscriptionCommand: CommandKind, FieldCoded {
     var target: SubscriptionAddress { get }
 }

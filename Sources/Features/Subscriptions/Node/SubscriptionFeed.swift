@@ -98,7 +98,6 @@ extension EventSubscriptionRecord {
             + "'thalweg subscriptions seek NAME --to retained'"
     }
 
-    /// The context with which the secret is encrypted.
     static func secretContext(_ address: SubscriptionAddress) -> [UInt8] {
         Array("subscription \(address.tenantID) \(address.name)".utf8)
     }

@@ -83,7 +83,6 @@ enum PostgresText {
         return text
     }
 
-    /// A list as an array.
     static func array(_ value: JSONValue) -> String {
         if let items = value.arrayValue { return "{" + items.map(array).joined(separator: ",") + "}" }
         guard let text = SQLValue(value).text else { return "NULL" }

@@ -82,7 +82,6 @@ struct KeyValueState: Hashable {
 
     init() {}
 
-    /// Applies the next entry.
     mutating func apply(_ entry: LogEntry, deduplicates: Bool = true) -> Effect {
         self.index = entry.index
         self.term = entry.term

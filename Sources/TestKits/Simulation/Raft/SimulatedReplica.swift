@@ -11,7 +11,6 @@ package struct ChainMachine: Hashable, Sendable {
 
     package init() {}
 
-    /// Applies the next entry.
     package mutating func apply(_ entry: LogEntry) {
         var hash = TraceHash()
         hash.add(self.chain)

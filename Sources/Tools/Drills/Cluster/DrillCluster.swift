@@ -245,7 +245,6 @@ final class DrillCluster: Sendable {
     /// Tells the supervisor not to restart a node.
     func markUnwanted(_ node: Int) { self.change(node) { $0.isWanted = false } }
 
-    /// Stops all nodes.
     func stopAll() {
         for node in 0..<self.count {
             self.markUnwanted(node)

@@ -8,7 +8,6 @@ package enum DrillCommands {
     }
 }
 
-/// `thalweg drill`.
 struct DrillCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drill",

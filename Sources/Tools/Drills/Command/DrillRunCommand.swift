@@ -1,7 +1,6 @@
 import ArgumentParser
 import ProcessKit
 
-/// `thalweg drill SCENARIO`.
 struct DrillRunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run",
@@ -161,7 +160,6 @@ struct DrillRunCommand: AsyncParsableCommand {
     }
 }
 
-/// `thalweg drill check HISTORY`.
 struct DrillCheckCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check",

@@ -114,7 +114,6 @@ extension FaultInjector {
     }
 }
 
-/// A kind of file in which bits flip.
 enum FlippedFile: String, CaseIterable, Sendable {
     case state = "state.db"
     case stateWriteAhead = "state.db-wal"

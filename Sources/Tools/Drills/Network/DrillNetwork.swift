@@ -45,7 +45,6 @@ protocol DrillNetwork: Sendable {
     func node(_ node: Int, runsAs process: Int32)
     /// Changes one direction of a link.
     func set(_ condition: LinkCondition, from: Int, to: Int) throws
-    /// Measures one direction of a link.
     func measure(from: Int, to: Int) throws -> LinkMeasurement
     /// Undoes everything that the network did to the machine.
     func close()

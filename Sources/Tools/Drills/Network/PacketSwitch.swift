@@ -7,7 +7,6 @@ import ProcessKit
 ///
 /// Unchecked: everything but the link table is used by the switch's own thread alone, or before it starts.
 final class PacketSwitch: @unchecked Sendable {
-    /// A delayed packet.
     private struct Held {
         var due: Int64
         var port: Int

@@ -92,7 +92,6 @@ struct Audit {
         return findings
     }
 
-    /// The differences between nodes.
     static func differences(_ records: [(node: String, records: NodeRecords)]) -> [Finding] {
         guard let first = records.first else { return [] }
         return records.dropFirst().filter { $0.records != first.records }.map { other in

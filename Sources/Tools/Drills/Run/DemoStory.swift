@@ -115,7 +115,6 @@ final class DemoStory: DrillNarrator {
         _ = bytes.withUnsafeBytes { Glibc.write(1, $0.baseAddress, $0.count) }
     }
 
-    /// The closing summary.
     static func summary(_ record: DrillRecord) -> [String] {
         func row(_ name: String, _ value: String) -> String {
             "  \(name)\(String(repeating: " ", count: max(1, 36 - name.utf8.count)))\(value)"

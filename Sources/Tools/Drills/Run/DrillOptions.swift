@@ -1,6 +1,5 @@
 package import ProcessKit
 
-/// How a drill is run.
 package struct DrillOptions: Sendable {
     /// The server's executable.
     package var executable: String

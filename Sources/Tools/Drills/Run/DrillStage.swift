@@ -212,7 +212,6 @@ final class DrillStage: Sendable {
         }
     }
 
-    /// Starts the worker processes.
     func startWorkers() throws -> [(process: ChildProcess, log: String)] {
         var workers: [(process: ChildProcess, log: String)] = []
         for node in 0..<self.cluster.count {

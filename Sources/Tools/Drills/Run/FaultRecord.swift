@@ -12,7 +12,6 @@ package struct FaultRecord: Hashable, Sendable {
     }
 
     package var kind: FaultKind
-    /// A description of the target.
     package var target: String
     /// Indexes of the nodes, from 0.
     package var nodes: [Int]

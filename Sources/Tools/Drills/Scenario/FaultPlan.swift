@@ -158,7 +158,6 @@ package enum FaultTarget: Hashable, Sendable, CustomStringConvertible {
     case majority
     case all
     case node(Int)
-    /// All nodes of a site.
     case site(String)
 
     package var description: String {
@@ -173,7 +172,6 @@ package enum FaultTarget: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// What a fault waits for.
 package enum FaultTrigger: Hashable, Sendable {
     /// Seconds since the load began.
     case after(Double)

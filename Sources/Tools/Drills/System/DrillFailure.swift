@@ -6,7 +6,6 @@ package struct DrillFailure: Error, Hashable, Sendable, CustomStringConvertible 
 
     package init(_ description: String) { self.description = description }
 
-    /// The failure of a system call.
     static func system(_ what: String, _ number: Int32) -> DrillFailure {
         DrillFailure("Cannot \(what): \(SystemText.message(number))")
     }

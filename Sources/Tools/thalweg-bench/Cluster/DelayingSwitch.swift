@@ -5,7 +5,6 @@ import Synchronization
 /// Forwards IPv4 packets between network namespaces after a fixed delay. Not every kernel has `tc … netem`, but TUN
 /// devices are available everywhere.
 final class DelayingSwitch: Sendable {
-    /// A packet in flight.
     private struct Packet {
         let due: UInt64
         let target: Int

@@ -178,7 +178,6 @@ final class EtcdCluster {
         return revision
     }
 
-    /// Where the leader is.
     func leader() throws -> Endpoint {
         for member in self.members {
             let status = try self.status(of: member)

@@ -57,7 +57,6 @@ final class ThalwegCluster {
             throw BenchError("Expected the status of group \(number) of node \(self.number), but got \(answer)")
         }
 
-        /// How often its log has this text.
         func countInLog(_ text: String) -> Int { (Files.text(self.logPath) ?? "").ranges(of: text).count }
     }
 

@@ -6,7 +6,6 @@ import Records
 enum EnginePart: String, CaseIterable {
     /// Many instances with one service task.
     case instances
-    /// Conditions at gateways.
     case conditions
     /// Multi-instance activities over a long list.
     case loops

@@ -1,6 +1,5 @@
 import Glibc
 
-/// The cost of idle groups.
 struct IdleGroupsMeasurement {
     /// One busy group and the idle ones.
     private static let groupsUnderLoad = 64

@@ -1,7 +1,6 @@
 import ProcessKit
 
 extension ByteSearch {
-    /// The instance key in a response.
     static func instanceKey(in bytes: UnsafeRawBufferPointer) -> Int64? {
         var key: Int64?
         Self.integers(after: "\"processInstanceKey\":\"", in: bytes) { key = $0 }

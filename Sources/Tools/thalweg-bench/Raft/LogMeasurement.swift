@@ -23,7 +23,6 @@ struct LogMeasurement {
         }
     }
 
-    /// The results of all rounds.
     private struct Results {
         var (one, batch, told, blocked) = (Series(), Series(), Series(), Series())
         var (toldEach, blockedEach) = (Series(), Series())

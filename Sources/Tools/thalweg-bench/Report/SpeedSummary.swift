@@ -1,6 +1,5 @@
 /// The aims for speed and size in 80 columns, each with what was measured and a verdict.
 enum SpeedSummary {
-    /// One line of the summary.
     struct Row {
         /// At most 28 characters.
         let label: String

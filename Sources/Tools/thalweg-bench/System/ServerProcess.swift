@@ -1,7 +1,6 @@
 import Glibc
 import ProcessKit
 
-/// How servers are started.
 struct ServerLauncher {
     /// Path of the executable `thalweg`.
     let executable: String

@@ -12,7 +12,6 @@ final class TemporaryFolder {
         try Files.makeFolder(self.path)
     }
 
-    /// A new, unused path in the folder.
     func newPath(_ name: String) -> String {
         self.nextNumber += 1
         return "\(self.path)/\(self.nextNumber)-\(name)"

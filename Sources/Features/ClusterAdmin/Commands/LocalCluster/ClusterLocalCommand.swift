@@ -4,7 +4,6 @@ import Foundation
 import Gateway
 import Node
 
-/// `cluster local`: a whole cluster on this machine.
 struct ClusterLocalCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "local",

@@ -258,7 +258,6 @@ extension LocalCluster {
 /// `write(2)`, named apart from methods.
 private func writeBytes(_ descriptor: Int32, _ bytes: [UInt8]) -> Int { write(descriptor, bytes, bytes.count) }
 
-/// The nodes' processes.
 private final class RunningNodes: Sendable {
     private struct Process: Sendable {
         var identifier: Int32

@@ -48,7 +48,6 @@ extension ScheduleCommand {
     }
 }
 
-/// The result of a schedule command.
 package struct ScheduleAnswer: AnswerKind, FieldCoded {
     package enum Outcome: UInt8, NumberedWord {
         case created = 0

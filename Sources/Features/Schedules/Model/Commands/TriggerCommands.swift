@@ -26,7 +26,6 @@ package struct ShowWebhookSecret: ScheduleCommand {
     }
 }
 
-/// The encrypted secret of a webhook.
 package struct WebhookSecret: AnswerKind, FieldCoded {
     package static let number: UInt16 = 183
     package static let blank = Self(sealed: [])

@@ -20,7 +20,6 @@ package enum RunState: UInt8, NumberedWord, CaseIterable {
     package var word: String { "\(self)".uppercased() }
 }
 
-/// Why there is a run.
 package enum RunCause: UInt8, NumberedWord, CaseIterable {
     case time = 0
     case catchUp = 1

@@ -33,7 +33,6 @@ package struct ScheduleAdvanced: EventKind, FieldCoded {
     package var due: Due? { progress.dueAt.map { .at($0) } }
 }
 
-/// A schedule is gone.
 package struct ScheduleRemoved: RemovesRow {
     package typealias Row = ScheduleRecord
     package static let number: UInt64 = 1_502
@@ -99,7 +98,6 @@ package struct CalendarFollowed: EventKind, FieldCoded {
     package var due: Due? { through.map { _ in .now } }
 }
 
-/// A calendar is gone.
 package struct CalendarRemoved: RemovesRow {
     package typealias Row = CalendarRecord
     package static let number: UInt64 = 1_522

@@ -2,7 +2,6 @@ import Identifiers
 package import Records
 package import StateMachine
 
-/// Whether a schedule fires.
 package enum ScheduleState: UInt8, NumberedWord {
     case active = 0
     case paused = 1
