@@ -29,15 +29,9 @@ struct BenchOptions: ParsableArguments {
     var openLimit = 2048
 
     func validate() throws {
-        guard (2...1024).contains(self.clients), (1..<self.clients).contains(self.creators) else {
-            throw ValidationError(
-                "There must be 2 to 1024 clients, with at least one creator and one worker, not \(self.clients) "
-                    + "clients and \(self.creators) creators"
-            )
-        }
-        guard self.openLimit > 0 else {
-            throw ValidationError("The open limit must be at least 1, not \(self.openLimit)")
-        }
+        try Self.require("--clients", self.clients, in: 2...1_024)
+        try Self.require("--creators", self.creators, in: 1...self.clients - 1)
+        try Self.require("--open-limit", self.openLimit, in: 1...Int.max)
     }
 
     /// A count, or a tenth of it in a quick run, but at least `minimum`.
@@ -110,5 +104,13 @@ struct BenchOptions: ParsableArguments {
         if !report.measurements.isEmpty || !report.omissions.isEmpty { print(report.table()) }
         if let failure { throw failure }
         if let path = json { try Files.write(report.json(), to: path) }
+    }
+}
+
+extension ParsableArguments {
+    /// Refuses an option's value that is out of range.
+    static func require<Value>(_ option: String, _ value: Value, in range: ClosedRange<Value>) throws {
+        if range.contains(value) { return }
+        throw ValidationError("\(option) must be between \(range.lowerBound) and \(range.upperBound).")
     }
 }

@@ -69,15 +69,12 @@ struct ClusterCommand: ParsableCommand {
     var delay = 10
 
     func validate() throws {
-        guard self.seconds >= 1, self.seconds <= 3600, (1...100).contains(self.turns),
-            (1...10_000).contains(self.kills), (1...100_000_000).contains(self.events),
-            (1...100_000).contains(self.megabytes), (1...1_000).contains(self.delay)
-        else {
-            throw ValidationError(
-                "An option is out of range. Use 1 to 3,600 seconds, up to 100 turns, 10,000 kills, 100,000,000 events, "
-                    + "100,000 MB and 1,000 ms"
-            )
-        }
+        try Self.require("--seconds", self.seconds, in: 1...3_600)
+        try Self.require("--turns", self.turns, in: 1...100)
+        try Self.require("--kills", self.kills, in: 1...10_000)
+        try Self.require("--events", self.events, in: 1...100_000_000)
+        try Self.require("--megabytes", self.megabytes, in: 1...100_000)
+        try Self.require("--delay", self.delay, in: 1...1_000)
     }
 
     func run() throws {

@@ -52,13 +52,10 @@ struct CompareCommand: ParsableCommand {
     var turns = 5
 
     func validate() throws {
-        guard self.seconds >= 1, self.seconds <= 3_600, (1...100).contains(self.turns),
-            (1...1_024).contains(self.groups), (1...1_024).contains(self.otherGroups ?? 1)
-        else {
-            throw ValidationError(
-                "An option is out of range. Use 1 to 3,600 seconds, 1 to 100 turns and 1 to 1,024 groups"
-            )
-        }
+        try Self.require("--seconds", self.seconds, in: 1...3_600)
+        try Self.require("--turns", self.turns, in: 1...100)
+        try Self.require("--groups", self.groups, in: 1...1_024)
+        try Self.require("--other-groups", self.otherGroups ?? 1, in: 1...1_024)
     }
 
     func run() throws {

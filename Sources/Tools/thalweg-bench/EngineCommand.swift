@@ -37,14 +37,9 @@ struct EngineCommand: ParsableCommand {
     var turns = 3
 
     func validate() throws {
-        guard (1_000...10_000_000).contains(self.instances), !self.loops.isEmpty,
-            self.loops.allSatisfy({ (10...1_000_000).contains($0) }), (1...100).contains(self.turns)
-        else {
-            throw ValidationError(
-                "An option is out of range. Use 1,000 to 10,000,000 instances, loops of 10 to 1,000,000 items, 1 to "
-                    + "100 turns"
-            )
-        }
+        try Self.require("--instances", self.instances, in: 1_000...10_000_000)
+        try Self.require("--turns", self.turns, in: 1...100)
+        for length in self.loops { try Self.require("--loops", length, in: 10...1_000_000) }
     }
 
     func run() throws {

@@ -55,17 +55,13 @@ struct GroupsCommand: ParsableCommand {
     var kills = 50
 
     func validate() throws {
-        guard (1...3_600).contains(self.seconds) else {
-            throw ValidationError("An option is out of range. Use 1 to 3,600 seconds")
-        }
-        let limits: [(name: String, value: Int, range: ClosedRange<Int>)] = [
-            ("turns", self.turns, 1...100), ("delay", self.delay, 1...1_000), ("share", self.share, 5...100),
-            ("idle-groups", self.idleGroups, 2...1_024), ("megabytes", self.megabytes, 1...100_000),
-            ("kills", self.kills, 1...10_000),
-        ]
-        for (name, value, range) in limits where !range.contains(value) {
-            throw ValidationError("--\(name) must be from \(range.lowerBound) to \(range.upperBound), not \(value)")
-        }
+        try Self.require("--seconds", self.seconds, in: 1...3_600)
+        try Self.require("--turns", self.turns, in: 1...100)
+        try Self.require("--delay", self.delay, in: 1...1_000)
+        try Self.require("--share", self.share, in: 5...100)
+        try Self.require("--idle-groups", self.idleGroups, in: 2...1_024)
+        try Self.require("--megabytes", self.megabytes, in: 1...100_000)
+        try Self.require("--kills", self.kills, in: 1...10_000)
     }
 
     func run() throws {

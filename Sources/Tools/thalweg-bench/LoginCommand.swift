@@ -26,9 +26,8 @@ struct LoginCommand: ParsableCommand {
     var costOnly = false
 
     func validate() throws {
-        guard (1...3_600).contains(self.seconds), (0...100).contains(self.turns) else {
-            throw ValidationError("An option is out of range. Use 1 to 3,600 seconds and 0 to 100 turns")
-        }
+        try Self.require("--seconds", self.seconds, in: 1...3_600)
+        try Self.require("--turns", self.turns, in: 0...100)
     }
 
     func run() throws { try self.options.report(self.measure) }

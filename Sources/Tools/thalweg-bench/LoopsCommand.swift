@@ -25,9 +25,8 @@ struct LoopsCommand: ParsableCommand {
     var turns = 3
 
     func validate() throws {
-        guard self.loops.allSatisfy({ (10...500_000).contains($0) }), (1...100).contains(self.turns) else {
-            throw ValidationError("An option is out of range. Use loops of 10 to 500,000 items, and 1 to 100 turns")
-        }
+        try Self.require("--turns", self.turns, in: 1...100)
+        for length in self.loops { try Self.require("--loops", length, in: 10...500_000) }
     }
 
     func run() throws {

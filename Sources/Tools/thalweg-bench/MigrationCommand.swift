@@ -20,9 +20,8 @@ struct MigrationCommand: ParsableCommand {
     var seconds = 10.0
 
     func validate() throws {
-        guard (100...100_000).contains(self.instances), self.seconds >= 1, self.seconds <= 3600 else {
-            throw ValidationError("An option is out of range. Use 100 to 100,000 instances and 1 to 3,600 seconds")
-        }
+        try Self.require("--instances", self.instances, in: 100...100_000)
+        try Self.require("--seconds", self.seconds, in: 1...3_600)
     }
 
     func run() throws {

@@ -19,9 +19,7 @@ struct ObjectsCommand: ParsableCommand {
     var mebibytes = 1_024
 
     func validate() throws {
-        guard (1...5_120).contains(self.mebibytes) else {
-            throw ValidationError("An option is out of range. Use 1 to 5,120 MiB")
-        }
+        try Self.require("--mebibytes", self.mebibytes, in: 1...5_120)
     }
 
     func run() throws {

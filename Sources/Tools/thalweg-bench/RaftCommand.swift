@@ -49,15 +49,11 @@ struct RaftCommand: ParsableCommand {
     var megabytes = 1000
 
     func validate() throws {
-        guard (1000...1_000_000_000).contains(self.entries), (1...1024).contains(self.writers),
-            (0...65_536).contains(self.payload), (1...100).contains(self.rounds),
-            (1...100_000).contains(self.megabytes)
-        else {
-            throw ValidationError(
-                "An option is out of range. Use 1,000 to 1,000,000,000 entries, 1 to 1,024 writers, up to 65,536 "
-                    + "bytes, up to 100 rounds and up to 100,000 MB"
-            )
-        }
+        try Self.require("--entries", self.entries, in: 1_000...1_000_000_000)
+        try Self.require("--writers", self.writers, in: 1...1_024)
+        try Self.require("--payload", self.payload, in: 0...65_536)
+        try Self.require("--rounds", self.rounds, in: 1...100)
+        try Self.require("--megabytes", self.megabytes, in: 1...100_000)
     }
 
     func run() throws {

@@ -28,13 +28,9 @@ struct ReadsCommand: ParsableCommand {
 
     func validate() throws {
         // A search has to find a full page, also in a quick run.
-        guard (1_000...10_000_000).contains(self.instances), self.seconds >= 1, self.seconds <= 3600,
-            (1...100).contains(self.turns)
-        else {
-            throw ValidationError(
-                "An option is out of range. Use 1,000 to 10,000,000 instances, 1 to 3,600 seconds and up to 100 turns"
-            )
-        }
+        try Self.require("--instances", self.instances, in: 1_000...10_000_000)
+        try Self.require("--seconds", self.seconds, in: 1...3_600)
+        try Self.require("--turns", self.turns, in: 1...100)
     }
 
     func run() throws { try self.options.report(self.measure) }

@@ -26,13 +26,9 @@ struct RecoveryCommand: ParsableCommand {
     var turns = 3
 
     func validate() throws {
-        guard (2...100_000).contains(self.megabytes), (1...3_600).contains(self.seconds),
-            (1...100).contains(self.turns)
-        else {
-            throw ValidationError(
-                "An option is out of range. Use 2 to 100,000 MB, 1 to 3,600 seconds and 1 to 100 turns"
-            )
-        }
+        try Self.require("--megabytes", self.megabytes, in: 2...100_000)
+        try Self.require("--seconds", self.seconds, in: 1...3_600)
+        try Self.require("--turns", self.turns, in: 1...100)
     }
 
     func run() throws {

@@ -23,14 +23,9 @@ struct RetentionCommand: ParsableCommand {
     var interval = 2.0
 
     func validate() throws {
-        guard (1...100_000_000).contains(self.instances), (1...86_400).contains(self.retention),
-            self.interval >= 1, self.interval <= 3600
-        else {
-            throw ValidationError(
-                "An option is out of range. Use up to 100,000,000 instances, a retention of 1 to 86,400 s and an "
-                    + "interval of 1 to 3,600 s"
-            )
-        }
+        try Self.require("--instances", self.instances, in: 1...100_000_000)
+        try Self.require("--retention", self.retention, in: 1...86_400)
+        try Self.require("--interval", self.interval, in: 1...3_600)
     }
 
     func run() throws {

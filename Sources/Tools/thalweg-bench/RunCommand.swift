@@ -42,14 +42,11 @@ struct RunCommand: ParsableCommand {
     var starts = 10
 
     func validate() throws {
-        guard self.seconds > 0, self.seconds <= 3600, (0...10_000_000).contains(self.waiting),
-            (1...1_000_000).contains(self.requests), (1...1000).contains(self.starts), (1...1000).contains(self.turns)
-        else {
-            throw ValidationError(
-                "An option is out of range. Use up to 3,600 seconds, 10,000,000 waiting instances, 1,000,000 requests, "
-                    + "1,000 starts and 1,000 turns"
-            )
-        }
+        try Self.require("--seconds", self.seconds, in: 0.001...3_600)
+        try Self.require("--waiting", self.waiting, in: 0...10_000_000)
+        try Self.require("--requests", self.requests, in: 1...1_000_000)
+        try Self.require("--starts", self.starts, in: 1...1_000)
+        try Self.require("--turns", self.turns, in: 1...1_000)
     }
 
     func run() throws { try self.options.report(self.measure) }

@@ -23,11 +23,8 @@ struct SoakCommand: ParsableCommand {
     var minutes = 60
 
     func validate() throws {
-        guard (1...100_000).contains(self.rate), (1...10_000).contains(self.minutes) else {
-            throw ValidationError(
-                "An option is out of range. Use 1 to 100,000 instances a second and 1 to 10,000 minutes"
-            )
-        }
+        try Self.require("--rate", self.rate, in: 1...100_000)
+        try Self.require("--minutes", self.minutes, in: 1...10_000)
     }
 
     func run() throws {

@@ -63,14 +63,9 @@ struct SpeedCommand: ParsableCommand {
     var waiting = 10_000_000
 
     func validate() throws {
-        guard (1...10_000_000).contains(self.waiting) else {
-            throw ValidationError("There must be 1 to 10,000,000 waiting instances, not \(self.waiting)")
-        }
-        guard self.seconds >= 2, self.seconds <= 1800, (1...100).contains(self.turns) else {
-            throw ValidationError(
-                "There must be 2 to 1,800 seconds and 1 to 100 turns, not \(self.seconds) and \(self.turns)"
-            )
-        }
+        try Self.require("--waiting", self.waiting, in: 1...10_000_000)
+        try Self.require("--seconds", self.seconds, in: 2...1_800)
+        try Self.require("--turns", self.turns, in: 1...100)
     }
 
     /// Those that were asked for, each once.

@@ -24,13 +24,9 @@ struct WaitingCommand: ParsableCommand {
     var starts = 5
 
     func validate() throws {
-        guard (1...10_000_000).contains(self.waiting), self.seconds > 0, self.seconds <= 3600,
-            (1...1000).contains(self.starts)
-        else {
-            throw ValidationError(
-                "An option is out of range. Use 1 to 10,000,000 waiting instances, up to 3,600 seconds and 1,000 starts"
-            )
-        }
+        try Self.require("--waiting", self.waiting, in: 1...10_000_000)
+        try Self.require("--seconds", self.seconds, in: 0.001...3_600)
+        try Self.require("--starts", self.starts, in: 1...1_000)
     }
 
     func run() throws { try self.options.report(self.measure) }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import FeatureKit
 import Foundation
 import Node
@@ -40,9 +41,7 @@ struct BackupOptions: ParsableArguments {
             )
         }
         let rate = backupRate ?? 32
-        guard (1...100_000).contains(rate) else {
-            throw ValidationError("--backup-rate must be between 1 and 100000.")
-        }
+        try Self.require("--backup-rate", rate, in: 1...100_000)
         var settings = BackupSettings(
             directory: try ClusterSettings.absolute(backupDir),
             retention: try Self.duration(backupRetention ?? "7d", "--backup-retention"),

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import FTPS
 import Glibc
 import HTTPAPI
@@ -23,12 +24,8 @@ struct FTPSOptions: ParsableArguments {
     var ftpsAllowMissingCloseNotify = false
 
     func validate() throws {
-        guard (1...65_535).contains(ftpsPort ?? 1) else {
-            throw ValidationError("--ftps-port must be between 1 and 65535.")
-        }
-        guard (1...86_400).contains(ftpsIdleTimeout) else {
-            throw ValidationError("--ftps-idle-timeout must be between 1 and 86400.")
-        }
+        try Self.require("--ftps-port", ftpsPort ?? 1, in: 1...65_535)
+        try Self.require("--ftps-idle-timeout", ftpsIdleTimeout, in: 1...86_400)
         var address = in_addr()
         if let ftpsPublicAddress, inet_pton(AF_INET, ftpsPublicAddress, &address) != 1 {
             throw ValidationError("--ftps-public-address must be an IPv4 address, like 192.0.2.7.")

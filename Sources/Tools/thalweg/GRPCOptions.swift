@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import GRPCGateway
 import HTTPAPI
 import Logging
@@ -20,12 +21,8 @@ struct GRPCOptions: ParsableArguments {
     var grpcStreamJobs = 100
 
     func validate() throws {
-        guard (0...65_535).contains(grpcPort ?? 0) else {
-            throw ValidationError("--grpc-port must be between 0 and 65535.")
-        }
-        guard (1...1_000).contains(grpcStreamJobs) else {
-            throw ValidationError("--grpc-stream-jobs must be between 1 and 1000.")
-        }
+        try Self.require("--grpc-port", grpcPort ?? 0, in: 0...65_535)
+        try Self.require("--grpc-stream-jobs", grpcStreamJobs, in: 1...1_000)
     }
 
     /// Call it before the node starts.

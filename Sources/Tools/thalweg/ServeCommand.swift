@@ -1,6 +1,7 @@
 import AlarmsFeature
 import ArgumentParser
 import ClusterAdminCommands
+import CommandLineClient
 import ConnectorsFeature
 import DoctorFeature
 import EventsFeature
@@ -231,9 +232,7 @@ struct ServeCommand: AsyncParsableCommand {
         let retention = try retentionDuration()
         let ahead = try clockAheadDuration()
         let budget = try budget()
-        guard (0...65_535).contains(port) else {
-            throw ValidationError("--port must be between 0 and 65535.")
-        }
+        try Self.require("--port", port, in: 0...65_535)
         guard Self.scanBounds.contains(scanInterval) else {
             let (least, most) = (Self.scanBounds.lowerBound, Self.scanBounds.upperBound)
             throw ValidationError("--scan-interval must be between \(least) and \(most).")
@@ -259,9 +258,7 @@ struct ServeCommand: AsyncParsableCommand {
         configuration.historyBytes = try historyBytes()
         configuration.hasTenants = login.multiTenancy
         configuration.groupThreads = groupThreads
-        guard (1...100_000).contains(moveRate) else {
-            throw ValidationError("--move-rate must be between 1 and 100000.")
-        }
+        try Self.require("--move-rate", moveRate, in: 1...100_000)
         configuration.moveBytesPerSecond = moveRate << 20
         configuration.recentLog = LineLogHandler.recent
         try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }

@@ -26,9 +26,7 @@ package struct ListOptions: ParsableArguments {
         if self.isUnlimited, self.watch.isOn {
             throw ValidationError("--watch cannot be combined with --all. Use --limit instead.")
         }
-        guard self.limit >= 1, self.limit <= 1_000_000 else {
-            throw ValidationError("--limit must be between 1 and 1000000.")
-        }
+        try Self.require("--limit", self.limit, in: 1...1_000_000)
     }
 
     /// How many items may still be shown after `shown`.

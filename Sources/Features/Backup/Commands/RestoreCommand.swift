@@ -152,9 +152,7 @@ struct RecoverCommand: AsyncParsableCommand {
     @OptionGroup var report: ReportOptions
 
     func validate() throws {
-        guard (1...3_600).contains(wait) else {
-            throw ValidationError("--wait must be between 1 and 3600 seconds.")
-        }
+        try Self.require("--wait", wait, in: 1...3_600)
     }
 
     func run() async throws {

@@ -62,9 +62,7 @@ struct FilesInspectCommand: ParsableCommand {
     var isJSON = false
 
     func validate() throws {
-        guard (0...Inspection.sampleRows).contains(rows) else {
-            throw ValidationError("--rows must be between 0 and \(Inspection.sampleRows).")
-        }
+        try Self.require("--rows", rows, in: 0...Inspection.sampleRows)
     }
 
     func run() throws {

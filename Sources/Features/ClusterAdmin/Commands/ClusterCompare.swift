@@ -45,9 +45,7 @@ struct ClusterCompareCommand: AsyncParsableCommand {
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
-        guard (1...1_000).contains(rows) else {
-            throw ValidationError("--rows must be between 1 and 1000.")
-        }
+        try Self.require("--rows", rows, in: 1...1_000)
         guard Set(nodes.map(\.number)).count == nodes.count, nodes.count != 1 else {
             throw ValidationError("Pass --node for two or more different nodes, or omit it to compare all voters.")
         }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandLineClient
 import Foundation
 import Logging
 import Node
@@ -35,9 +36,7 @@ struct ClusterResetStateCommand: AsyncParsableCommand {
     var timeout = 60
 
     func validate() throws {
-        guard (1...86_400).contains(timeout) else {
-            throw ValidationError("--timeout must be between 1 and 86400 seconds.")
-        }
+        try Self.require("--timeout", timeout, in: 1...86_400)
     }
 
     func run() async throws {

@@ -77,9 +77,7 @@ struct QuarantineLiftCommand: AsyncParsableCommand {
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
-        guard (0...4_095).contains(self.group) else {
-            throw ValidationError("--group must be between 0 and 4095.")
-        }
+        try Self.require("--group", self.group, in: 0...4_095)
     }
 
     func run() async throws {

@@ -36,9 +36,7 @@ struct InstanceCommand: AsyncParsableCommand {
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
-        guard self.limit >= 1, self.limit <= SearchRequest.pageLimit else {
-            throw ValidationError("--limit must be between 1 and \(SearchRequest.pageLimit).")
-        }
+        try Self.require("--limit", self.limit, in: 1...SearchRequest.pageLimit)
     }
 
     func run() async throws {

@@ -101,9 +101,7 @@ struct ResolveCommand: AsyncParsableCommand {
         try self.many.check(self.keys, needsActive: true)
         if self.isDryRun, !self.many.isUsed { throw ValidationError("--dry-run requires --process or --state.") }
         guard let retries else { return }
-        guard (1...1_000_000).contains(retries) else {
-            throw ValidationError("--retries must be between 1 and 1000000.")
-        }
+        try Self.require("--retries", retries, in: 1...1_000_000)
         if self.many.isUsed {
             throw ValidationError("--retries can only be used with incident keys, not with --process or --state")
         }

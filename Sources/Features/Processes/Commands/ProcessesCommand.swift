@@ -62,9 +62,7 @@ struct ProcessesShowCommand: AsyncParsableCommand {
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
-        guard (1...1_000).contains(self.limit) else {
-            throw ValidationError("--limit must be between 1 and 1000.")
-        }
+        try Self.require("--limit", self.limit, in: 1...1_000)
     }
 
     func run() async throws {

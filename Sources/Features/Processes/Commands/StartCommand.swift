@@ -55,9 +55,7 @@ struct StartCommand: AsyncParsableCommand {
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
-        guard self.count >= 1, self.count <= 10_000_000 else {
-            throw ValidationError("--count must be between 1 and 10000000.")
-        }
+        try Self.require("--count", self.count, in: 1...10_000_000)
         if let version, version < 1 {
             throw ValidationError("--version must be at least 1.")
         }

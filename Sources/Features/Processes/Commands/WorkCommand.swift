@@ -94,9 +94,7 @@ struct WorkCommand: AsyncParsableCommand {
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
-        guard self.parallel >= 1, self.parallel <= 256 else {
-            throw ValidationError("--parallel must be between 1 and 256.")
-        }
+        try Self.require("--parallel", self.parallel, in: 1...256)
         guard self.timeout.milliseconds >= 100 else {
             throw ValidationError("--timeout must be at least 100ms.")
         }
