@@ -67,21 +67,22 @@ struct BenchOptions: ParsableArguments {
     /// The executable to measure: the given one, or the one that was built together with this.
     func serverPath() throws -> String {
         if let server = self.server { return server }
-        var buffer = [CChar](repeating: 0, count: 4096)
-        let length = readlink("/proc/self/exe", &buffer, buffer.count)
-        guard length > 0 else { throw BenchError.system("find this executable") }
-        let path = String(decoding: buffer[..<length].map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        let path = try SystemText.ownExecutable()
         return path.split(separator: "/").dropLast().reduce("") { $0 + "/" + $1 } + "/thalweg"
     }
 
     /// Runs `measure` with a folder of its own, prints what was measured, also if a part failed, and cleans up.
-    func report(_ measure: (inout Report, TemporaryFolder, ServerLauncher) throws -> Void) throws {
+    /// - Parameter mayOmit: if false, a part that cannot be measured ends the program with status 3.
+    func report(mayOmit: Bool = true, _ measure: (inout Report, ServerLauncher) throws -> Void) throws {
         let executable = try self.serverPath()
         guard access(executable, X_OK) == 0 else { throw BenchError.system("start '\(executable)'") }
+        var isComplete = true
         try Self.report(folder: self.folder, json: self.json, isQuick: self.quick) { report, folder in
-            let launcher = ServerLauncher(executable: executable, logPath: folder.newPath("server.log"))
-            try measure(&report, folder, launcher)
+            let log = folder.newPath("server.log")
+            try measure(&report, ServerLauncher(executable: executable, folder: folder, logPath: log))
+            isComplete = report.omissions.isEmpty
         }
+        if !isComplete, !mayOmit { throw ExitCode(3) }
     }
 
     /// The same without a server.

@@ -78,42 +78,35 @@ struct ClusterCommand: ParsableCommand {
     }
 
     func run() throws {
-        var omissions = 0
-        try self.options.report { report, folder, launcher in
-            try self.measure(&report, folder, launcher)
-            omissions = report.omissions.count
-        }
-        // Omitting a part that was explicitly requested is a failure.
-        if omissions > 0, !self.only.isEmpty { throw ExitCode(3) }
+        try self.options.report(mayOmit: self.only.isEmpty, self.measure)
     }
 
     /// Adds what the options ask for to a report.
-    func measure(_ report: inout Report, _ folder: TemporaryFolder, _ launcher: ServerLauncher) throws {
+    func measure(_ report: inout Report, _ launcher: ServerLauncher) throws {
         let parts = self.only.isEmpty ? Part.usual : self.only
         let model = try Model(path: self.options.model)
         if parts.contains(.throughput) || parts.contains(.sequence) {
-            try self.compare(parts, launcher.executable, folder, model, &report)
+            try self.compare(parts, launcher, model, &report)
         }
-        if parts.contains(.typical) { try self.compareTypical(launcher.executable, folder, &report) }
-        try self.disturb(parts, launcher.executable, folder, model, &report)
-        if parts.contains(.delay) { try self.compareDelayed(launcher.executable, folder, model, &report) }
+        if parts.contains(.typical) { try self.compareTypical(launcher, &report) }
+        try self.disturb(parts, launcher, model, &report)
+        if parts.contains(.delay) { try self.compareDelayed(launcher, model, &report) }
         if parts.contains(.batches) {
             for delay in Set([0, 2, self.delay]).sorted() {
-                try self.varyBatches(delay: delay, launcher.executable, folder, model, &report)
+                try self.varyBatches(delay: delay, launcher, model, &report)
             }
         }
     }
 
     private func compare(
         _ parts: [Part],
-        _ executable: String,
-        _ folder: TemporaryFolder,
+        _ launcher: ServerLauncher,
         _ model: Model,
         _ report: inout Report
     ) throws {
-        let cluster = try ThalwegCluster(executable, in: folder, at: Array(repeating: NodePlace(), count: 3))
+        let cluster = try ThalwegCluster(launcher, at: Array(repeating: NodePlace(), count: 3))
         defer { cluster.stop() }
-        let etcd = try self.etcd(beside: cluster, in: folder, "cluster.*.etcd", &report)
+        let etcd = try self.etcd(beside: cluster, launcher, "cluster.*.etcd", &report)
         defer { etcd?.stop() }
         if parts.contains(.throughput) {
             let measurement = ComparedThroughput(
@@ -132,10 +125,10 @@ struct ClusterCommand: ParsableCommand {
         }
     }
 
-    private func compareTypical(_ executable: String, _ folder: TemporaryFolder, _ report: inout Report) throws {
-        let cluster = try ThalwegCluster(executable, in: folder, at: GroupsSetup.places(3), isSecured: true)
+    private func compareTypical(_ launcher: ServerLauncher, _ report: inout Report) throws {
+        let cluster = try ThalwegCluster(launcher, at: GroupsSetup.places(3), isSecured: true)
         defer { cluster.stop() }
-        let etcd = try self.etcd(beside: cluster, in: folder, "cluster.typical.etcd", &report)
+        let etcd = try self.etcd(beside: cluster, launcher, "cluster.typical.etcd", &report)
         defer { etcd?.stop() }
         try TypicalMeasurement(load: self.options.typicalLoad(seconds: self.seconds), rounds: self.turnCount)
             .run(cluster, etcd, &report)
@@ -144,7 +137,7 @@ struct ClusterCommand: ParsableCommand {
     /// Starts etcd members alongside the nodes. If etcd is not installed, returns nil and reports `id` as omitted.
     private func etcd(
         beside cluster: ThalwegCluster,
-        in folder: TemporaryFolder,
+        _ launcher: ServerLauncher,
         _ id: String,
         _ report: inout Report
     ) throws -> EtcdCluster? {
@@ -152,47 +145,44 @@ struct ClusterCommand: ParsableCommand {
             report.omit(id, missing)
             return nil
         }
-        return try EtcdCluster(in: folder, like: cluster.nodes)
+        return try EtcdCluster(in: launcher.folder, like: cluster.nodes)
     }
 
     private func disturb(
         _ parts: [Part],
-        _ executable: String,
-        _ folder: TemporaryFolder,
+        _ launcher: ServerLauncher,
         _ model: Model,
         _ report: inout Report
     ) throws {
         if parts.contains(.failover) {
             let kills = self.options.scaled(self.kills, minimum: min(self.kills, 5))
             try FailoverMeasurement(kills: kills, orders: max(3, kills / 5), killsOnly: self.killsOnly)
-                .run(executable, folder, model, &report)
+                .run(launcher, model, &report)
         }
         if parts.contains(.catchUp) {
             let events = self.options.quick ? max(1, self.events / 50) : self.events
-            try CatchUpMeasurement(events: events, load: self.load).run(executable, folder, model, &report)
+            try CatchUpMeasurement(events: events, load: self.load).run(launcher, model, &report)
         }
         if parts.contains(.restore) {
             let megabytes = self.options.scaled(self.megabytes)
-            try RestoreMeasurement(megabytes: megabytes).run(executable, folder, model, &report)
+            try RestoreMeasurement(megabytes: megabytes).run(launcher, model, &report)
         }
     }
 
     private func compareDelayed(
-        _ executable: String,
-        _ folder: TemporaryFolder,
+        _ launcher: ServerLauncher,
         _ model: Model,
         _ report: inout Report
     ) throws {
-        guard let network = try DelayedNetwork.make("cluster.delay", delay: self.delay, in: folder, &report) else {
-            return
-        }
+        let id = "cluster.delay"
+        guard let network = try DelayedNetwork.make(id, delay: self.delay, in: launcher.folder, &report) else { return }
         try network.hub.within {
-            let cluster = try ThalwegCluster(executable, in: folder, at: network.places)
+            let cluster = try ThalwegCluster(launcher, at: network.places)
             defer { cluster.stop() }
-            let etcd = try self.etcd(beside: cluster, in: folder, "cluster.delay.etcd", &report)
+            let etcd = try self.etcd(beside: cluster, launcher, "cluster.delay.etcd", &report)
             defer { etcd?.stop() }
             let measurement = ComparedThroughput(
-                id: "cluster.delay",
+                id: id,
                 condition: ", \(self.delay) ms between nodes",
                 load: self.load,
                 rounds: self.turnCount,
@@ -219,20 +209,19 @@ struct ClusterCommand: ParsableCommand {
     /// Removes its network before it returns, because the next one has the same names.
     private func varyBatches(
         delay: Int,
-        _ executable: String,
-        _ folder: TemporaryFolder,
+        _ launcher: ServerLauncher,
         _ model: Model,
         _ report: inout Report
     ) throws {
         func measure(_ places: [NodePlace], _ report: inout Report) throws {
-            let cluster = try ThalwegCluster(executable, in: folder, at: places)
+            let cluster = try ThalwegCluster(launcher, at: places)
             defer { cluster.stop() }
             let measurement = BatchesMeasurement(load: self.load, rounds: self.turnCount)
             try measurement.run(cluster, delay: delay, model, &report)
         }
         guard delay > 0 else { return try measure(Array(repeating: NodePlace(), count: 3), &report) }
         let id = "cluster.batches.*.\(delay)"
-        guard let network = try DelayedNetwork.make(id, delay: delay, in: folder, &report) else { return }
+        guard let network = try DelayedNetwork.make(id, delay: delay, in: launcher.folder, &report) else { return }
         try network.hub.within { try measure(network.places, &report) }
     }
 

@@ -59,7 +59,7 @@ struct CompareCommand: ParsableCommand {
     }
 
     func run() throws {
-        try self.options.report { report, folder, launcher in
+        try self.options.report { report, launcher in
             let base = PairedRuns.Side(
                 name: "base",
                 executable: launcher.executable,
@@ -87,7 +87,7 @@ struct CompareCommand: ParsableCommand {
                 rounds: self.options.quick ? 1 : self.turns,
                 isAtLeader: self.atLeader
             )
-            try runs.run(folder, &report)
+            try runs.run(launcher, &report)
         }
     }
 

@@ -65,21 +65,14 @@ struct GroupsCommand: ParsableCommand {
     }
 
     func run() throws {
-        var omissions = 0
-        try self.options.report { report, folder, launcher in
-            try self.measure(&report, folder, launcher)
-            omissions = report.omissions.count
-        }
-        // Omitting a part that was explicitly requested is a failure.
-        if omissions > 0, !self.only.isEmpty { throw ExitCode(3) }
+        try self.options.report(mayOmit: self.only.isEmpty, self.measure)
     }
 
     /// Adds what the options ask for to a report.
-    func measure(_ report: inout Report, _ folder: TemporaryFolder, _ launcher: ServerLauncher) throws {
+    func measure(_ report: inout Report, _ launcher: ServerLauncher) throws {
         let parts = self.only.isEmpty ? Part.allCases : self.only
         let setup = GroupsSetup(
             launcher: launcher,
-            folder: folder,
             model: try Model(path: self.options.model),
             load: self.options.load(seconds: self.seconds, minimum: 2),
             turns: self.options.quick ? 1 : self.turns

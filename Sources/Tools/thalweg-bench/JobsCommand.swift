@@ -22,9 +22,9 @@ struct JobsCommand: ParsableCommand {
     var only: [Part] = []
 
     func run() throws {
-        try self.options.report { report, folder, launcher in
-            let jobs = JobsMeasurement(options: self.options, launcher: launcher, folder: folder)
-            let schedules = SchedulesMeasurement(options: self.options, launcher: launcher, folder: folder)
+        try self.options.report { report, launcher in
+            let jobs = JobsMeasurement(options: self.options, launcher: launcher)
+            let schedules = SchedulesMeasurement(options: self.options, launcher: launcher)
             for part in self.only.isEmpty ? Part.allCases : self.only {
                 Progress.line("measuring \(part.rawValue)")
                 switch part {

@@ -33,13 +33,12 @@ struct LoginCommand: ParsableCommand {
     func run() throws { try self.options.report(self.measure) }
 
     /// Adds what the options ask for to a report.
-    func measure(_ report: inout Report, _ folder: TemporaryFolder, _ launcher: ServerLauncher) throws {
+    func measure(_ report: inout Report, _ launcher: ServerLauncher) throws {
         guard SystemText.tool("h2load") != nil else {
             return report.omit("login", "h2load is not installed (Debian: nghttp2-client)")
         }
         let measurement = LoginMeasurement(
             launcher: launcher,
-            folder: folder,
             modelPath: self.options.model,
             clients: self.options.clients,
             seconds: self.options.scaled(self.seconds),

@@ -31,12 +31,12 @@ struct LoopsCommand: ParsableCommand {
 
     func run() throws {
         let lengths = self.loops.map { self.options.scaled($0) }.sorted()
-        try self.options.report { report, folder, launcher in
+        try self.options.report { report, launcher in
             for kind in LoopKind.allCases where self.only.isEmpty || self.only.contains(kind) {
                 let turns = try (0..<(self.options.quick ? 1 : self.turns)).map { _ in
                     try lengths.map { length in
                         Progress.line("loops of \(length) \(kind.title)")
-                        let server = try launcher.start(data: folder.newPath("loops"))
+                        let server = try launcher.start()
                         defer { server.stop() }
                         let rounds = (lengths.last ?? 0) / length
                         return try LoopLoad(kind, length: length, rounds: rounds, server: server).run()

@@ -25,8 +25,8 @@ struct MigrationCommand: ParsableCommand {
     }
 
     func run() throws {
-        try self.options.report { report, folder, launcher in
-            let server = try launcher.start(data: folder.newPath("migration"))
+        try self.options.report { report, launcher in
+            let server = try launcher.start()
             defer { server.stop() }
             let measurement = MigrationMeasurement(
                 load: self.options.load(seconds: self.seconds),

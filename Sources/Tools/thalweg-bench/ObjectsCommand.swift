@@ -23,8 +23,8 @@ struct ObjectsCommand: ParsableCommand {
     }
 
     func run() throws {
-        try self.options.report { report, folder, launcher in
-            let measurement = ObjectMeasurement(launcher: launcher, folder: folder)
+        try self.options.report { report, launcher in
+            let measurement = ObjectMeasurement(launcher: launcher)
             let size = self.options.scaled(self.mebibytes)
             try measurement.large(mebibytes: size, rounds: self.options.quick ? 1 : 3, &report)
             let seconds = self.options.scaled(10.0, minimum: 1)

@@ -36,13 +36,13 @@ struct ReadsCommand: ParsableCommand {
     func run() throws { try self.options.report(self.measure) }
 
     /// Adds what the options ask for to a report.
-    func measure(_ report: inout Report, _ folder: TemporaryFolder, _ launcher: ServerLauncher) throws {
+    func measure(_ report: inout Report, _ launcher: ServerLauncher) throws {
         let measurement = ReadsMeasurement(
             load: self.options.load(seconds: self.seconds),
             instances: self.options.scaled(self.instances),
             seconds: self.besideLoadOnly ? nil : self.options.scaled(self.seconds, minimum: 1),
             rounds: self.options.quick ? 1 : self.turns
         )
-        try measurement.run(launcher, folder, try Model(path: self.options.model), &report)
+        try measurement.run(launcher, try Model(path: self.options.model), &report)
     }
 }

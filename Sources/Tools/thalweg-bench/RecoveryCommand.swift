@@ -32,13 +32,13 @@ struct RecoveryCommand: ParsableCommand {
     }
 
     func run() throws {
-        try self.options.report { report, folder, launcher in
+        try self.options.report { report, launcher in
             let measurement = BackupMeasurement(
                 megabytes: self.options.scaled(self.megabytes, minimum: 2),
                 load: self.options.load(seconds: self.seconds),
                 rounds: self.options.quick ? 1 : self.turns
             )
-            try measurement.run(launcher, folder, try Model(path: self.options.model), &report)
+            try measurement.run(launcher, try Model(path: self.options.model), &report)
         }
     }
 }

@@ -29,7 +29,7 @@ struct RetentionCommand: ParsableCommand {
     }
 
     func run() throws {
-        try self.options.report { report, folder, launcher in
+        try self.options.report { report, launcher in
             let measurement = RetentionMeasurement(
                 load: InstanceLoad.Settings(
                     creators: self.options.creators,
@@ -42,7 +42,7 @@ struct RetentionCommand: ParsableCommand {
                 retention: self.options.quick ? max(1, self.retention / 10) : self.retention,
                 interval: self.options.quick ? 1 : self.interval
             )
-            try measurement.run(launcher, folder, try Model(path: self.options.model), &report)
+            try measurement.run(launcher, try Model(path: self.options.model), &report)
         }
     }
 }

@@ -52,7 +52,7 @@ struct RunCommand: ParsableCommand {
     func run() throws { try self.options.report(self.measure) }
 
     /// Adds what the options ask for to a report.
-    func measure(_ report: inout Report, _ folder: TemporaryFolder, _ launcher: ServerLauncher) throws {
+    func measure(_ report: inout Report, _ launcher: ServerLauncher) throws {
         let parts = self.only.isEmpty ? Part.allCases : self.only
         let model = try Model(path: self.options.model)
         if parts.contains(.latency) {
@@ -61,7 +61,7 @@ struct RunCommand: ParsableCommand {
                 requests: self.options.scaled(self.requests, minimum: 100),
                 rounds: self.options.quick ? 1 : self.turns
             )
-            try measurement.run(launcher, folder, model, &report)
+            try measurement.run(launcher, model, &report)
         }
         var filledFolder: String?
         if parts.contains(.throughput) {
@@ -69,13 +69,13 @@ struct RunCommand: ParsableCommand {
                 load: self.options.load(seconds: self.seconds),
                 waiting: self.options.scaled(self.waiting, minimum: min(self.waiting, 1))
             )
-            filledFolder = try measurement.run(launcher, folder, model, &report)
+            filledFolder = try measurement.run(launcher, model, &report)
         }
         if parts.contains(.start) {
             let measurement = StartMeasurement(
                 count: self.options.scaled(self.starts, minimum: min(self.starts, 3))
             )
-            try measurement.run(launcher, folder, filledFolder, &report)
+            try measurement.run(launcher, filledFolder, &report)
         }
     }
 }

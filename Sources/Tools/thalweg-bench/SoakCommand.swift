@@ -28,7 +28,7 @@ struct SoakCommand: ParsableCommand {
     }
 
     func run() throws {
-        try self.options.report { report, folder, launcher in
+        try self.options.report { report, launcher in
             let seconds = 60 * Double(self.options.quick ? 1 : self.minutes)
             var load = self.options.load(seconds: seconds, minimum: seconds)
             load.instancesPerSecond = self.rate
@@ -37,7 +37,7 @@ struct SoakCommand: ParsableCommand {
                 retention: Int(seconds / 10),
                 interval: min(10, seconds / 40)
             )
-            try measurement.run(launcher, folder, try Model(path: self.options.model), &report)
+            try measurement.run(launcher, try Model(path: self.options.model), &report)
         }
     }
 }

@@ -75,13 +75,14 @@ struct SpeedCommand: ParsableCommand {
         var failed: [Part] = []
         var summary = ""
         var isComplete = true
-        try self.options.report { report, folder, launcher in
+        try self.options.report { report, launcher in
             failed = try Self.attempt(self.parts, &report) { part, report in
                 // What one part leaves behind must not be written to the disk at the expense of the next.
-                let own = try TemporaryFolder(in: folder.newPath(part.rawValue))
-                defer { own.remove() }
+                var own = launcher
+                own.folder = try TemporaryFolder(in: launcher.newPath(part.rawValue))
+                defer { own.folder.remove() }
                 sync()
-                try self.measure(part, &report, own, launcher)
+                try self.measure(part, &report, own)
             }
             summary = SpeedSummary.text(of: report)
             isComplete = report.omissions.isEmpty
@@ -121,30 +122,29 @@ struct SpeedCommand: ParsableCommand {
     private func measure(
         _ part: Part,
         _ report: inout Report,
-        _ folder: TemporaryFolder,
         _ launcher: ServerLauncher
     ) throws {
         switch part {
-        case .throughput: try self.cluster(.throughput).measure(&report, folder, launcher)
-        case .typical: try self.cluster(.typical).measure(&report, folder, launcher)
-        case .tls: try self.measureTLS(&report, folder, launcher)
+        case .throughput: try self.cluster(.throughput).measure(&report, launcher)
+        case .typical: try self.cluster(.typical).measure(&report, launcher)
+        case .tls: try self.measureTLS(&report, launcher)
         case .groups:
             var command = try GroupsCommand.parse([])
             command.options = self.options
             command.only = [.unlimited]
             command.seconds = self.seconds
             command.turns = self.turns
-            try command.measure(&report, folder, launcher)
-        case .sequence: try self.cluster(.sequence).measure(&report, folder, launcher)
-        case .delay: try self.cluster(.delay).measure(&report, folder, launcher)
-        case .restore: try self.cluster(.restore).measure(&report, folder, launcher)
-        case .failover: try self.cluster(.failover).measure(&report, folder, launcher)
+            try command.measure(&report, launcher)
+        case .sequence: try self.cluster(.sequence).measure(&report, launcher)
+        case .delay: try self.cluster(.delay).measure(&report, launcher)
+        case .restore: try self.cluster(.restore).measure(&report, launcher)
+        case .failover: try self.cluster(.failover).measure(&report, launcher)
         case .latency:
             var command = try RunCommand.parse([])
             command.options = self.options
             command.only = [.latency]
             command.turns = 3 * self.turns
-            try command.measure(&report, folder, launcher)
+            try command.measure(&report, launcher)
         case .reads:
             var command = try ReadsCommand.parse([])
             command.options = self.options
@@ -152,25 +152,25 @@ struct SpeedCommand: ParsableCommand {
             // The cost is a small difference between two rates, so it takes more rounds.
             command.seconds = self.seconds / 2
             command.turns = 3 * self.turns
-            try command.measure(&report, folder, launcher)
-        case .idle: report.add(try StartMeasurement.idleMemory(launcher, folder))
+            try command.measure(&report, launcher)
+        case .idle: report.add(try StartMeasurement.idleMemory(launcher))
         case .waiting:
             var command = try WaitingCommand.parse([])
             command.options = self.options
             command.seconds = 2 * self.seconds
             command.waiting = self.waiting
-            try command.measure(&report, folder, launcher)
+            try command.measure(&report, launcher)
         }
     }
 
     /// Creations on one server, where TLS and tokens weigh most, then the standard load on three nodes.
-    private func measureTLS(_ report: inout Report, _ folder: TemporaryFolder, _ launcher: ServerLauncher) throws {
+    private func measureTLS(_ report: inout Report, _ launcher: ServerLauncher) throws {
         var command = try LoginCommand.parse([])
         command.options = self.options
         command.costOnly = true
         command.seconds = Int(self.seconds)
         command.turns = self.turns
-        try command.measure(&report, folder, launcher)
+        try command.measure(&report, launcher)
         let runs = PairedRuns(
             id: "cluster.tls",
             base: PairedRuns.Side(name: "plain", executable: launcher.executable),
@@ -179,7 +179,7 @@ struct SpeedCommand: ParsableCommand {
             load: self.options.load(seconds: self.seconds, minimum: 2),
             rounds: self.options.quick ? 1 : self.turns
         )
-        try runs.run(folder, &report)
+        try runs.run(launcher, &report)
     }
 
     private func cluster(_ part: ClusterCommand.Part) throws -> ClusterCommand {

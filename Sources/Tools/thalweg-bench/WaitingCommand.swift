@@ -32,12 +32,12 @@ struct WaitingCommand: ParsableCommand {
     func run() throws { try self.options.report(self.measure) }
 
     /// Adds what the options ask for to a report.
-    func measure(_ report: inout Report, _ folder: TemporaryFolder, _ launcher: ServerLauncher) throws {
+    func measure(_ report: inout Report, _ launcher: ServerLauncher) throws {
         let measurement = WaitingMeasurement(
             load: self.options.load(seconds: self.seconds),
             waiting: self.options.scaled(self.waiting),
             starts: self.starts
         )
-        try measurement.run(launcher, folder, try Model(path: self.options.model), &report)
+        try measurement.run(launcher, try Model(path: self.options.model), &report)
     }
 }

@@ -8,9 +8,9 @@ struct CatchUpMeasurement {
     let events: Int
     let load: InstanceLoad.Settings
 
-    func run(_ executable: String, _ folder: TemporaryFolder, _ model: Model, _ report: inout Report) throws {
+    func run(_ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         let places = Array(repeating: NodePlace(), count: 3)
-        let cluster = try ThalwegCluster(executable, in: folder, at: places)
+        let cluster = try ThalwegCluster(launcher, at: places)
         defer { cluster.stop() }
         _ = try cluster.deploy(model)
         let leader = try cluster.leader()

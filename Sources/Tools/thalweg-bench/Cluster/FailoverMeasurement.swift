@@ -32,9 +32,9 @@ struct FailoverMeasurement {
         var first: [Double] = []
     }
 
-    func run(_ executable: String, _ folder: TemporaryFolder, _ model: Model, _ report: inout Report) throws {
+    func run(_ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         let places = Array(repeating: NodePlace(), count: 3)
-        let cluster = try ThalwegCluster(executable, in: folder, at: places)
+        let cluster = try ThalwegCluster(launcher, at: places)
         defer { cluster.stop() }
         let definitionKey = try cluster.deploy(model)
         let load = SteadyLoad(cluster, model, clients: Self.clients)

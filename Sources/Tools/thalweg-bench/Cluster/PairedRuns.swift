@@ -21,12 +21,12 @@ struct PairedRuns {
     /// Whether all clients connect to the leader of the first group, instead of to all nodes.
     var isAtLeader = false
 
-    func run(_ folder: TemporaryFolder, _ report: inout Report) throws {
+    func run(_ launcher: ServerLauncher, _ report: inout Report) throws {
         var turns = Rounds()
         for round in 1...self.rounds {
             // The order alternates, so that a drift in the machine's speed favours neither.
             for side in round % 2 == 1 ? [self.base, self.other] : [self.other, self.base] {
-                let result = try self.turn(side, folder)
+                let result = try self.turn(side, launcher)
                 guard let time = result.processorMicroseconds else {
                     throw BenchError("Expected completed instances in each turn of '\(self.id)', but one had none")
                 }
@@ -51,13 +51,12 @@ struct PairedRuns {
         }
     }
 
-    private func turn(_ side: Side, _ parent: TemporaryFolder) throws -> InstanceLoad.Result {
+    private func turn(_ side: Side, _ parent: ServerLauncher) throws -> InstanceLoad.Result {
         // Removed after the turn, so that its files are not written to the disk at the expense of the next.
         let folder = try TemporaryFolder(in: parent.newPath(side.name))
         defer { folder.remove() }
         let cluster = try ThalwegCluster(
-            side.executable,
-            in: folder,
+            ServerLauncher(executable: side.executable, folder: folder, logPath: parent.logPath),
             at: GroupsSetup.places(3),
             groups: side.groups,
             options: side.options,

@@ -7,9 +7,9 @@ struct RestoreMeasurement {
 
     let megabytes: Int
 
-    func run(_ executable: String, _ folder: TemporaryFolder, _ model: Model, _ report: inout Report) throws {
+    func run(_ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         let places = Array(repeating: NodePlace(), count: 3)
-        let cluster = try ThalwegCluster(executable, in: folder, at: places)
+        let cluster = try ThalwegCluster(launcher, at: places)
         defer { cluster.stop() }
         _ = try cluster.deploy(model)
         Progress.line("cluster.restore: filling \(self.megabytes) MB")
@@ -51,7 +51,7 @@ struct RestoreMeasurement {
         guard SystemText.tool("openssl") != nil else {
             return report.omit("cluster.restore.copy", "openssl is not installed (Debian: openssl)")
         }
-        let copy = try TLSCopy(certificates: leader.certificates, folder).run(files)
+        let copy = try TLSCopy(certificates: leader.certificates, launcher.folder).run(files)
         let copySeconds = copy.seconds * Double(bytes) / Double(copy.bytes)
         var measurement = Measurement(
             id: "cluster.restore.copy",

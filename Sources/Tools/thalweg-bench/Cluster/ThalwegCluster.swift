@@ -69,10 +69,9 @@ final class ThalwegCluster {
         var hasReplica: Bool
     }
 
-    let executable: String
+    private let servers: ServerLauncher
     /// Additional options for starting nodes.
     private var serveOptions: [String]
-    private let folder: TemporaryFolder
     private let path: String
     private(set) var nodes: [Node] = []
 
@@ -81,17 +80,15 @@ final class ThalwegCluster {
     ///   - groups: of instances.
     ///   - isSecured: clients use TLS and a token; for places on loopback.
     init(
-        _ executable: String,
-        in folder: TemporaryFolder,
+        _ servers: ServerLauncher,
         at places: [NodePlace],
         groups: Int = 1,
         options: [String] = [],
         isSecured: Bool = false
     ) throws {
         self.serveOptions = options
-        self.executable = executable
-        self.folder = folder
-        self.path = folder.newPath("cluster")
+        self.servers = servers
+        self.path = servers.newPath("cluster")
         try Files.makeFolder(self.path)
         let ports = try FreePorts.find(places.count)
         self.nodes = zip(places, ports).enumerated().map { offset, node in
@@ -112,16 +109,15 @@ final class ThalwegCluster {
     deinit { self.stop() }
 
     private var launcher: ClusterLauncher {
-        ClusterLauncher(executable: self.executable, authority: "\(self.path)/authority")
+        ClusterLauncher(executable: self.servers.executable, authority: "\(self.path)/authority")
     }
 
     /// Creates an administrator, whose token all clients then use.
     private func logIn() throws {
         try self.wait(until: { try self.nodes.allSatisfy { try self.isReady($0) } })
-        let commands = AdminCommands(executable: self.executable, folder: self.folder)
         let url = "https://\(self.endpoints[0].host):\(self.endpoints[0].port)"
-        let root = try commands.makeAdministrator(url: url, authority: self.launcher.authority + "/ca.pem")
-        let token = String(try commands.run(["tokens", "create"], root).prefix { !$0.isWhitespace })
+        let root = try self.servers.makeAdministrator(url: url, authority: self.launcher.authority + "/ca.pem")
+        let token = String(try self.servers.run(["tokens", "create"], root).prefix { !$0.isWhitespace })
         for node in self.nodes { node.token = token }
         // Another node may learn of the token a moment later.
         try self.wait(until: { self.nodes.allSatisfy { (try? $0.status()) != nil } })
@@ -139,7 +135,7 @@ final class ThalwegCluster {
         }
         arguments += self.serveOptions
         node.server = try node.place.within {
-            try ServerProcess(self.executable, arguments, logPath: node.logPath)
+            try ServerProcess(self.servers.executable, arguments, logPath: node.logPath)
         }
     }
 

@@ -6,7 +6,6 @@ struct GroupsSetup {
     private static let creationAttempts = 100
 
     let launcher: ServerLauncher
-    let folder: TemporaryFolder
     let model: Model
     let load: InstanceLoad.Settings
     /// How often the sides of a comparison take their turns.
@@ -19,8 +18,7 @@ struct GroupsSetup {
         options: [String] = []
     ) throws -> ThalwegCluster {
         Progress.line("starting \(places.count) nodes, groups: \(groups)")
-        let executable = self.launcher.executable
-        let cluster = try ThalwegCluster(executable, in: self.folder, at: places, groups: groups, options: options)
+        let cluster = try ThalwegCluster(self.launcher, at: places, groups: groups, options: options)
         try Placement.waitForRest(at: cluster.endpoints[0])
         return cluster
     }

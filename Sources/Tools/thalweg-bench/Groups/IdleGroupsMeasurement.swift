@@ -71,7 +71,7 @@ struct IdleGroupsMeasurement {
 
     private func alone(groups: Int) throws -> Footprint {
         Progress.line("starting a server alone, groups: \(groups)")
-        let data = self.setup.folder.newPath("idle")
+        let data = self.setup.launcher.newPath("idle")
         let (server, _) = try StartUp.run(self.setup.launcher, data: data, arguments: ["--groups", "\(groups)"])
         defer { server.stop() }
         let endpoint = Endpoint(port: server.port)

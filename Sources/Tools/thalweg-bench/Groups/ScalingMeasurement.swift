@@ -24,7 +24,9 @@ struct ScalingMeasurement {
     /// - Parameter delay: milliseconds between the nodes.
     func latencyBound(delay: Int, _ report: inout Report) throws {
         let id = "groups.latency-bound"
-        guard let network = try DelayedNetwork.make(id, delay: delay, in: self.setup.folder, &report) else { return }
+        guard let network = try DelayedNetwork.make(id, delay: delay, in: self.setup.launcher.folder, &report) else {
+            return
+        }
         defer { withExtendedLifetime(network) {} }
         let links = "\(delay) ms between nodes"
         try self.overSlowLinks(id, links, network, ["--open-batches", "1"], Self.latencyBoundAims, &report)

@@ -12,8 +12,8 @@ struct BackupMeasurement {
     let load: InstanceLoad.Settings
     let rounds: Int
 
-    func run(_ launcher: ServerLauncher, _ folder: TemporaryFolder, _ model: Model, _ report: inout Report) throws {
-        let (data, backups) = (folder.newPath("data"), folder.newPath("backups"))
+    func run(_ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
+        let (data, backups) = (launcher.newPath("data"), launcher.newPath("backups"))
         try Files.makeFolder(backups)
         let options = ["--backup-dir", backups, "--backup-every", "never"]
         var server = try launcher.start(data: data, arguments: options)
@@ -26,15 +26,17 @@ struct BackupMeasurement {
         server.stop()
         server = try launcher.start(data: data, arguments: options)
         try CommandResult.require(Self.backup(launcher, server), seconds: Self.limitSeconds)
-        _ = try self.compareRestore("recovery.restore", "at rest", launcher, of: backups, folder, &report)
+        _ = try self.compareRestore("recovery.restore", "at rest", launcher, of: backups, &report)
 
         let loadSeconds = try self.compareLoad(launcher, server, model, &report)
         // The log is archived every ten seconds.
         try pause(seconds: 11)
         server.stop()
         let id = "recovery.restore.busy"
-        let plain = try self.compareRestore(id, "beside full load", launcher, of: backups, folder, &report)
-        let (seconds, _) = try Self.time(folder) { [launcher.executable, "restore", "--from", backups, "--data", $0] }
+        let plain = try self.compareRestore(id, "beside full load", launcher, of: backups, &report)
+        let (seconds, _) = try Self.time(launcher) {
+            [launcher.executable, "restore", "--from", backups, "--data", $0]
+        }
         var replay = Measurement(
             id: "recovery.restore.replay",
             title: "replay of the log after it, against the time of that load",
@@ -61,14 +63,14 @@ struct BackupMeasurement {
 
     /// Runs a command that fills a new folder, which is removed afterwards.
     private static func time(
-        _ folder: TemporaryFolder,
+        _ launcher: ServerLauncher,
         _ command: (_ target: String) -> [String]
     ) throws -> (seconds: Double, bytes: Int) {
         try Interruption.check()
-        let target = folder.newPath("restored")
+        let target = launcher.newPath("restored")
         defer { Files.removeTree(target) }
         // Sync first, so that this command does not pay for earlier writes and deletions.
-        try CommandResult.require(["sync", "--file-system", folder.path], seconds: Self.limitSeconds)
+        try CommandResult.require(["sync", "--file-system", launcher.folder.path], seconds: Self.limitSeconds)
         let start = monotonicNanoseconds()
         try CommandResult.require(command(target), seconds: Self.limitSeconds)
         return ((monotonicNanoseconds() - start).seconds, Files.allocatedBytes(in: target))
@@ -82,7 +84,6 @@ struct BackupMeasurement {
         _ kind: String,
         _ launcher: ServerLauncher,
         of backups: String,
-        _ folder: TemporaryFolder,
         _ report: inout Report
     ) throws -> Double {
         let backup = try Self.newest(launcher, in: backups)
@@ -96,9 +97,9 @@ struct BackupMeasurement {
         var (copies, restores, bytes) = ([Double](), [Double](), 0)
         for round in 1...self.rounds {
             Progress.line("\(id): round \(round) of \(self.rounds)")
-            let copied = try Self.time(folder) { ["sh", "-c", copy, source, $0] }
+            let copied = try Self.time(launcher) { ["sh", "-c", copy, source, $0] }
             copies.append(copied.seconds)
-            restores.append(try Self.time(folder) { restore + [$0] }.seconds)
+            restores.append(try Self.time(launcher) { restore + [$0] }.seconds)
             bytes = copied.bytes
         }
         let title = "restore of \(Unit.megabytes.text(Double(bytes) / 1e6)) backed up \(kind)"

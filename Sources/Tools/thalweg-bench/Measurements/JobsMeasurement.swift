@@ -6,7 +6,6 @@ import ProcessKit
 struct JobsMeasurement {
     let options: BenchOptions
     let launcher: ServerLauncher
-    let folder: TemporaryFolder
 
     /// Deploys a bundle of these steps and runs it. It completes only if all its jobs have succeeded.
     ///
@@ -23,8 +22,7 @@ struct JobsMeasurement {
 
     func shell(_ report: inout Report) throws {
         let cluster = try ThalwegCluster(
-            self.launcher.executable,
-            in: self.folder,
+            self.launcher,
             at: [NodePlace(), NodePlace(), NodePlace()],
             options: [
                 "--runner", "--runner-parallel", "32", "--runner-allow-command", "/bin/true", "--runner-allow-command",
@@ -93,10 +91,10 @@ struct JobsMeasurement {
     func withRunner<Value>(
         _ body: (_ files: String, SequentialClient, _ node: pid_t, _ runner: pid_t) throws -> Value
     ) throws -> Value {
-        let path = self.folder.newPath("rows")
+        let path = self.launcher.newPath("rows")
         try Files.makeFolder(path)
         let files = try Files.absolute(path)
-        let server = try self.launcher.start(data: self.folder.newPath("data"))
+        let server = try self.launcher.start()
         defer { server.stop() }
         let runner = try ChildProcess(
             [self.launcher.executable, "runner", "--url", "http://127.0.0.1:\(server.port)", "--allow-folder", files],

@@ -18,18 +18,17 @@ struct LatencyMeasurement {
 
     func run(
         _ launcher: ServerLauncher,
-        _ folder: TemporaryFolder,
         _ model: Model,
         _ report: inout Report
     ) throws {
-        let server = try launcher.start(data: folder.newPath("latency"))
+        let server = try launcher.start()
         defer { server.stop() }
         let client = try SequentialClient(port: server.port)
         _ = try model.deploy(client)
         var turns = Rounds()
         for round in 1...self.rounds {
             Progress.line("latency, round \(round) of \(self.rounds)")
-            for turn in try self.round(client, folder, model) { turns.add(turn) }
+            for turn in try self.round(client, launcher.folder, model) { turns.add(turn) }
         }
         for median in turns.medians { report.add(median) }
         report.add(

@@ -18,20 +18,17 @@ struct LoginMeasurement {
     private static let quota = 100
 
     let launcher: ServerLauncher
-    let folder: TemporaryFolder
     let modelPath: String
     let clients: Int
     let seconds: Int
     /// Skips idle connections and abusive traffic.
     var costOnly = false
 
-    private var commands: AdminCommands { AdminCommands(executable: self.launcher.executable, folder: self.folder) }
-
     /// - Parameter idleCount: connections whose memory is measured.
     func run(rounds count: Int, idleCount: Int, _ report: inout Report) throws {
-        let (authority, server) = (self.folder.newPath("ca"), self.folder.newPath("server"))
-        try self.commands.run(["certs", "create-ca", "--out", authority])
-        try self.commands.run(
+        let (authority, server) = (self.launcher.newPath("ca"), self.launcher.newPath("server"))
+        try self.launcher.run(["certs", "create-ca", "--out", authority])
+        try self.launcher.run(
             ["certs", "create-node", "--ca", authority, "--node", "1", "--host", "127.0.0.1", "--out", server]
         )
         if !self.costOnly { try self.measureIdle(count: idleCount, certificate: server + "/node", &report) }
@@ -63,7 +60,7 @@ struct LoginMeasurement {
             ("plain", []), ("tls", ["--tls-cert", certificate + ".pem", "--tls-key", certificate + ".key"]),
         ] {
             let arguments = tls + ["--max-connections", "\(count)", "--max-connections-per-address", "\(count)"]
-            let server = try self.launcher.start(data: self.folder.newPath("data"), arguments: arguments)
+            let server = try self.launcher.start(arguments: arguments)
             defer { server.stop() }
             let facts = ProcessFacts(processID: server.processID)
             let before = Double(facts.residentBytes ?? 0)
@@ -71,7 +68,7 @@ struct LoginMeasurement {
                 count: count,
                 port: server.port,
                 isEncrypted: !tls.isEmpty,
-                self.folder
+                self.launcher.folder
             )
             let (after, open) = withExtendedLifetime(connections) {
                 (Double(facts.residentBytes ?? 0), facts.openFiles)
@@ -91,9 +88,9 @@ struct LoginMeasurement {
     /// Every load gets a new server: one that has more instances already would be slower.
     private func round(authority: String, certificate: String) throws -> Round {
         var round = Round()
-        let plain = try self.launcher.start(data: self.folder.newPath("data"))
+        let plain = try self.launcher.start()
         let url = "http://127.0.0.1:\(plain.port)"
-        try self.commands.run(["deploy", self.modelPath, "--url", url])
+        try self.launcher.run(["deploy", self.modelPath, "--url", url])
         round.plain = try self.load(url, tenant: "<default>", nil).successRate()
         plain.stop()
 
@@ -129,7 +126,7 @@ struct LoginMeasurement {
             clients: self.clients,
             rate: rate,
             seconds: self.seconds,
-            self.folder
+            self.launcher.folder
         )
     }
 
@@ -140,20 +137,20 @@ struct LoginMeasurement {
         _ body: (_ url: String, _ quiet: String, _ noisy: String) throws -> Void
     ) throws {
         let tls = ["--tls-cert", certificate + ".pem", "--tls-key", certificate + ".key"]
-        let data = self.folder.newPath("data")
+        let data = self.launcher.newPath("data")
         let server = try self.launcher.start(data: data, arguments: tls + ["--auth", "--multi-tenancy"])
         defer { server.stop() }
         let url = "https://127.0.0.1:\(server.port)"
-        let root = try self.commands.makeAdministrator(url: url, authority: authority)
+        let root = try self.launcher.makeAdministrator(url: url, authority: authority)
         let credentials = try ["quiet", "noisy"].map { name in
-            try self.commands.run(["tenants", "create", name], root)
-            try self.commands.run(["users", "create", name, "--no-password", "--role", "developer"], root)
-            try self.commands.run(["tenants", "add", name, "--user", name], root)
-            try self.commands.run(["deploy", self.modelPath, "--tenant", name], root)
-            let token = try self.commands.run(["tokens", "create", "--user", name], root)
+            try self.launcher.run(["tenants", "create", name], root)
+            try self.launcher.run(["users", "create", name, "--no-password", "--role", "developer"], root)
+            try self.launcher.run(["tenants", "add", name, "--user", name], root)
+            try self.launcher.run(["deploy", self.modelPath, "--tenant", name], root)
+            let token = try self.launcher.run(["tokens", "create", "--user", name], root)
             return "Bearer " + token.prefix { !$0.isWhitespace }
         }
-        try self.commands.run(["tenants", "quota", "noisy", "--requests-per-second", "\(Self.quota)"], root)
+        try self.launcher.run(["tenants", "quota", "noisy", "--requests-per-second", "\(Self.quota)"], root)
         try body(url, credentials[0], credentials[1])
     }
 }

@@ -16,7 +16,6 @@ struct ObjectMeasurement {
     private static let path = "/thalweg/v1/objects/bench/"
 
     let launcher: ServerLauncher
-    let folder: TemporaryFolder
 
     func large(mebibytes: Int, rounds count: Int, _ report: inout Report) throws {
         guard SystemText.tool("curl") != nil else { return report.omit("objects.put", "curl is not installed") }
@@ -48,7 +47,7 @@ struct ObjectMeasurement {
 
     private func round(mebibytes: Int) throws -> Round {
         var round = Round()
-        let (file, data) = (self.folder.newPath("content"), self.folder.newPath("data"))
+        let (file, data) = (self.launcher.newPath("content"), self.launcher.newPath("data"))
         defer { unlink(file) }
         round.write = try Self.seconds { try Self.write(mebibytes: mebibytes, to: file) }
         Self.uncache(file)
@@ -75,7 +74,7 @@ struct ObjectMeasurement {
         defer { cluster.stop() }
         let url = "http://127.0.0.1:\(try cluster.leaderEndpoint().port)"
         try CommandResult.require([
-            cluster.executable, "objects", "configure", "bench", "--index", "number", "--url", url,
+            self.launcher.executable, "objects", "configure", "bench", "--index", "number", "--url", url,
         ])
         let pool = try ClientPool(cluster.endpoints, count: clients)
         defer { pool.finish() }
@@ -110,7 +109,7 @@ struct ObjectMeasurement {
     }
 
     private func trio() throws -> ThalwegCluster {
-        try ThalwegCluster(self.launcher.executable, in: self.folder, at: [NodePlace(), NodePlace(), NodePlace()])
+        try ThalwegCluster(self.launcher, at: [NodePlace(), NodePlace(), NodePlace()])
     }
 
     private static func seconds(_ work: () throws -> Void) rethrows -> Double {

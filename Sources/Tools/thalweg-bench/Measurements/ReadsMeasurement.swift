@@ -22,11 +22,10 @@ struct ReadsMeasurement {
 
     func run(
         _ launcher: ServerLauncher,
-        _ folder: TemporaryFolder,
         _ model: Model,
         _ report: inout Report
     ) throws {
-        let server = try launcher.start(data: folder.newPath("reads"))
+        let server = try launcher.start()
         defer { server.stop() }
         let definitionKey = try model.deploy(SequentialClient(port: server.port))
         let first = try InstanceLoad(self.load.limited(to: self.instances), model: model, server: server)

@@ -14,11 +14,10 @@ struct RetentionMeasurement {
 
     func run(
         _ launcher: ServerLauncher,
-        _ folder: TemporaryFolder,
         _ model: Model,
         _ report: inout Report
     ) throws {
-        let data = folder.newPath("retention")
+        let data = launcher.newPath("retention")
         let server = try launcher.start(data: data, arguments: ["--history-retention", "\(self.retention)s"])
         defer { server.stop() }
         _ = try model.deploy(SequentialClient(port: server.port))

@@ -6,7 +6,6 @@ import ProcessKit
 struct SchedulesMeasurement {
     let options: BenchOptions
     let launcher: ServerLauncher
-    let folder: TemporaryFolder
 
     /// - Parameter timing: members of their definitions.
     private static func create(_ name: String, count: Int, of model: Model, _ timing: String, port: UInt16) throws {
@@ -44,7 +43,7 @@ struct SchedulesMeasurement {
     /// The leader is killed just before the instant, so that every run waits for the fail-over.
     func burst(_ report: inout Report) throws {
         let places = [NodePlace(), NodePlace(), NodePlace()]
-        let cluster = try ThalwegCluster(self.launcher.executable, in: self.folder, at: places)
+        let cluster = try ThalwegCluster(self.launcher, at: places)
         defer { cluster.stop() }
         let (model, count) = (try Model(path: self.options.model), self.options.scaled(1_000))
         _ = try cluster.deploy(model)
@@ -77,7 +76,7 @@ struct SchedulesMeasurement {
 
     /// One schedule fires every second: alone, and with many others that are not due.
     func idle(_ report: inout Report) throws {
-        let server = try self.launcher.start(data: self.folder.newPath("data"))
+        let server = try self.launcher.start()
         defer { server.stop() }
         try server.awaitReadiness()
         let (model, facts) = (try Model(path: self.options.model), ProcessFacts(processID: server.processID))

@@ -21,11 +21,10 @@ struct SoakMeasurement {
 
     func run(
         _ launcher: ServerLauncher,
-        _ folder: TemporaryFolder,
         _ model: Model,
         _ report: inout Report
     ) throws {
-        let data = folder.newPath("soak")
+        let data = launcher.newPath("soak")
         let server = try launcher.start(data: data, arguments: ["--history-retention", "\(self.retention)s"])
         defer { server.stop() }
         Progress.line("server \(server.processID) listens on port \(server.port)")

@@ -8,23 +8,22 @@ struct StartMeasurement {
     /// - Parameter filledFolder: a data folder that no server uses now; nil leaves that measurement out.
     func run(
         _ launcher: ServerLauncher,
-        _ folder: TemporaryFolder,
         _ filledFolder: String?,
         _ report: inout Report
     ) throws {
-        let empty = try StartUp.times(launcher, count: self.count) { folder.newPath("empty") }
+        let empty = try StartUp.times(launcher, count: self.count) { launcher.newPath("empty") }
         let aim = Self.startAim
         report.add(Self.measurement("start.empty", "start to ready, empty folder, median", empty, aim: aim))
         if let filledFolder {
             let filled = try StartUp.times(launcher, count: self.count) { filledFolder }
             report.add(Self.measurement("start.filled", "start to ready, filled folder, median", filled, aim: aim))
         }
-        report.add(try Self.idleMemory(launcher, folder))
+        report.add(try Self.idleMemory(launcher))
     }
 
     /// The size of a server with an empty folder that nobody uses.
-    static func idleMemory(_ launcher: ServerLauncher, _ folder: TemporaryFolder) throws -> Measurement {
-        let (server, _) = try StartUp.run(launcher, data: folder.newPath("idle"))
+    static func idleMemory(_ launcher: ServerLauncher) throws -> Measurement {
+        let (server, _) = try StartUp.run(launcher, data: launcher.newPath("idle"))
         defer { server.stop() }
         try pause(seconds: Self.idleSeconds)
         guard let bytes = ProcessFacts(processID: server.processID).residentBytes else {

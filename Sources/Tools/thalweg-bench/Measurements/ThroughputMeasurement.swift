@@ -19,11 +19,10 @@ struct ThroughputMeasurement {
     /// - Returns: the data folder, whose server has been stopped.
     func run(
         _ launcher: ServerLauncher,
-        _ folder: TemporaryFolder,
         _ model: Model,
         _ report: inout Report
     ) throws -> String {
-        let data = folder.newPath("throughput")
+        let data = launcher.newPath("throughput")
         let server = try launcher.start(data: data)
         defer { server.stop() }
         Progress.line("server \(server.processID) listens on port \(server.port)")

@@ -18,11 +18,10 @@ struct WaitingMeasurement {
 
     func run(
         _ launcher: ServerLauncher,
-        _ folder: TemporaryFolder,
         _ model: Model,
         _ report: inout Report
     ) throws {
-        let data = folder.newPath("waiting")
+        let data = launcher.newPath("waiting")
         let server = try launcher.start(data: data)
         defer { server.stop() }
         Progress.line("server \(server.processID) listens on port \(server.port)")
@@ -31,7 +30,7 @@ struct WaitingMeasurement {
             load: self.load,
             waiting: self.waiting,
             ratioAim: .besideWaiting,
-            startEmpty: { try launcher.start(data: folder.newPath("empty")) }
+            startEmpty: { try launcher.start() }
         )
         try throughput.run(model, server, &report)
 

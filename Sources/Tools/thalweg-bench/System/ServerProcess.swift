@@ -1,20 +1,23 @@
 import Glibc
 import ProcessKit
 
+/// Starts the servers that are measured.
 struct ServerLauncher {
     /// Path of the executable `thalweg`.
-    let executable: String
+    var executable: String
+    /// Holds what the servers and the measurements write.
+    var folder: TemporaryFolder
     /// Where the servers' standard error goes.
     let logPath: String
 
+    func newPath(_ name: String) -> String { self.folder.newPath(name) }
+
     /// Starts a server and waits until it announces its port.
+    /// - Parameter data: a new folder if nil.
     /// - Parameter arguments: what follows `serve --data FOLDER --port 0`.
-    func start(data: String, arguments: [String] = []) throws -> ServerProcess {
-        try ServerProcess(
-            self.executable,
-            ["serve", "--data", data, "--port", "0"] + arguments,
-            logPath: self.logPath
-        )
+    func start(data: String? = nil, arguments: [String] = []) throws -> ServerProcess {
+        let command = ["serve", "--data", data ?? self.newPath("data"), "--port", "0"] + arguments
+        return try ServerProcess(self.executable, command, logPath: self.logPath)
     }
 }
 

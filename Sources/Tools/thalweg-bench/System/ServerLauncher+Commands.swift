@@ -1,11 +1,7 @@
 import ProcessKit
 
-/// Runs commands of `thalweg` that may ask for the administrator's password.
-struct AdminCommands {
+extension ServerLauncher {
     static let password = "a password for measuring"
-
-    let executable: String
-    let folder: TemporaryFolder
 
     /// Creates the first administrator of a server.
     /// - Returns: the environment in which commands run as that user.
@@ -16,11 +12,11 @@ struct AdminCommands {
         return root
     }
 
-    /// Runs a command, with the password as its standard input.
+    /// Runs a command of `thalweg`, with the password as its standard input.
     /// - Returns: its standard output.
     @discardableResult
     func run(_ arguments: [String], _ environment: [String: String] = [:]) throws -> String {
-        let (input, output) = (self.folder.newPath("input"), self.folder.newPath("output"))
+        let (input, output) = (self.newPath("input"), self.newPath("output"))
         try Files.write(Array((Self.password + "\n").utf8), to: input)
         let process = try ChildProcess(
             [self.executable] + arguments,
