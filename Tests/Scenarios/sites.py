@@ -4,7 +4,7 @@ import asyncio
 import json
 import os
 import threading
-from contextlib import suppress
+from contextlib import closing, suppress
 from itertools import count
 from pathlib import Path
 
@@ -15,11 +15,11 @@ MODEL = {"one-task.bpmn": (PROJECT / "docs/examples/one-task.bpmn").read_text()}
 
 
 class Link:
-    """Relays the connections between nodes, and drops those between the sites while it is cut."""
+    """Relays the connections between nodes. While it is cut, it swallows whatever one site sends to the other."""
 
     def __init__(self, sites, add_cleanup):
-        self.sites, self.is_cut, self.crossing = sites, False, set()
-        self.loop, self.servers = asyncio.new_event_loop(), []
+        self.sites, self.is_cut, self.servers, self.dialers = sites, False, [], {}
+        self.loop, self.scanning = asyncio.new_event_loop(), asyncio.Lock()
         self.thread = threading.Thread(target=self.loop.run_forever)
         self.thread.start()
         add_cleanup(self.close)
@@ -31,6 +31,7 @@ class Link:
             for server in self.servers:
                 server.close()
             await asyncio.gather(*asyncio.all_tasks() - {asyncio.current_task()})
+            await self.loop.shutdown_default_executor()
 
         asyncio.run_coroutine_threadsafe(drain(), self.loop).result()
         self.loop.call_soon_threadsafe(self.loop.stop)
@@ -39,36 +40,41 @@ class Link:
 
     def relay(self, node, port, target):
         async def serve(reader, writer):
-            with suppress(OSError):
-                crosses = self.site_of(writer.get_extra_info("peername")[1], port) != self.sites.site(node)
-                if not (crosses and self.is_cut):
+            with suppress(OSError), closing(writer):
+                dialer = await self.dialer(writer.get_extra_info("peername")[1], port)
+                if dialer:
+                    crosses = self.sites.site(dialer) != self.sites.site(node)
                     other_reader, other_writer = await asyncio.open_connection("127.0.0.1", target)
-                    self.crossing |= {writer, other_writer} if crosses else set()
-                    await asyncio.gather(self.copy(reader, other_writer), self.copy(other_reader, writer))
-            writer.close()
+                    await asyncio.gather(self.copy(reader, other_writer, crosses), self.copy(other_reader, writer, crosses))
 
         listening = asyncio.start_server(serve, "127.0.0.1", port)
         self.servers.append(asyncio.run_coroutine_threadsafe(listening, self.loop).result())
 
-    async def copy(self, reader, writer):
-        with suppress(OSError):
-            while (data := await reader.read(1 << 16)) and not (self.is_cut and writer in self.crossing):
-                writer.write(data)
-                await writer.drain()
-        self.crossing.discard(writer)
-        writer.close()
+    async def copy(self, reader, writer, crosses):
+        is_broken = False
+        with suppress(OSError), closing(writer):
+            while data := await reader.read(1 << 16):
+                is_broken |= crosses and self.is_cut
+                if not is_broken:
+                    writer.write(data)
 
-    def site_of(self, source, port):
-        """The site of the process that has connected from one loopback port to another."""
-        rows = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()]
-        own = {f"socket:[{row[9]}]" for row in rows if (row[1][-4:], row[2][-4:]) == (f"{source:04X}", f"{port:04X}")}
+    async def dialer(self, source, port):
+        """The node that has connected from one loopback port to another. One scan serves many connections."""
+        async with self.scanning:
+            if (source, port) not in self.dialers:
+                await asyncio.sleep(0.1)
+                self.dialers = await asyncio.to_thread(self.scan)
+            return self.dialers.pop((source, port), None)
+
+    def scan(self):
+        owners = {}
         for node, process in list(self.sites.processes.items()):
             with suppress(OSError):
                 for descriptor in Path(f"/proc/{process.pid}/fd").iterdir():
                     with suppress(OSError):
-                        if os.readlink(descriptor) in own:
-                            return self.sites.site(node)
-        return None
+                        owners[os.readlink(descriptor)] = node
+        rows = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()[1:]]
+        return {(int(row[1][-4:], 16), int(row[2][-4:], 16)): owners.get(f"socket:[{row[9]}]") for row in rows}
 
 
 class Sites(Installation):
@@ -106,6 +112,10 @@ class Sites(Installation):
 
     def cluster(self, node, *arguments):
         return self.run("cluster", *arguments, "--server", self.apis[node].url)
+
+    def connected(self, node):
+        members = self.apis[node].call("GET", "/thalweg/v1/cluster/members")["items"]
+        return [member["nodeId"] for member in members if member["isConnected"]]
 
     def take_over(self, node):
         cluster = self.apis[node].call("GET", "/thalweg/v1/cluster/status")["clusterId"]

@@ -40,6 +40,7 @@ class StandbyTests(unittest.TestCase):
         sites.link.is_cut = True
         with Load([south]) as lost:
             lost.wait_for_more()
+            wait_for("the silence", lambda: sites.connected(1) == sites.north)
             report = sites.take_over(1)
             with Load([north]) as after:
                 after.wait_for_more()

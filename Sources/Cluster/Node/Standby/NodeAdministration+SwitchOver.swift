@@ -12,7 +12,7 @@ extension NodeAdministration {
         guard groups.clusterLevel < PlacementTable.standbyLevel else { return nil }
         return .impossible(
             reason: "a switch-over, and a standby site with several groups, need feature level "
-                + "\(PlacementTable.standbyLevel); finish the upgrade first (thalweg upgrade status)"
+                + "\(PlacementTable.standbyLevel); upgrade all nodes first"
         )
     }
 

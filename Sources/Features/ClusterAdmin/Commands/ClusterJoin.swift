@@ -91,7 +91,7 @@ extension CommonOptions {
             try await Task.sleep(for: .milliseconds(200))
         }
         throw ClientFailure.refused(
-            "a standby site with several groups needs feature level 3; finish the upgrade (thalweg upgrade status)"
+            "a standby site with several groups needs feature level 3; upgrade all nodes first"
         )
     }
 
