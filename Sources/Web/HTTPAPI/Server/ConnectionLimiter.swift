@@ -2,14 +2,14 @@ import NIOCore
 import Synchronization
 
 /// Limits the connections of a server and of each address. At the limit, the connection that has been idle longest is
-/// evicted. Long waits may not take all seats, so there is always one to evict, and nobody can lock out new clients or
+/// evicted. Long waits cannot take all permits, so there is always one to evict, and nobody can lock out new clients or
 /// health checks (`docs/internals/http.md`).
 final class ConnectionLimiter: Sendable {
     /// Counts one connection or HTTP/2 stream against the limits.
     final class Permit: Sendable {
         fileprivate let limiter: ConnectionLimiter
         fileprivate let network: String
-        /// The seat of a stream's connection.
+        /// The permit of a stream's connection.
         fileprivate let parent: Permit?
         fileprivate let cutOff: @Sendable () -> Void
         /// Requests in progress. With none, the server is waiting for the client to send or read.
@@ -37,7 +37,7 @@ final class ConnectionLimiter: Sendable {
 
         /// Acquires a permit for a long wait; nil if there are too many already.
         func beginWait() -> Wait? {
-            // A stream that waits keeps its connection's seat too.
+            // A stream that waits keeps its connection's permit too.
             let weight = self.parent == nil ? 1 : 2
             return self.limiter.addWaits(weight, to: self.network) ? Wait(self, weight: weight) : nil
         }
@@ -80,15 +80,15 @@ final class ConnectionLimiter: Sendable {
         self.perAddress = perAddress
     }
 
-    /// A seat that does not count against the server's limits.
+    /// A permit that does not count against the server's limits.
     static func separatePermit(for network: String) -> Permit {
         Permit(ConnectionLimiter(total: 64, perAddress: 64), network, nil) {}
     }
 
     /// - Parameters:
-    ///   - parent: for a stream, the seat of its connection.
+    ///   - parent: for a stream, the permit of its connection.
     ///   - cutOff: closes the connection on eviction; called on any thread.
-    /// - Returns: nil if all seats are busy.
+    /// - Returns: nil if all permits are busy.
     func take(for network: String, within parent: Permit? = nil, cutOff: @escaping @Sendable () -> Void) -> Permit? {
         let permit = Permit(self, network, parent, cutOff)
         var leaving: Permit?

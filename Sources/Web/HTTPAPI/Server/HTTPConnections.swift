@@ -71,7 +71,7 @@ final class HTTPConnections: Sendable {
         }
     }
 
-    /// Admits a connection or stream, which keeps its seat until the promise succeeds.
+    /// Admits a connection or stream, which keeps its permit until the promise succeeds.
     ///
     /// - Returns: nil if it is rejected.
     private func permit(_ channel: any Channel, of peer: Peer, within parent: ConnectionLimiter.Permit? = nil) throws
