@@ -265,7 +265,7 @@ class Stream(unittest.TestCase):
     def test_bad_requests_and_mutated_cursors(self):
         for body, word in [
             ({}, "after"),
-            ({"after": "yesterday"}, "'earliest', 'latest' or the cursor"),
+            ({"after": "yesterday"}, "'earliest', 'latest', a time or the cursor"),
             ({"after": "e1_1.1.0"}, "cursor"),
             ({"after": "latest", "types": ["*.created"]}, "only at the end"),
             ({"after": "latest", "limit": 10_001}, "10000"),
