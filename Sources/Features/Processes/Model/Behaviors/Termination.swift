@@ -157,7 +157,7 @@ extension Lifecycle {
         for (inner, scope) in zip(chain, chain.dropFirst()) {
             guard let record = try state.elementInstance(scope) else { return true }
             // A compensating element ends only after its handlers.
-            if !record.letsGoOn(inner) { return try !undo.isUndoing(scope) }
+            if !record.letsGoOn(inner) { return try !undo.isUndoing(scope) && state.undo(inner) == nil }
             if record.kind == .boundaryEvent || record.kind == .eventSubProcess, try undo.isUndoing(scope) {
                 return false
             }

@@ -139,6 +139,12 @@ struct Undo: EnginePart, EmitsEvents, QueuesSteps, UsesCompensations, UsesInstan
 
     /// Whether a termination has to leave an element instance running.
     func spares(_ active: ActiveElement) throws -> Bool {
+        // A cancellation with compensation also waits for the handlers that compensation events have started.
+        if active.isHandler, try state.undo(active.instance.record.rootInstanceKey) != nil,
+            try active.record.scopeKey.flatMap({ try state.elementInstance($0) })?.state == .terminating
+        {
+            try protect(active)
+        }
         guard active.mayUndo, let undo = try state.undo(active.key),
             undo.undoneInstanceKey == nil || active.record.state == .terminating
         else { return false }
@@ -192,8 +198,16 @@ extension ActiveElement {
         switch record.kind {
         case .boundaryEvent, .eventSubProcess: instance.process.isCompensable(0)
         case .process: true
-        default: false
+        default: isHandler
         }
+    }
+
+    /// Whether it is a compensation handler or a compensation event sub-process.
+    fileprivate var isHandler: Bool {
+        guard instance.process.isCompensable(0) else { return false }
+        let parent = model.elements[index].parent
+        return model.elements[index].isForCompensation
+            || parent.flatMap { instance.process.compensationSubProcesses[$0] } == index
     }
 }
 
