@@ -1,0 +1,142 @@
+"""A test that `thalweg test record` writes takes the same path as the real instance, and ends with its variables."""
+
+import random
+import unittest
+
+from change_models import boundary, task, timer
+from harness import LONG, PROJECT, SEED, start_thalweg, wait_for
+from projects import Folder, message, model, run_tests, user_task
+
+MAPPED = '<zeebe:ioMapping><zeebe:output source="=value" target="{}"/></zeebe:ioMapping>'
+LOOP = """<multiInstanceLoopCharacteristics><extensionElements><zeebe:loopCharacteristics inputCollection="=[1, 2, 3]"
+    outputCollection="results" outputElement="=value"/></extensionElements></multiInstanceLoopCharacteristics>"""
+CALL = '<callActivity id="call"><extensionElements><zeebe:calledElement processId="inner"/></extensionElements></callActivity>'
+FILES = {
+    "rich.bpmn": model(
+        "rich",
+        "start and1 plain mapped and2, and1 paid each and2, and1 review call and2, and2 bell pause end,"
+        "wrong handle end_wrong, stop end_stop",
+        task("mapped").replace("</extensionElements>", MAPPED.format("mapped") + "</extensionElements>"),
+        task("each", LOOP),
+        user_task("review", MAPPED.format("reviewed")),
+        CALL,
+        '<intermediateCatchEvent id="paid"><messageEventDefinition messageRef="m_paid"/></intermediateCatchEvent>',
+        '<intermediateCatchEvent id="bell"><signalEventDefinition signalRef="s"/></intermediateCatchEvent>',
+        f'<intermediateCatchEvent id="pause">{timer("PT0.2S")}</intermediateCatchEvent>',
+        boundary("wrong", "plain", "<errorEventDefinition/>"),
+        boundary("stop", "mapped", '<messageEventDefinition messageRef="m_stop"/>'),
+        roots=message("paid") + message("stop") + '<signal id="s" name="bell"/>',
+    ),
+    "inner.bundle.yaml": '{"name": "inner", "steps": [{"id": "a", "job": "work"}], "outputs": {"inner": "=a.value"}}',
+    "mailed.bpmn": model(
+        "mailed",
+        "start work end",
+        '<startEvent id="start"><messageEventDefinition messageRef="m_mail"/></startEvent>',
+        roots=message("mail", key=None),
+    ),
+    "order-process.bpmn": (PROJECT / "docs/examples/order-process.bpmn").read_text(),
+}
+
+
+class Recording(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.thalweg = start_thalweg(cls.addClassCleanup, runner=False)
+        cls.api = cls.thalweg.api
+        wait_for("the feature level", lambda: cls.api.send("GET", "/thalweg/v1/job-limits")[0] == 200)
+        cls.api.deploy(FILES)
+
+    def start(self, name, **variables):
+        return self.api.call("POST", "/v2/process-instances", {"processDefinitionId": name, "variables": variables})[
+            "processInstanceKey"
+        ]
+
+    def replay(self, *keys, files=FILES):
+        folder = Folder(self.addCleanup, files)
+        for key in keys:
+            result = self.thalweg.cli("test", "record", key, "--output", folder.path / f"{key}.test.yaml")
+            self.assertIn("real data", result.stderr)
+        result = run_tests(folder)
+        failed = [key for key in keys if f"PASS {key}" not in result.stdout]
+        return result.returncode, result.stdout + "".join(
+            (folder.path / f"{key}.test.yaml").read_text() for key in failed[:1]
+        )
+
+    def actions(self, key, generator):
+        """Everything that could happen to the instance now."""
+        keys = [key] + [
+            item["processInstanceKey"]
+            for item in self.api.search("/v2/process-instances", parentProcessInstanceKey=key)
+        ]
+        own = {"processInstanceKey": {"$in": keys}}
+        data = {
+            "variables": {"value": generator.randrange(1000), f"v{generator.randrange(4)}": [str(generator.random())]}
+        }
+        found = []
+        for job in self.api.search("/v2/jobs", **own):
+            path = f"/v2/jobs/{job['jobKey']}"
+            if not job["endTime"] and job["retries"] > 0:
+                found += [(f"{path}/completion", data)] * 4
+                found += [(f"{path}/failure", {"retries": generator.randrange(3), "errorMessage": "down"})] * (
+                    job["type"] != "work"
+                )
+                found += [(f"{path}/error", {"errorCode": "WRONG", **data})] * (job["type"] == "plain")
+        found += [
+            (f"/v2/user-tasks/{item['userTaskKey']}/completion", data)
+            for item in self.api.search("/v2/user-tasks", state="CREATED", **own)
+        ]
+        found += [
+            (f"/v2/incidents/{item['incidentKey']}/resolution", item["jobKey"])
+            for item in self.api.search("/v2/incidents", state="ACTIVE", **own)
+        ]
+        for item in self.api.search("/v2/message-subscriptions", **own):
+            found.append(
+                (
+                    "/v2/messages/publication",
+                    {"name": item["messageName"], "correlationKey": item["correlationKey"], **data},
+                )
+            )
+        return found + [("/v2/signals/broadcast", {"signalName": "bell", **data})] * bool(
+            self.api.search("/v2/signal-subscriptions", **own)
+        )
+
+    def test_generated_histories(self):
+        keys = []
+        for seed in range(SEED, SEED + (60 if LONG else 8)):
+            generator = random.Random(seed)
+            keys.append(key := self.start("rich", key=f"k{seed}"))
+            for _ in range(generator.choice([4, 30, 30])):
+                if not (actions := self.actions(key, generator)):
+                    break
+                path, body = generator.choice(actions)
+                if path.endswith("resolution"):
+                    self.api.call("PATCH", f"/v2/jobs/{body}", {"changeset": {"retries": 1}})
+                    self.api.call("PUT", f"/v2/element-instances/{key}/variables", {"variables": {"repaired": body}})
+                self.api.call("POST", path, None if path.endswith("resolution") else body)
+            wait_for("the timer", lambda key=key: not self.api.search("/thalweg/v1/timers", processInstanceKey=key))
+            if seed % 2:
+                self.api.send("POST", f"/v2/process-instances/{key}/cancellation")
+        code, text = self.replay(*keys)
+        self.assertEqual(code, 0, text)
+
+    def test_an_incident_becomes_a_test_that_notices_a_changed_model(self):
+        key = self.start("order-process", orderId="A", total=5, paymentTimeout="PT0.3S", long="x" * 40_000)
+
+        def job(kind):
+            return f"/v2/jobs/{wait_for(kind, lambda: self.api.search('/v2/jobs', processInstanceKey=key, type=kind))[0]['jobKey']}"
+
+        self.api.call("POST", job("check-stock") + "/completion", {"variables": {"inStock": True}})
+        self.api.call("POST", job("request-payment") + "/completion")
+        self.api.call("POST", job("cancel-order") + "/error", {"errorCode": "UNKNOWN"})
+        code, text = self.replay(key)
+        self.assertEqual(code, 0, text)
+        changed = FILES | {
+            "order-process.bpmn": FILES["order-process.bpmn"].replace("inStock = true", "inStock = false")
+        }
+        self.assertEqual(self.replay(key, files=changed)[0], 1)
+
+    def test_an_instance_that_a_message_started(self):
+        started = self.api.call("POST", "/v2/messages/correlation", {"name": "mail", "variables": {"a": 1}})
+        code, text = self.replay(started["processInstanceKey"])
+        self.assertEqual(code, 0, text)
+        self.assertEqual(self.thalweg.cli("test", "record", "2251799813600000", check=False).returncode, 1)
