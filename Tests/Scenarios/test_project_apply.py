@@ -63,7 +63,7 @@ def everything(name):
         f"{name}.form": {"id": f"{name}-form", "components": []},
         f"{name}-type.schema.json": {"type": "object"},
         f"{name}.dmn": re.sub('id="(markups?)"', f'id="{name}-\\1"', (EXAMPLES / "databases/markup.dmn").read_text()),
-        f"{name}.service.yaml": {"providers": [{"name": "a", "job": "a"}]},
+        f"{name}-offer.service.yaml": {"providers": [{"name": "a", "job": "a"}]},
         f"{name}.txt": "a letter",
         "settings.yaml": {
             "schedules": {
