@@ -844,8 +844,8 @@ let targets: [Target] = [
         uses: [
             "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "DataTypesCommands", "Hashing",
             "Identifiers", "JobLimitsCommands", "JSON", "JSONSchema", "ProcessEngine", "ProcessesCommands",
-            "ProcessKit", "ProjectTesting", "Records", "ResourceFiles", "Schedules", "StateMachine", "Subscriptions",
-            "Suggestions", argumentParser,
+            "ProcessKit", "ProjectTesting", "Records", "ResourceFiles", "Schedules", "ServiceDescriptions",
+            "StateMachine", "Subscriptions", "Suggestions", argumentParser,
         ]
     ),
     .library(

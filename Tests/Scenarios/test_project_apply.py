@@ -265,6 +265,8 @@ class Exporting(Case):
     def test_an_export_makes_another_server_the_same(self):
         self.apply(Folder(self.addCleanup, everything("one")))
         self.api.call("PUT", f"{OWN}/connections/db", {"type": "plain", "secrets": {"password": "very secret"}})
+        for name in ("first", "second"):
+            self.api.deploy({"diagram.bpmn": model(name, "start end")})
         generator = random.Random(SEED)
         values = {f"v{number}": generated(generator) for number in range(40)}
         for name, value in values.items():

@@ -135,6 +135,25 @@ class Recording(unittest.TestCase):
         }
         self.assertEqual(self.replay(key, files=changed)[0], 1)
 
+    def test_the_outputs_of_service_providers(self):
+        example = PROJECT / "docs/examples/award-ceremony"
+        files = {path.name: path.read_text() for path in [*example.glob("*.bpmn"), *example.rglob("*.service.yaml")]}
+        self.api.deploy(files)
+        key = self.start("award_ceremony", guests=80, budget=5000, SelectedServices=["audio"])
+        outputs = {
+            "collect": {"date": "2027-06-12", "city": "Berlin"},
+            "reserve_restaurant": {"room": "Hall", "amount": 4},
+            "invite": {"invited": 3},
+            "register": {"registered": 2},
+            "bill": {"invoice": "4 EUR"},
+        }
+        while jobs := self.api.search("/v2/jobs", processInstanceKey=key, state="CREATED"):
+            variables = outputs.get(jobs[-1]["elementId"], {})
+            self.api.call("POST", f"/v2/jobs/{jobs[-1]['jobKey']}/completion", {"variables": variables})
+        code, text = self.replay(key, files=files)
+        self.assertEqual(code, 0, text)
+        self.assertIn("1 passed", text)
+
     def test_an_instance_that_a_message_started(self):
         started = self.api.call("POST", "/v2/messages/correlation", {"name": "mail", "variables": {"a": 1}})
         code, text = self.replay(started["processInstanceKey"])

@@ -178,6 +178,9 @@ package struct ApplyCommand: AsyncParsableCommand {
             }
         } catch let failure as ClientFailure where failure.status == 409 && change.action == .delete {
             (change.action, change.details) = (.keep, [failure.message])
+        } catch let failure as ClientFailure where failure.status == 404 && change.action != .delete {
+            // What is missing is something that the setting refers to.
+            throw ClientFailure.refused(failure.message.replacing("was not found", with: "was refused"))
         }
         return change
     }

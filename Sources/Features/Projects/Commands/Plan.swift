@@ -119,12 +119,9 @@ struct Plan {
         let source = Tenant.source(of: resource.stored.content, named: resource.file.name)
         let deployed = items.filter { names.contains([$0.kind, $0.id]) }
         var details: [String] = []
-        for item in deployed {
-            if item.latest.fileName != resource.file.name {
-                details.append("\(item.id) is deployed from \(item.latest.fileName)")
-            } else if try await tenant.source(of: item.latest, kind: item.kind) != source {
-                details.append("\(item.id) gets a new version")
-            }
+        // The name of a file does not count, so an export may rename files that have the same one.
+        for item in deployed where try await tenant.source(of: item.latest, kind: item.kind) != source {
+            details.append("\(item.id) gets a new version")
         }
         guard deployed.count < names.count || !details.isEmpty else {
             unchangedCount += 1

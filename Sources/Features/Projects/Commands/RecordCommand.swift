@@ -61,6 +61,12 @@ struct RecordCommand: AsyncParsableCommand {
             }
             history.messages += try await search("correlated-message-subscriptions", "processInstanceKey", keys[place])
             history.jobs += try await search("jobs", "processInstanceKey", keys[place])
+            let filter = JSONValue(members: ["processInstanceKey": .string(keys[place])])
+            history.bindings += try await session.all(
+                "/service-bindings/search",
+                root: APIRequest.ownRoot,
+                where: filter
+            )
             place += 1
         }
         history.events = try await events(of: keys, since: history.instance.text("startDate"), session)

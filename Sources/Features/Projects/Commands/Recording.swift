@@ -2,6 +2,7 @@ import BPMNModel
 import CommandLineClient
 import JSON
 import ProjectTesting
+import ServiceDescriptions
 
 /// What a server knows of an instance and of those that it called.
 struct InstanceHistory: Sendable {
@@ -9,6 +10,7 @@ struct InstanceHistory: Sendable {
     var events: [JSONValue] = []
     var jobs: [JSONValue] = []
     var messages: [JSONValue] = []
+    var bindings: [JSONValue] = []
     /// By definition key.
     var models: [String: [ProcessModel]] = [:]
     /// The latest values of variables that were too long for their events, by key.
@@ -98,8 +100,6 @@ struct Recording {
         case "instance.terminated" where event.text("subject") == root: steps.append(.string("cancel"))
         case "instance.migrated", "instance.changed", "instance.suspended", "job.denied":
             warn("The event \(event.eventType) cannot be replayed, so the test may take another path.")
-        case "service.bound":
-            warn("The answers of service providers are rebuilt from the variables that they set. Check their names.")
         default: break
         }
     }
@@ -126,7 +126,7 @@ struct Recording {
             )
             let rest = history.events[place...].prefix { Self.entry(of: $0) == Self.entry(of: event) }
             values = rest.firstIndex { $0.eventType == "element.completed" }.map { caught(at: $0) } ?? JSONObject()
-        default: break
+        default: values = outputs(behind: values, of: event)
         }
         if event.eventType != "job.failed" { open[name]?.removeAll { $0 == event.text("subject") } }
         step["variables"] = values.isEmpty ? nil : .object(values)
@@ -287,6 +287,17 @@ struct Recording {
             in: Array(rest.prefix { Self.isWrite($0) && Self.entry(of: $0) == Self.entry(of: event) }),
             of: event
         )
+    }
+
+    /// A service's provider has returned outputs, which its binding has mapped to variables.
+    private func outputs(behind values: JSONObject, of event: JSONValue) -> JSONObject {
+        let binding = history.bindings.last {
+            $0.text("elementInstanceKey") == event.detail("elementInstanceKey") && $0.text("state") == "COMPLETED"
+        }
+        let pairs = binding?.member("mapping").flatMap { try? ServiceMapping(json: $0) }?.outputs ?? []
+        var outputs = JSONObject()
+        for pair in pairs { outputs.set(pair.port, values[pair.variable] ?? variables[pair.variable] ?? .null) }
+        return pairs.isEmpty ? values : outputs
     }
 
     /// What the catch event that completes at `place` was sent: the changes next to its own events in this command.
