@@ -58,7 +58,7 @@ class RunRetries(unittest.TestCase):
 
     def outputs(self, run):
         wait_for("the end", lambda: self.instance(run)["state"] == "COMPLETED")
-        return json.loads(self.api.search("/v2/variables", scopeKey=run, name="outputs")[0]["value"])
+        return json.loads(self.api.search("/v2/variables", scopeKey=run, name="outputs")[0]["value"])["result"]
 
     def expect_refusal(self, run, text, **body):
         """A refusal leaves the run as it was."""
@@ -93,7 +93,7 @@ class RunRetries(unittest.TestCase):
         self.break_step(run, "post")
         self.deploy(skipped, {"id": "added", "set": 1}, job("post", a="=added"))
         self.expect_refusal(run, "'added'")
-        self.deploy(skipped, {"id": "later", "set": 2}, job("post"), outputs="=later")
+        self.deploy(skipped, {"id": "later", "set": 2}, job("post"), outputs={"result": "=later"})
         self.expect_refusal(run, "'later'")
         self.deploy(skipped, job("renamed"))
         self.expect_refusal(run, "'post'")
@@ -106,17 +106,18 @@ class RunRetries(unittest.TestCase):
         def loop(*steps, **more):
             return {"id": "all", "each": "=[1, 2, 3]", "as": "n", "concurrency": 2, "steps": steps} | more
 
-        self.deploy(loop(job("send", n="=n"), collect="=n"), outputs="=all")
+        self.deploy(loop(job("send", n="=n"), collect="=n"), outputs={"result": "=all"})
         run = self.start()
         self.finish(run, "send")
         self.take(run, "send", count=2)
         for _ in range(2):
             self.break_step(run, "send")
-        self.deploy(loop(job("send", n="=m"), collect="=m") | {"as": "m"}, outputs="=all")
+        self.deploy(loop(job("send", n="=m"), collect="=m") | {"as": "m"}, outputs={"result": "=all"})
         self.expect_refusal(run, "'as'")
 
         self.deploy(
-            loop(job("send", m="=n"), {"id": "own", "set": "=n * 10"}, job("log"), collect="=own"), outputs="=all"
+            loop(job("send", m="=n"), {"id": "own", "set": "=n * 10"}, job("log"), collect="=own"),
+            outputs={"result": "=all"},
         )
         self.assertEqual(self.retry(run)[0], 200)
 
@@ -126,7 +127,7 @@ class RunRetries(unittest.TestCase):
         self.assertEqual(self.outputs(run), [1, 20, 30])
 
     def test_branches_and_unnamed_steps_must_stay(self):
-        self.deploy({"parallel": [job("left"), {"job": "right"}]}, outputs="=left.a")
+        self.deploy({"parallel": [job("left"), {"job": "right"}]}, outputs={"result": "=left.a"})
         run = self.start()
         self.finish(run, "left", a=1)
         self.break_step(run, "job-1")
@@ -135,7 +136,7 @@ class RunRetries(unittest.TestCase):
         self.deploy({"parallel": [job("left"), {"steps": [{"job": "first"}, {"job": "right"}]}]})
         self.expect_refusal(run, "has no id")
 
-        self.deploy({"parallel": [job("left"), {"job": "right", "with": {"b": 2}}]}, outputs="=left.a")
+        self.deploy({"parallel": [job("left"), {"job": "right", "with": {"b": 2}}]}, outputs={"result": "=left.a"})
         self.assertEqual(self.retry(run)[0], 200)
         self.assertEqual(self.finish(run, "job-1"), {"b": 2})
         self.assertEqual(self.outputs(run), 1)
@@ -147,19 +148,19 @@ class RunRetries(unittest.TestCase):
         self.assertEqual(self.retry(run)[0], 200)
         self.assertEqual(self.finish(run, "send"), {"n": 7})
 
-    def test_what_is_done_can_still_be_undone(self):
+    def test_a_failed_undo_continues_with_the_new_version(self):
         def steps(**arguments):
-            return [job("book") | {"undo": [job("cancel", **arguments)]}, job("pay", **arguments), {"fail": "NO"}]
+            return [job("book") | {"undo": [job("cancel", **arguments)]}, job("pay")]
 
         self.deploy(*steps())
         run = self.start()
         self.finish(run, "book")
-        for version, step in enumerate(["pay", "cancel"], 2):
-            self.break_step(run, step)
-            self.deploy(*steps(version=version))
-            status, body = self.retry(run)
-            self.assertEqual(status, 200, body)
-            self.assertEqual(self.finish(run, step), {"version": version})
+        self.break_step(run, "pay")
+        self.break_step(run, "cancel")
+        self.deploy(*steps(version=2))
+        status, body = self.retry(run)
+        self.assertEqual(status, 200, body)
+        self.assertEqual(self.finish(run, "cancel"), {"version": 2})
         wait_for("the error", lambda: self.instance(run)["hasIncident"])
         self.expect_refusal(run, "Start a new run")
 
