@@ -49,6 +49,12 @@ def verify(api, **request):
     return api.call("POST", f"{LAKE}/verification", request)
 
 
+def copy_lake(api, lake, copy):
+    """Compacts first, so that the writer has nothing left to do meanwhile."""
+    api.call("POST", f"{LAKE}/compaction", {})
+    shutil.copytree(lake, copy)
+
+
 def table_status(api, name):
     return next(table for table in api.call("GET", LAKE)["tables"] if table["name"] == name)
 

@@ -9,7 +9,7 @@ from datetime import datetime
 
 from event_stream import READ, latest, read, start
 from harness import LONG, SEED, Thalweg, temporary_folder, wait_for
-from lakes import HARMS, LAKE, Reader, flush, instant, verify
+from lakes import HARMS, LAKE, Reader, copy_lake, flush, instant, verify
 from subscribers import ALLOW_LOOPBACK, OWN, Receiver, subscribe
 
 COMPLETED, RESTORED = "thalweg.instance.completed", "thalweg.stream.restored"
@@ -68,12 +68,16 @@ class Site(unittest.TestCase):
     def serve(self):
         self.thalweg.options = self.options + (["--clock-ahead", f"{self.hours}h"] if self.hours else [])
         self.thalweg.restart_node(1)
+        # The last business id of each group since then.
+        self.newest = {}
         latest(self.api)
 
     def load(self, count=3):
         for _ in range(count):
             # A business id spreads the instances over the groups.
-            key = start(self.api, "instant", businessId=f"b{len(self.instances) + len(self.lost)}")
+            name = f"order-{len(self.instances) + len(self.lost)}-"
+            key = start(self.api, "instant", businessId=name)
+            self.newest[int(key) >> 51] = name
             self.instances[int(key)] = moment(self.api.call("GET", f"/v2/process-instances/{key}")["endDate"])
 
     def take_backup(self):
@@ -103,12 +107,16 @@ class Site(unittest.TestCase):
     def outlast_the_retention(self):
         cursor = latest(self.api)
         self.load(1)
+
+        def is_archived():
+            files = b"".join(path.read_bytes() for path in self.thalweg.root.glob("node1/history/*/*/*.db*"))
+            return all(name.encode() in files for name in self.newest.values())
+
+        # What is only in the log would get into a partition of the later time.
+        wait_for("the history", is_archived)
         self.thalweg.kill_node(1)
         self.hours += 3
         self.serve()
-        self.wait_for_expiry(cursor)
-
-    def wait_for_expiry(self, cursor):
         wait_for("the expiry", lambda: self.api.send("POST", READ, {"after": cursor, "limit": 1})[0] == 410)
         wait_for("all groups", lambda: not read(self.api, "earliest", types=[COMPLETED])[0])
 
@@ -272,8 +280,7 @@ class History(Site):
     def harm(self, harm):
         """The repair has to report as many rows as it cannot bring back."""
         copy = self.thalweg.root / "copy"
-        flush(self.api)
-        shutil.copytree(self.lake, copy)
+        copy_lake(self.api, self.lake, copy)
         for _ in range(3):
             self.load(1)
             flush(self.api)

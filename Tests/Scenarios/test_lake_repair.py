@@ -6,9 +6,10 @@ import unittest
 
 from event_stream import latest, one_task, start
 from harness import start_thalweg, wait_for
-from lakes import HARMS, LAKE, TABLES, Reader, failure, flush, has_alarm, instant, verify
+from lakes import HARMS, LAKE, TABLES, Reader, copy_lake, failure, flush, has_alarm, instant, verify
 
 OPTIONS = ["--lake", "lake", "--lake-every", "1h"]
+ROWS = "SELECT COLUMNS(*)::TEXT FROM instances ORDER BY ALL"
 
 
 class Case(unittest.TestCase):
@@ -46,22 +47,21 @@ class Repair(Case):
     def test_every_harm_is_reported_and_repaired(self):
         for harm in HARMS:
             with self.subTest(harm.__name__):
-                copy = self.thalweg.root / "copy"
+                copy = self.thalweg.root / harm.__name__
                 self.commit_one()
-                shutil.copytree(self.lake, copy)
+                copy_lake(self.api, self.lake, copy)
                 for _ in range(3):
                     self.commit_one()
-                before = self.sql("SELECT * FROM instances ORDER BY ALL")
+                before = self.sql(ROWS)
                 self.thalweg.kill_node(1)
                 harm(self.lake, copy)
-                shutil.rmtree(copy)
                 self.thalweg.restart_node(1)
 
                 self.assertIn("lake ", failure(self.api))
                 result = self.thalweg.cli("lake", "verify", check=False)
                 self.assertNotEqual(result.returncode, 0, result.stdout)
                 self.thalweg.cli("lake", *(["resume"] if harm.__name__ == "lose_journal" else ["verify", "--repair"]))
-                self.assertEqual(self.sql("SELECT * FROM instances ORDER BY ALL"), before)
+                self.assertEqual(self.sql(ROWS), before)
                 self.assertTrue(verify(self.api)["isSound"])
                 status = self.api.call("GET", LAKE)
                 self.assertEqual((status["failure"], status["gaps"]), (None, []))
@@ -83,7 +83,7 @@ class Repair(Case):
         self.restart("--lake-mask-variable", "pin", "--lake-exclude-variable", "word")
         kept = self.commit_one(variables={"pin": "masked-text", "word": "excluded-text"})
         erased = self.commit_one(variables={"name": "erased-text"})
-        shutil.copytree(self.lake / "variables", self.thalweg.root / "variables")
+        copy_lake(self.api, self.lake / "variables", self.thalweg.root / "variables")
         self.thalweg.cli("lake", "erase", erased)
         self.restart()
         self.assertTrue(verify(self.api)["isSound"])

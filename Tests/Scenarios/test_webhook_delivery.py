@@ -31,12 +31,12 @@ class Delivery(Case):
         receiver = Receiver(self.addCleanup, lambda event: 400 if event["data"]["n"] == 1 else 200)
         self.subscribe(webhook={"url": receiver.url, "retryDelay": "1h"})
         self.assert_refused(409, "back-off", "POST", f"{self.path}/skip")
-        self.publish(1, id="bad")
+        self.publish(1, id=self.name)
         self.publish(2)
         wait_for("the failure", lambda: self.show()["failure"])
         self.assert_refused(409, "back-off", "POST", f"{self.path}/skip", {"eventId": "other"})
-        self.assertIn("event bad is a dead letter", self.thalweg.cli("subscriptions", "skip", self.name).stdout)
-        self.assertEqual((numbers(receiver.wait_for(1)), self.letters()), ([2], ["bad"]))
+        self.assertIn(f"event {self.name} is a dead letter", self.thalweg.cli("subscriptions", "skip", self.name).stdout)
+        self.assertEqual((numbers(receiver.wait_for(1)), self.letters()), ([2], [self.name]))
         wait_for("the end of the failure", lambda: not self.show()["failure"])
 
     def test_client_errors_become_dead_letters_at_once(self):
@@ -44,9 +44,9 @@ class Delivery(Case):
         receiver = Receiver(self.addCleanup, lambda event: responses[event["data"]["n"]].pop(0))
         options = ["--type", self.name, "--webhook", receiver.url, "--retry-delay", "10ms"]
         self.thalweg.cli("subscriptions", "create", self.name, *options, "--dead-letter-client-errors")
-        self.publish(1, id="bad")
+        self.publish(1, id=self.name)
         self.publish(2)
-        self.assertEqual((numbers(receiver.wait_for(1)), self.letters()), ([2], ["bad"]))
+        self.assertEqual((numbers(receiver.wait_for(1)), self.letters()), ([2], [self.name]))
 
     def test_a_refused_event_does_not_hold_up_all_others(self):
         receiver = Receiver(self.addCleanup, lambda event: 400 if event["id"] == "bad" else 200)
