@@ -252,7 +252,7 @@ class History(Site):
         def add_a_group():
             total = len(latest(self.api).split("~")[0].split("_")) - 1
             self.thalweg.cli("cluster", "groups", "add", "--total", total)
-            self.thalweg.cli("cluster", "plan", "--wait", "5m")
+            wait_for("an instance in the new group", lambda: self.load(1) or total in self.newest)
 
         def outlast_it_without_the_lake():
             away = self.lake.rename(self.lake.with_name("away"))

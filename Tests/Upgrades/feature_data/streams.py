@@ -187,6 +187,8 @@ def check_lake(test: TestCase, site: Installation, api: Api, events: list[Json],
     """Each event has its rows exactly once, as another program reads them."""
     api.call("POST", f"{OWN}/lake/flush", {})
     test.assertIsNone(api.call("GET", f"{OWN}/lake")["failure"])
+    report = api.call("POST", f"{OWN}/lake/verification", {})
+    test.assertTrue(report["isSound"], report)
     with test.subTest("the lake's rows"):
         if not PYTHON.exists():
             test.skipTest("The lake's readers are not installed; run scripts/setup --tests")
