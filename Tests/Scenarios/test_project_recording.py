@@ -102,7 +102,8 @@ class Recording(unittest.TestCase):
 
     def test_generated_histories(self):
         keys = []
-        for seed in range(SEED, SEED + (60 if LONG else 8)):
+        # With the seed 144, two items of the loop have incidents, and the younger is resolved first.
+        for seed in [144, *range(SEED + 1000, SEED + (1060 if LONG else 1007))]:
             generator = random.Random(seed)
             keys.append(key := self.start("rich", key=f"k{seed}"))
             for _ in range(generator.choice([4, 30, 30])):
@@ -116,6 +117,7 @@ class Recording(unittest.TestCase):
             wait_for("the timer", lambda key=key: not self.api.search("/thalweg/v1/timers", processInstanceKey=key))
             if seed % 2:
                 self.api.send("POST", f"/v2/process-instances/{key}/cancellation")
+        self.assertNotRegex(self.thalweg.cli("test", "record", keys[0]).stdout.split("expect:")[0], "results")
         code, text = self.replay(*keys)
         self.assertEqual(code, 0, text)
 

@@ -137,10 +137,13 @@ struct Recording {
     /// An incident also ends with its element, which is no step.
     private mutating func resolve(at place: Int) {
         let event = history.events[place]
-        let job = incidents.first { $0.text("subject") == event.text("subject") }?.detail("jobKey") ?? ""
+        let alike = incidents.filter { $0.detail("elementId") == event.detail("elementId") }
+        let position = alike.firstIndex { $0.text("subject") == event.text("subject") } ?? 0
+        let job = alike.dropFirst(position).first?.detail("jobKey") ?? ""
         incidents.removeAll { $0.text("subject") == event.text("subject") }
         guard isFirstOfCommand(place) else { return }
         var step = JSONFields(texts: ["resolve": event.detail("elementId")])
+        step["position"] = position == 0 ? nil : .integer(position + 1)
         if let last = history.events[..<place].last(where: { $0.text("subject") == job }) {
             open[name(of: last)] = (open[name(of: last), default: []] + [job]).sorted()
             step["retries"] = last.member("data")?.member("retries").flatMap { $0.integerValue ?? 0 > 1 ? $0 : nil }
@@ -276,7 +279,8 @@ struct Recording {
             let whole = values(local)[name]
             return (element?.event == nil ? whole : whole?.member("details"))?.objectValue ?? JSONObject()
         }
-        return values(element?.outputMappings.isEmpty == false ? local : writes)
+        let own = writes.filter { $0.detail("name") != element?.loop?.output?.collection }
+        return values(element?.outputMappings.isEmpty == false ? local : own)
     }
 
     private mutating func changes(after place: Int, of event: JSONValue) -> JSONObject {

@@ -140,7 +140,7 @@ enum TestStep: Sendable {
     case advance(by: Int64)
     case advanceTo(Int64)
     case set(JSONObject, element: String?)
-    case resolve(String, retries: Int)
+    case resolve(String, position: Int, retries: Int)
     case cancel
     case expect(Expectation)
 
@@ -155,10 +155,10 @@ enum TestStep: Sendable {
             throw step.error("must be 'cancel', or have one of the keys \(Self.kinds.joined(separator: ", "))")
         }
         let variables = try step["variables"]?.object() ?? JSONObject()
+        let position = try step["position"]?.integer(in: 1...1_000_000) ?? 1
         switch kind {
         case "job", "task":
             let reply = try Reply(step, isForTask: kind == "task", others: [kind, "position"])
-            let position = try step["position"]?.integer(in: 1...1_000_000) ?? 1
             self = .reply(to: try value.text(), isTask: kind == "task", position: position, reply)
         case "message":
             try step.allow([kind, "correlationKey", "timeToLive", "variables"])
@@ -174,8 +174,9 @@ enum TestStep: Sendable {
             try step.allow([kind])
             self = try value.text().contains(":") ? .advanceTo(value.time()) : .advance(by: value.duration())
         case "resolve":
-            try step.allow([kind, "retries"])
-            self = .resolve(try value.text(), retries: try step["retries"]?.integer(in: 1...1 << 30) ?? 1)
+            try step.allow([kind, "position", "retries"])
+            let retries = try step["retries"]?.integer(in: 1...1 << 30) ?? 1
+            self = .resolve(try value.text(), position: position, retries: retries)
         default:
             try step.allow([kind])
             self = .expect(try Expectation(value, isFinal: false, isDecision: false))

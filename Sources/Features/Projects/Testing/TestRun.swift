@@ -99,9 +99,11 @@ final class TestRun {
         case .set(let variables, let element):
             let scope = try element.map { try activeElement($0).key } ?? instance()
             try sandbox.send(.setVariables(scope: scope, variables: VariableDocument(variables), isLocal: true))
-        case .resolve(let element, let retries):
-            let open = try sandbox.all(IncidentRecord.self).first { !$0.isResolved && $0.elementID == element }
-            guard let open else { throw TestFailure("There is no incident at '\(element)'.") }
+        case .resolve(let element, let position, let retries):
+            let all = try sandbox.all(IncidentRecord.self).filter { !$0.isResolved && $0.elementID == element }
+            guard let open = all.dropFirst(position - 1).first else {
+                throw TestFailure("There is no incident at '\(element)'.")
+            }
             if let job = try open.jobKey.flatMap({ try sandbox.state.job($0) }), job.retries == 0 {
                 try sandbox.send(.updateJob(job.key, .init(retries: Int32(retries)), lease: nil))
             }
