@@ -166,8 +166,9 @@ class ActiveDirectoryTests(unittest.TestCase):
         settings = folder / "etc/smb.conf"
 
         def tool(*arguments):
+            arguments += ("-s", settings) if settings.exists() else ()
             result = subprocess.run(
-                ["samba-tool", *arguments, "-s", settings], capture_output=True, text=True, check=False
+                ["samba-tool", *arguments], capture_output=True, text=True, check=False
             )
             self.assertEqual(result.returncode, 0, result.stderr)
 

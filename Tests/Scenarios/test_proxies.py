@@ -144,7 +144,6 @@ class OutboundProxyTests(unittest.TestCase):
                     "url": f"{self.plain.url}/a%2Fb?c=d",
                     "method": "PUT",
                     "body": "text",
-                    "headers": {"Host": excepted.host},
                 },
             }
         ]

@@ -95,7 +95,7 @@ class TracingTests(TracingCase):
             ]
             self.assertEqual(times, sorted(times))
             step = spans[step]["parentSpanId"]
-        self.assertEqual(chain, ["SERVICE_TASK", None, "CALL_ACTIVITY", None])
+        self.assertEqual(chain, ["serviceTask", None, "callActivity", None])
         instances = {span["thalweg.instance.key"] for span in spans.values()}
         elements = [
             item

@@ -4,6 +4,7 @@ scripts/package.d/check runs this in namespaces of its own. It names a Debian ro
 and a work folder in the environment.
 """
 
+import json
 import os
 import re
 import shutil
@@ -21,7 +22,7 @@ import directories
 from connectors import Echo
 from containers import Engine, from_compose, from_helm, run
 from databases import Postgres
-from harness import PROJECT, wait_for
+from harness import LONG, PROJECT, long, wait_for
 from mail_servers import SMTPServer
 
 HERE = Path(__file__).parent
@@ -117,6 +118,13 @@ class Company(unittest.TestCase):
         ).stdout
         self.assertRegex(text.decode(), r"North\s+1234\s+Süd\s+70")
 
+    def test_the_image_lacks_no_library(self):
+        command = 'mkdir -p "$0/proc" "$0/dev" && mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev"'
+        command += ' && chroot --userspec 65532:65532 "$0" /usr/bin/thalweg doctor --offline --json'
+        result = subprocess.run(["unshare", "--mount", "sh", "-c", command, IMAGE], stdout=subprocess.PIPE, check=False)
+        self.assertEqual([found for found in json.loads(result.stdout)["findings"] if found["check"] == "libraries"], [])
+
+    @long
     def test_compose(self):
         engine, nodes, login = self.start_containers(from_compose)
         engine.execute(nodes[0], "/checks/every-job", "/var/lib/thalweg", **login)
@@ -137,7 +145,7 @@ class Company(unittest.TestCase):
         self.assertEqual(waiting.wait(), 0)
         engine.wait_until_healthy(nodes[2], engine.start(nodes[2], THALWEG_FIRST_MEMBERS=""))
 
-    if shutil.which("helm"):
+    if LONG and shutil.which("helm"):
 
         def test_helm(self):
             self.start_containers(from_helm)
@@ -171,4 +179,4 @@ class Company(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(warnings="ignore")

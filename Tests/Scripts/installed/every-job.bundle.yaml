@@ -20,7 +20,7 @@ steps:
   - id: batch
     accounting.export:
       from: {rows: [{amount: 5, account: 1000, contraAccount: 8400, date: "2026-03-01"}]}
-      file: batch.csv
+      file: EXTF_batch.csv
       consultant: 29098
       client: 55003
       fiscalYearStart: "2026-01-01"
