@@ -49,8 +49,8 @@ class Generator:
         self.failovers, self.tasks = set(), []
         self.describe_services()
         content = self.blocks(random.choice([3, 3, 4]), calls=2, is_listed=False, is_root=True)
-        for process in (self.root, self.twin):
-            self.add_process(process, content)
+        self.add_process(self.root, content)
+        self.files[f"{self.twin}.bpmn"] = self.files[f"{self.root}.bpmn"].replace(self.root, self.twin)
 
     def describe(self, service, **description):
         self.files[f"{self.name}_{service}.service.yaml"] = json.dumps(description)

@@ -117,7 +117,7 @@ class RepositoryTests(ServiceCase):
             ("providers: [{name: a, job: a, priority: high}]", "a whole number in 'providers[1].priority'"),
             ("providers: [{name: a, job: 'thalweg:shell'}]", "job type of a worker"),
             ("providers: [{name: a, http: 'ftp://a'}]", "http://"),
-            ("providers: [{name: a, job: a, attributes: {price: 1}}]", "reserved by bundles"),
+            ("providers: [{name: a, job: a, attributes: {price: 1}}]", "a name of your own"),
             ("providers: [{name: a, job: a}]\nmappings: [{inputs: {b: c}}]", "an input of the service"),
         ]:
             with self.subTest(content):
@@ -141,7 +141,7 @@ class RepositoryTests(ServiceCase):
             (node("n", description="a", beside=own("activation", mode="by_variable")), "multi-instance marker"),
             (
                 tag("userTask", tag("extensionElements", own("serviceNode", description="a")), id="n"),
-                "a user task can have",
+                "is not allowed on a user task",
             ),
         ]:
             with self.subTest(expected):

@@ -17,6 +17,15 @@ LOOP = model(
     '<z:loopCharacteristics inputCollection="=items"/></extensionElements></multiInstanceLoopCharacteristics>'
     "</serviceTask>",
 )
+UNDOABLE = model(
+    "undoable",
+    '<startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="book"/><serviceTask id="book">'
+    '<extensionElements><z:taskDefinition type="book"/></extensionElements></serviceTask><userTask id="wait"/>'
+    '<sequenceFlow id="g" sourceRef="book" targetRef="wait"/><association id="a" sourceRef="done" targetRef="undo"/>'
+    '<boundaryEvent id="done" attachedToRef="book"><compensateEventDefinition/></boundaryEvent>'
+    '<serviceTask id="undo" isForCompensation="true"><extensionElements><z:taskDefinition type="release"/>'
+    "</extensionElements></serviceTask>",
+)
 
 
 class WorkTests(BrowserTest):
@@ -159,6 +168,18 @@ class WorkTests(BrowserTest):
         answer(page, "Delete instance")
 
         eventually(lambda: self.api.status("GET", f"/v2/process-instances/{instance}") == 404)
+
+    def test_an_instance_is_cancelled_with_compensation(self):
+        self.api.deploy(UNDOABLE)
+        instance = self.api.start("undoable")
+        self.api.complete(instance, "book")
+        page = self.open(self.node, f"instance/{instance}")
+
+        press(page, "Cancel instance")
+        answer(page, "Cancel instance", Completed_work="Compensate it")
+
+        self.api.complete(instance, "release")
+        expect(page.locator(".heading .sign")).to_have_text("Ended early")
 
     def test_versions_are_deployed_compared_and_deleted(self):
         first = example("one-task", "versions")
