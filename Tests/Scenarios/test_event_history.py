@@ -8,7 +8,7 @@ from collections import namedtuple
 from datetime import datetime
 
 from event_stream import READ, latest, read, start
-from harness import LONG, SEED, Thalweg, temporary_folder, wait_for
+from harness import LONG, SEED, Thalweg, long, temporary_folder, wait_for
 from lakes import HARMS, LAKE, Reader, copy_lake, flush, instant, verify
 from subscribers import ALLOW_LOOPBACK, OWN, Receiver, subscribe
 
@@ -211,6 +211,25 @@ class History(Site):
 
         self.thalweg.cli("lake", "erase", min(lost))
         self.assertEqual(self.in_lake("lost/instances"), lost - {min(lost)})
+
+    @long
+    def test_a_restore_while_the_time_stands_still(self):
+        """Lost and new events then have the same times and indexes."""
+        self.boot("--backup-log-every", "never")
+        for hours in (1, 0):
+            self.hours = hours
+            self.thalweg.kill_node(1)
+            self.serve()
+            self.load()
+        backup = self.take_backup()
+        self.load()
+        self.pull()
+        flush(self.api)
+        self.go_back(backup)
+        self.load(6)
+        self.check()
+        self.assertEqual(self.in_lake("lost/instances"), self.lost)
+        self.assertEqual(len({event["id"] for event in self.pulled}), 6 + 3 + 1 + 6)
 
     def test_only_who_has_missed_an_event_expires(self):
         self.boot("--backup-log-every", "never")
