@@ -935,7 +935,7 @@ let targets: [Target] = [
             "ConnectorKit", "Connectors", "ConnectorsFeature", "Console", "CSubscriptionsConsole", "Encodings",
             "EventReading", "EventStream", "FeatureKit", "Gateway", "Hashing", "Health", "HTTPAPI", "Identifiers",
             "Identity", "IdentityFeature", "JobKit", "JSON", "Node", "OutboundHTTP", "Outcomes", "Records",
-            "StateMachine", "Subscriptions", "SubscriptionsCommands", argumentParser, nioHTTP1, nioSSL,
+            "ReplicaCore", "StateMachine", "Subscriptions", "SubscriptionsCommands", argumentParser, nioHTTP1, nioSSL,
         ]
     ),
     .library(

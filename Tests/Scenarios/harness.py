@@ -103,10 +103,11 @@ class Thalweg(Installation):
         self.processes[node].wait()
         del self.apis[node]
 
-    def restart_node(self, node):
+    def restart_node(self, node, is_ready=True):
         self.launch(node, self.options)
         self.apis[node] = Api(wait_for(f"node {node}", lambda: self._url(node)))
-        self.apis[node].call("GET", "/thalweg/v1/ready")
+        if is_ready:
+            self.apis[node].call("GET", "/thalweg/v1/ready")
 
     @property
     def api(self):

@@ -65,9 +65,9 @@ class Site(unittest.TestCase):
     def api(self):
         return self.thalweg.api
 
-    def serve(self):
+    def serve(self, is_ready=True):
         self.thalweg.options = self.options + (["--clock-ahead", f"{self.hours}h"] if self.hours else [])
-        self.thalweg.restart_node(1)
+        self.thalweg.restart_node(1, is_ready)
         # The last business id of each group since then.
         self.newest = {}
         latest(self.api)
@@ -96,12 +96,12 @@ class Site(unittest.TestCase):
         founder += ["--address", "{}:{}".format(*self.thalweg.members[1])]
         return self.thalweg.run("restore", "--from", str(path), "--data", "node1", *founder, *options)
 
-    def go_back(self, backup):
+    def go_back(self, backup, is_ready=True):
         self.restore(backup.path)
         self.lost |= set(self.instances)
         self.instances, self.hours = dict(backup.instances), backup.hours
         self.lost -= set(self.instances)
-        self.serve()
+        self.serve(is_ready)
         self.api.call("POST", f"{LAKE}/resume", {})
 
     def outlast_the_retention(self):
@@ -150,8 +150,7 @@ class Site(unittest.TestCase):
 
         def covers(gap, key):
             end = self.instances[key]
-            is_in_period = moment(gap["from"] or str(end)) <= end <= moment(gap["until"] or str(end))
-            return gap.get("group") == key >> 51 and is_in_period
+            return gap.get("group") == key >> 51 and moment(gap["from"] or str(end)) <= end <= moment(gap["until"])
 
         self.assertEqual(found - set(self.instances), set(), "instances of a lost period")
         return {key for key in set(self.instances) - found if not any(covers(gap, key) for gap in gaps)}
@@ -219,13 +218,13 @@ class History(Site):
         for hours in (1, 0):
             self.hours = hours
             self.thalweg.kill_node(1)
-            self.serve()
+            self.serve(is_ready=False)
             self.load()
         backup = self.take_backup()
         self.load()
         self.pull()
         flush(self.api)
-        self.go_back(backup)
+        self.go_back(backup, is_ready=False)
         self.load(6)
         self.check()
         self.assertEqual(self.in_lake("lost/instances"), self.lost)

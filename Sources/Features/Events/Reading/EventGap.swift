@@ -2,6 +2,7 @@ package import EventStream
 import HTTPAPI
 import Identifiers
 package import JSON
+import Node
 
 extension EventReader {
     /// Moves a cursor to the oldest event that is kept, but only in the groups where it has expired.
@@ -30,7 +31,7 @@ extension EventReader {
             gaps.append(
                 JSONValue(members: [
                     "group": .int(Int64(group.rawValue)), "from": date(start[group].time),
-                    "until": date(next?.events.first?.time),
+                    "until": date(next?.events.first?.time ?? max(GroupTime(by: clock.now), start[group].time)),
                     "firstIndex": .int(Int64(min(start[group].index.next, cursor[group].index).rawValue)),
                     "lastIndex": .int(Int64(cursor[group].index.rawValue)),
                 ])

@@ -25,12 +25,13 @@ package final class EventReader: NodeService {
     private static let pace = Duration.milliseconds(20)
     private static let patience = Duration.seconds(5)
 
+    let clock: NodeClock
     private let groups: NodeGroups
     /// By the number of the group.
     private let streams: [PlacedStream]
 
     package init(_ node: NodeContext) {
-        groups = node.groups
+        (clock, groups) = (node.clock, node.groups)
         streams = node.groups.possible.map { PlacedStream($0, node) }
     }
 

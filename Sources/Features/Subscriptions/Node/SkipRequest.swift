@@ -2,6 +2,7 @@ import ClusterTransport
 import Identifiers
 import Node
 import Records
+import ReplicaCore
 import StateMachine
 import Subscriptions
 import Synchronization
@@ -39,7 +40,9 @@ final class RunningWebhooks: Sendable {
     func skip(_ request: SkipRequest, on node: NodeContext) async -> String? {
         if let id = await skipHere(request) { return id }
         guard let runner = node.groups[EventSubscriptions.home] else { return nil }
-        for peer in node.peers(having: runner) {
+        // A replica knows its leader. Reports tell the other nodes where the group is.
+        let leader = runner.isElsewhere ? nil : runner.view.withLock { $0.leader }
+        for peer in leader.map({ [$0] }) ?? node.peers(having: runner) where peer != node.node {
             let answer = try? await node.link?.request(request.encoded(), to: peer, timeout: .seconds(10))
             if let answer, !answer.isEmpty { return String(decoding: answer, as: UTF8.self) }
         }
