@@ -6,7 +6,7 @@ import re
 import tempfile
 
 from authoring_tests import drag
-from browser import BrowserTest, answer, press
+from browser import BrowserTest, answer, new_page, press
 from playwright.sync_api import expect
 from servers import Node, eventually, model
 
@@ -39,7 +39,7 @@ class EverydayTests(BrowserTest):
 
     def test_a_run_gets_typed_inputs_waits_is_found_and_is_retried(self):
         page = self.open(self.node, "bundles/invoices", timezone_id="UTC")
-        press(page, "UTC")
+        press(page, "Time: UTC")
         answer(page, "Save", Time_zone="Asia/Tokyo")
         press(page, "Run")
         expect(page.locator("dialog")).to_contain_text("Before tax")
@@ -92,6 +92,29 @@ class EverydayTests(BrowserTest):
         answer(page, "Save", Description="New")
         expect(page.locator(".heading")).to_contain_text("New")
         self.assertEqual(self.api.ask("GET", path)["definition"], expected | {"description": "New"})
+
+    def test_pickers_offer_more_than_500_processes(self):
+        node = self.enterContext(Node())
+        for first in range(0, 520, 40):
+            node.client.deploy(*[model(f"p{number:03}", ONE_TASK) for number in range(first, first + 40)])
+        page = self.open(node, "instances")
+        expect(page.locator("option", has_text=re.compile(r"p\d{3}"))).to_have_count(520)
+
+    def test_the_login_page_says_how_to_create_the_first_administrator(self):
+        node = Node("--auth")
+        node.launch()
+        self.addCleanup(node.__exit__)
+        node.wait_until_ready(sets_up=False)
+        page = new_page()
+        self.addCleanup(page.context.close)
+        page.goto(node.address)
+        expect(page.get_by_text("thalweg admin init")).to_be_visible()
+        self.look(page, "login-first")
+        node.wait_until_ready()
+        with page.expect_response("**/sign-on"):
+            page.reload()
+        expect(page.get_by_label("User name")).to_be_visible()
+        expect(page.get_by_text("thalweg admin init")).to_have_count(0)
 
     def test_a_task_is_found_delegated_to_an_unknown_name_and_taken_back(self):
         for customer in ["Müller", "Maier"]:

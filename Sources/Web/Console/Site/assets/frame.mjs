@@ -138,10 +138,14 @@ function languageChoice(console) {
                 languageNames[language],
             ),
         ),
-        button(timeZone().split('/').at(-1).replaceAll('_', ' '), () => askForZone(console), {
-            class: 'plain',
-            title: `${t('zone.title')}: ${timeZone()}`,
-        }),
+        button(
+            t('zone.current', { place: timeZone().split('/').at(-1).replaceAll('_', ' ') }),
+            () => askForZone(console),
+            {
+                class: 'plain',
+                title: timeZone(),
+            },
+        ),
     );
 }
 

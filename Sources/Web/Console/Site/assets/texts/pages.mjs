@@ -178,6 +178,7 @@ export const pageTexts = {
             'Datenordner angeben.',
     ],
     'zone.title': ['Time zone', 'Zeitzone'],
+    'zone.current': ['Time: {place}', 'Zeit: {place}'],
     'zone.hint': [
         'Times are shown and entered in this zone. Leave it empty for that of the browser.',
         'Zeiten werden in dieser Zone gezeigt und eingegeben. Leer gilt die des Browsers.',
