@@ -125,5 +125,5 @@ export const fileEditorTexts = {
             'sich ausprobieren.',
     ],
     'tables.evaluate': ['Evaluate', 'Auswerten'],
-    'tables.matched': ['Matching rules: {rules}', 'Passende Regeln: {rules}'],
+    'tables.matched': ['Matched: rule {rules}', 'Treffer: Regel {rules}'],
 };
