@@ -62,6 +62,6 @@ import Testing
 
     @Test func `variables are written in one place`() throws {
         let writers = try Self.files(with: "VariableCreated(", "VariableUpdated(", "VariableRemoved(")
-        #expect(writers == ["Variables.swift"])
+        #expect(writers == ["VariableStore.swift"])
     }
 }

@@ -18,18 +18,13 @@ extension Lifecycle {
     func complete(_ active: ActiveElement, result: VariableDocument) throws {
         try undoLog.noteResult(result, of: active)
         if let name = active.element.resultVariable {
-            try variables.setLocal(
-                name,
-                VariableConversion.object(result),
-                scope: active.key,
-                instance: active.instance.key
-            )
+            try variables.setLocal(name, VariableConversion.object(result), of: active)
         } else if !result.isEmpty {
             let chain = try scopeChain(active.record)
             if active.element.outputMappings.isEmpty {
                 try regions.deliver(result, of: active, chain: chain[...])
             } else {
-                try variables.setAllLocal(result, scope: active.key, instance: active.instance.key)
+                try variables.setAllLocal(result, of: active)
             }
         }
         try complete(active)

@@ -57,7 +57,7 @@ struct ExecutionListeners: EnginePart, EmitsEvents, UsesIncidents, UsesJobs, Use
             try regions.deliver(variables, of: active, chain: chain.dropFirst())
             return try lifecycle.complete(active)
         }
-        try self.variables.setAllLocal(variables, scope: active.key, instance: active.instance.key)
+        try self.variables.setAllLocal(variables, of: active)
         if role == .cancelListener { try lifecycle.finishTermination(active) } else { try lifecycle.activate(active) }
     }
 

@@ -150,7 +150,7 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesInst
         try checkSurvives(known, around: model.elements[placement.element], ended: ended)
         for local in placement.variables {
             guard let id = local.scopeID else {
-                try instances.set(local.variables, at: try located(instance.key).record, isLocal: true)
+                try self.variables.setForClient(local.variables, at: try located(instance.key).record, isLocal: true)
                 continue
             }
             guard path.contains(where: { model.elements[$0].id.hasSameBytes(as: id) }) else {
@@ -161,7 +161,7 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesInst
                 )
             }
             if let scope = known.first(where: { $0.elementID.hasSameBytes(as: id) }) {
-                try instances.set(local.variables, at: scope, isLocal: true)
+                try self.variables.setForClient(local.variables, at: scope, isLocal: true)
             }
         }
         try triggers.endInterruption(of: innermost.key)
@@ -280,7 +280,7 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesInst
         try emit(ElementEntered(record: active.record, consumedFlows: 0, takenFlows: []))
         active.isNew = false
         for local in variables where local.scopeID?.hasSameBytes(as: active.element.id) ?? false {
-            try self.variables.setAllLocal(local.variables, scope: active.key, instance: instance.key)
+            try self.variables.setAllLocal(local.variables, of: active)
         }
         return active
     }

@@ -89,7 +89,7 @@ extension UserTasks {
             _ = try self.change(task, by: assignment, at: active)
         default:
             try emit(UserTaskChanged(task))
-            try instances.set(change.variables, at: active.record, isLocal: change.isLocal)
+            try self.variables.setForClient(change.variables, at: active.record, isLocal: change.isLocal)
         }
     }
 

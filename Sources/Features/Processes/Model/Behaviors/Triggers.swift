@@ -64,7 +64,7 @@ struct Triggers: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesDataT
         if event.element.outputMappings.isEmpty {
             try regions.deliver(variables, of: event, chain: chain[...], isEarly: true)
         } else {
-            try self.variables.setAllLocal(variables, scope: event.key, instance: host.instance.key)
+            try self.variables.setAllLocal(variables, of: event)
         }
         try emit(ElementInterrupted(key: host.key, interruptor: event.key))
         try lifecycle.terminate(host.key)

@@ -6,7 +6,7 @@ import Records
 ///
 /// Applies a checked change, using a migration.
 struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesChangeChecks, UsesDataTypes,
-    UsesExpressions, UsesLifecycle, UsesMappings, UsesMigrations, UsesTriggers, UsesVariables
+    UsesExpressions, UsesLifecycle, UsesMappings, UsesMigrations, UsesTriggers, UsesVariableStore, UsesVariables
 {
     let core: Core<Self>
 
@@ -93,7 +93,7 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
         }
         _ = try changeChecks.activeInstance(change.instance.key)
         for (scope, variable) in variables {
-            try self.variables.setLocal(variable.name, variable.value, scope: scope, instance: change.instance.key)
+            try variableStore.setLocal(variable.name, variable.value, scope: scope, instance: change.instance.key)
         }
     }
 

@@ -7,7 +7,7 @@ import Records
 ///
 /// Keeps invalid values out of typed variables. A mismatch is a `StepFailure`, which becomes an incident if a step
 /// catches it, and otherwise rejects the client's command.
-struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariables {
+struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariableStore, UsesVariables {
     let core: Core<Self>
 
     struct Memory {
@@ -177,17 +177,12 @@ struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariables {
                 try checkType(of: entry.name, entry.value, along: chain, instance: instance)
                 fitting.append(entry)
             } catch is StepFailure {
-                try variables.setLocal(entry.name, entry.value, scope: active.key, instance: instance)
+                try variables.setLocal(entry.name, entry.value, of: active)
                 held.append(.string(entry.name))
             }
         }
         guard !held.isEmpty else { return result }
-        try variables.setLocal(
-            Self.heldResults,
-            JSONValue.array(held).serialized(),
-            scope: active.key,
-            instance: instance
-        )
+        try variables.setLocal(Self.heldResults, JSONValue.array(held).serialized(), of: active)
         return VariableDocument(fitting)
     }
 
@@ -206,7 +201,7 @@ struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariables {
             let chain = try scopeChain(active.record).dropFirst()
             guard let local = try state.variable(name, scope: active.key, processInstance: instance) else { continue }
             do {
-                try variables.propagate(name, local.value, chain: chain, instance: instance)
+                try variableStore.propagate(name, local.value, chain: chain, instance: instance)
             } catch var failure as StepFailure {
                 failure.message += ". Set the variable in element instance \(active.key), then resolve the incident"
                 throw failure

@@ -28,8 +28,7 @@ struct AdHocBehavior: ElementBehavior {
         try execution.variables.setLocal(
             "adHocSubProcessElements",
             active.instance.process.adHocElements(of: active.index),
-            scope: active.key,
-            instance: active.instance.key
+            of: active
         )
         if let job { try execution.jobs.create(job) }
         for element in elements { execution.enqueue(.enter(element: Int32(element), flow: nil, scope: active.key)) }
@@ -256,7 +255,7 @@ struct AdHocSubProcesses: EnginePart, EmitsEvents, QueuesSteps, UsesExpressions,
 
     /// Applies the worker's choice.
     func go(on active: ActiveElement, with choice: Command.CompleteAdHocJob) throws {
-        try variables.setAllLocal(choice.variables, scope: active.key, instance: active.instance.key)
+        try variables.setAllLocal(choice.variables, of: active)
         guard choice.isFulfilled else {
             return try begin(choice.elements, in: active, cancelsRemaining: choice.cancelsRemaining)
         }

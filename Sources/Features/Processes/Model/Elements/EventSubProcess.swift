@@ -30,8 +30,8 @@ extension Triggers {
         var event = lifecycle.newElement(start, scope: handler.key, instance: scope.instance, consumedFlows: 0)
         try lifecycle.enterActivated(&event)
         // The event's variables are local to the event sub-process, or to the event if it has mappings.
-        let reader = event.element.outputMappings.isEmpty ? handler.key : event.key
-        try self.variables.setAllLocal(variables, scope: reader, instance: scope.instance.key)
+        let reader = event.element.outputMappings.isEmpty ? handler : event
+        try self.variables.setAllLocal(variables, of: reader)
         guard event.element.isInterrupting else { return try lifecycle.activate(handler) }
         try closeTriggers(scope.eventSubProcessStarts, of: scope)
         try emit(ElementInterrupted(key: scope.key, interruptor: handler.key))

@@ -31,7 +31,7 @@ struct OutputCollections: EnginePart, UsesVariables {
             count <= limits.copiedResults && Int(loop.resultBytes) <= limits.copiedResultBytes
             && Int(loop.resultBytes) * count <= limits.rewrittenResultBytes
         let value = try isSmall ? results(of: loop, in: holder) : Self.null
-        try variables.setLocal(name, value, scope: key, instance: holder.instance.key)
+        try variables.setLocal(name, value, of: holder)
     }
 
     /// The value of a variable for expressions.

@@ -3,7 +3,9 @@ import FEEL
 import Records
 
 /// Runs the input and output mappings of elements.
-struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, UsesUndoLog, UsesVariables {
+struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, UsesUndoLog, UsesVariableStore,
+    UsesVariables
+{
     let core: Core<Self>
 
     /// Runs the input mappings: variables local to the element, in order, later sources see earlier targets. A nested
@@ -40,12 +42,7 @@ struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, Us
         defer { engine.mappingElement = nil }
         for name in order {
             guard let value = local[name] else { continue }
-            try variables.setLocal(
-                name.text,
-                VariableConversion.json(of: value),
-                scope: active.key,
-                instance: active.instance.key
-            )
+            try variables.setLocal(name.text, VariableConversion.json(of: value), of: active)
         }
     }
 
@@ -59,7 +56,7 @@ struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, Us
             try dataTypes.checkType(of: entry.name, entry.value, along: targets, instance: active.instance.key)
         }
         try undoLog.note(document, for: active)
-        try variables.propagateAll(document, chain: targets, instance: active.instance.key)
+        try variableStore.propagateAll(document, chain: targets, instance: active.instance.key)
     }
 
     /// The output element of a loop instance may be one of its local variables (camunda8.md, section 2.13).

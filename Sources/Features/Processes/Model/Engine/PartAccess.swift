@@ -171,6 +171,11 @@ extension UsesUserTasks { var userTasks: UserTasks { part() } }
 protocol UsesVariableLocks: PartUser {}
 extension UsesVariableLocks { var variableLocks: VariableLocks { part() } }
 
+/// Only for parts that take locks, or write under those that `Regions` took. `Execution` does not adopt it, so commands
+/// and behaviours cannot write past a lock.
+protocol UsesVariableStore: EnginePart {}
+extension UsesVariableStore { var variableStore: VariableStore { part() } }
+
 protocol UsesVariables: PartUser {}
 extension UsesVariables { var variables: Variables { part() } }
 

@@ -2,94 +2,39 @@ import BPMNModel
 import FEEL
 import Records
 
-/// Reads and writes variables. It is the only part that emits variable events, so that every write is seen by type
-/// checks, snapshots and conditions.
-struct Variables: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, UsesRegionVariables, UsesUndoLog {
+/// Reads variables, and writes them for a client or for the element that owns them. An element's result leaves its
+/// scope through `Regions.deliver`.
+struct Variables: EnginePart, UsesRegions, UsesVariableStore {
     let core: Core<Self>
 
-    /// Writes a variable exactly in a scope.
+    /// Writes for a client: exactly at an element instance, or where the variables are seen from it.
+    ///
+    /// - Throws: a rejection if a region has locked one of them.
+    func setForClient(_ document: VariableDocument, at record: ElementInstanceRecord, isLocal: Bool) throws {
+        try regions.checkUnlocked(document.entries.map(\.name), at: record, isLocal: isLocal)
+        let instance = record.processInstanceKey
+        if isLocal { return try variableStore.setAllLocal(document, scope: record.key, instance: instance) }
+        try variableStore.propagateAll(document, chain: try scopeChain(record)[...], instance: instance)
+    }
+
+    /// Writes an element's own variable, which takes no lock.
+    func setLocal(_ name: String, _ value: [UInt8], of owner: ActiveElement) throws {
+        try variableStore.setLocal(name, value, scope: owner.key, instance: owner.instance.key)
+    }
+
+    func setAllLocal(_ document: VariableDocument, of owner: ActiveElement) throws {
+        try variableStore.setAllLocal(document, scope: owner.key, instance: owner.instance.key)
+    }
+
+    /// The same for an owner that is known by its key. It must be inside the process, whose variables may be locked.
     func setLocal(_ name: String, _ value: [UInt8], scope: Key, instance: Key) throws {
-        // The variables of a sub-process are checked when it starts, and when a client sets them.
-        if scope == instance { try dataTypes.checkType(of: name, value, in: scope, instance: instance) }
-        if let known = try state.variable(name, scope: scope, processInstance: instance) {
-            try update(known, value)
-        } else {
-            try create(name, value, scope: scope, instance: instance)
-        }
+        guard scope != instance else { throw ExecutionFault("The process variable '\(name)' was written as a local") }
+        try variableStore.setLocal(name, value, scope: scope, instance: instance)
     }
 
-    /// Writes a variable into the nearest scope that holds its name, else into the process instance.
-    func propagate(_ name: String, _ value: [UInt8], chain: ArraySlice<Key>, instance: Key) throws {
-        try dataTypes.checkType(of: name, value, along: chain, instance: instance)
-        let context = try self.instance(instance)
-        var chain = chain
-        if context.process.isCompensable(0) {
-            let rest = try undoLog.follow(name, value, along: chain, in: context)
-            if rest.count < chain.count { try dataTypes.checkType(of: name, value, along: rest, instance: instance) }
-            chain = rest
-        }
-        if context.process.regions != nil {
-            return try regionVariables.propagateThroughRegions(name, value, chain: chain, instance: instance)
-        }
-        for scope in chain {
-            if let known = try state.variable(name, scope: scope, processInstance: instance) {
-                return try update(known, value)
-            }
-        }
-        // A variable that propagates from the process itself stays there, and may already exist.
-        if chain.last != instance, let known = try state.variable(name, scope: instance, processInstance: instance) {
-            return try update(known, value)
-        }
-        try create(name, value, scope: instance, instance: instance)
-    }
-
-    private func update(_ known: VariableRecord, _ value: [UInt8]) throws {
-        guard known.value != value else { return }
-        try regionVariables.pinForSnapshots(known.name, scope: known.scopeKey, instance: known.processInstanceKey)
-        try emit(VariableUpdated(key: known.key, value: value))
-        try conditions.note(.update, of: known.name, scope: known.scopeKey, instance: known.processInstanceKey)
-    }
-
-    private func create(_ name: String, _ value: [UInt8], scope: Key, instance: Key) throws {
-        try regionVariables.pinForSnapshots(name, scope: scope, instance: instance)
-        try emitCreated(name, value, scope: scope, instance: instance)
-        try conditions.note(.create, of: name, scope: scope, instance: instance)
-    }
-
-    private func emitCreated(_ name: String, _ value: [UInt8], scope: Key, instance: Key) throws {
-        let row = VariableRecord(key: newKey(), scopeKey: scope, processInstanceKey: instance, name: name, value: value)
-        try emit(VariableCreated(row))
-    }
-
-    /// Removes a variable that an aborted region created.
-    func removeVariable(_ variable: VariableRecord) throws {
-        try regionVariables.pinForSnapshots(
-            variable.name,
-            scope: variable.scopeKey,
-            instance: variable.processInstanceKey
-        )
-        try emit(VariableRemoved(variable.key))
-    }
-
-    /// Gives a region its own copy of a value that it already sees. No reader notices, so nothing is checked.
-    func createCopy(_ name: String, _ value: [UInt8], scope: Key, instance: Key) throws {
-        try emitCreated(name, value, scope: scope, instance: instance)
-    }
-
-    /// Removes a region's copy of a variable when the region ends.
-    func removeCopy(_ copy: VariableRecord) throws { try emit(VariableRemoved(copy.key)) }
-
-    /// Creates variables in a new scope that is known to be empty.
+    /// Creates variables in a new scope, which is empty and has no locks yet.
     func createAll(_ document: VariableDocument, scope: Key, instance: Key) throws {
-        for entry in document.entries { try create(entry.name, entry.value, scope: scope, instance: instance) }
-    }
-
-    func setAllLocal(_ document: VariableDocument, scope: Key, instance: Key) throws {
-        for entry in document.entries { try setLocal(entry.name, entry.value, scope: scope, instance: instance) }
-    }
-
-    func propagateAll(_ document: VariableDocument, chain: ArraySlice<Key>, instance: Key) throws {
-        for entry in document.entries { try propagate(entry.name, entry.value, chain: chain, instance: instance) }
+        try variableStore.createAll(document, scope: scope, instance: instance)
     }
 
     /// Everything visible from a scope; inner values hide outer ones. In the order of names within each scope,

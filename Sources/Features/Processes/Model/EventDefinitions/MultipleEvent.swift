@@ -85,9 +85,9 @@ extension Triggers {
         // Event sub-processes wait from now on, and may need these variables.
         if element.outputMappings.isEmpty {
             let fitting = try dataTypes.holdingMisfits(of: first.variables, at: event, chain: [root.key])
-            try variables.setAllLocal(fitting, scope: root.key, instance: root.key)
+            try variables.setAllLocal(fitting, of: root)
         } else {
-            try variables.setAllLocal(first.variables, scope: event.key, instance: root.key)
+            try variables.setAllLocal(first.variables, of: event)
         }
         try trigger(start, host: event, variables: VariableDocument())
     }

@@ -295,21 +295,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         if let task = try userTasks.taskListenedTo(at: record) {
             return try userTasks.setVariables(command, of: task, as: request)
         }
-        try set(command.variables, at: record, isLocal: command.isLocal)
+        try variables.setForClient(command.variables, at: record, isLocal: command.isLocal)
         return command.wantsKey == true ? .made(key: newKey(), tenantID: instance.record.tenantID) : .done
-    }
-
-    /// Sets variables exactly at an element instance, or where they are seen from it.
-    func set(_ variables: VariableDocument, at record: ElementInstanceRecord, isLocal: Bool) throws {
-        try regions.checkUnlocked(variables.entries.map(\.name), at: record, isLocal: isLocal)
-        if isLocal {
-            try self.variables.setAllLocal(variables, scope: record.key, instance: record.processInstanceKey)
-        } else {
-            try self.variables.propagateAll(
-                variables,
-                chain: try scopeChain(record)[...],
-                instance: record.processInstanceKey
-            )
-        }
     }
 }

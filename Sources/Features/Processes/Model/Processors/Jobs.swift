@@ -241,7 +241,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
             job.deadline = nil
         }
         try emit(JobChanged(job))
-        try variables.setAllLocal(failure.variables, scope: active.key, instance: active.instance.key)
+        try variables.setAllLocal(failure.variables, of: active)
         switch job.state {
         case .failed:
             let message = failure.errorMessage.isEmpty ? "No more retries left." : failure.errorMessage

@@ -5,7 +5,8 @@ import Records
 ///
 /// The hooks for regions and locks in an element's life cycle. Each returns immediately in a process without regions.
 struct Regions: EnginePart, EmitsEvents, QueuesSteps, UsesCompensations, UsesDataTypes, UsesIncidents, UsesLifecycle,
-    UsesOutputCollections, UsesRegionVariables, UsesTriggers, UsesUndo, UsesUndoLog, UsesVariableLocks, UsesVariables
+    UsesOutputCollections, UsesRegionVariables, UsesTriggers, UsesUndo, UsesUndoLog, UsesVariableLocks,
+    UsesVariableStore, UsesVariables
 {
     let core: Core<Self>
 
@@ -127,7 +128,7 @@ struct Regions: EnginePart, EmitsEvents, QueuesSteps, UsesCompensations, UsesDat
         let instance = active.instance.key
         let result = try dataTypes.holdingMisfits(of: result, at: active, chain: chain)
         guard active.instance.process.regions != nil, !result.isEmpty else {
-            return try variables.propagateAll(result, chain: chain, instance: instance)
+            return try variableStore.propagateAll(result, chain: chain, instance: instance)
         }
         if !isEarly {
             let leaving = try result.entries.map(\.name).filter {
@@ -137,7 +138,7 @@ struct Regions: EnginePart, EmitsEvents, QueuesSteps, UsesCompensations, UsesDat
             try variableLocks.claim(VariableUse(writes: Set(leaving)), writing: .write, in: &request)
             if try variableLocks.blockers(of: request).allSatisfy({ $0 == nil }) {
                 try variableLocks.grant(request)
-                return try variables.propagateAll(result, chain: chain, instance: instance)
+                return try variableStore.propagateAll(result, chain: chain, instance: instance)
             }
         }
         for entry in result.entries {

@@ -5,7 +5,7 @@ import Records
 /// What regions do with variables. An isolated region keeps what it writes as local variables of its own scope, where
 /// everything inside sees them and nothing outside does. A region without isolation writes through, and keeps the
 /// values from before.
-struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariables {
+struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariableStore {
     let core: Core<Self>
 
     /// `propagate` in a process with regions.
@@ -30,7 +30,7 @@ struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariable
             row.value = try state.variable(name, scope: target, processInstance: instance)?.value ?? []
             try emit(RegionVariableNoted(row))
         }
-        try variables.setLocal(name, value, scope: target, instance: instance)
+        try variableStore.setLocal(name, value, scope: target, instance: instance)
     }
 
     /// A variable that exists without a row is the region's own, such as the target of an input mapping.
@@ -60,7 +60,7 @@ struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariable
             var row = try state.regionVariable(name, of: region.key)
             if row == nil, try variable(in: region.key) == nil {
                 let value = try outside[place...].compactMap { try variable(in: $0) }.first?.value ?? Array("null".utf8)
-                try variables.createCopy(name, value, scope: region.key, instance: instance)
+                try variableStore.createCopy(name, value, scope: region.key, instance: instance)
                 row = RegionVariableRecord(key: newKey(), elementInstanceKey: region.key, name: name, role: .pinned)
             }
             guard var row, !row.isStale else { continue }
@@ -82,9 +82,9 @@ struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariable
         for row in rows {
             let value = try forget(row, in: instance)
             if row.role == .written, let value {
-                try variables.propagate(row.name, value, chain: chain.dropFirst(), instance: instance)
+                try variableStore.propagate(row.name, value, chain: chain.dropFirst(), instance: instance)
             } else if row.role == .deferred {
-                try variables.propagate(
+                try variableStore.propagate(
                     row.name,
                     row.value,
                     chain: chain.drop { $0 != row.scopeKey },
@@ -112,7 +112,7 @@ struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariable
                 let copy = RegionVariableRecord(key: newKey(), elementInstanceKey: region, name: row.name)
                 try emit(RegionVariableNoted(copy))
             }
-            try variables.setLocal(row.name, row.value, scope: region, instance: instance)
+            try variableStore.setLocal(row.name, row.value, scope: region, instance: instance)
         }
     }
 
@@ -141,9 +141,9 @@ struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariable
         for row in rows { _ = try forget(row, in: instance) }
         for row in changes {
             if !row.value.isEmpty {
-                try variables.setLocal(row.name, row.value, scope: row.scopeKey, instance: instance)
+                try variableStore.setLocal(row.name, row.value, scope: row.scopeKey, instance: instance)
             } else if let created = try state.variable(row.name, scope: row.scopeKey, processInstance: instance) {
-                try variables.removeVariable(created)
+                try variableStore.removeVariable(created)
             }
         }
         return true
@@ -157,7 +157,7 @@ struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariable
         guard row.role == .written || row.role == .pinned,
             let copy = try state.variable(row.name, scope: row.elementInstanceKey, processInstance: instance)
         else { return nil }
-        try variables.removeCopy(copy)
+        try variableStore.removeCopy(copy)
         return copy.value
     }
 }

@@ -73,8 +73,8 @@ extension ServiceNodes {
                 [element.loop?.output?.variable, element.loop?.inputElement]
                 + element.inputMappings.map { $0.target[0] }
             let leaving = ruleOutputs.entries.filter { !isShared || !ownNames.contains($0.name) }
-            try variables.propagateAll(VariableDocument(leaving), chain: chain, instance: active.instance.key)
-            if isShared { try variables.setAllLocal(ruleOutputs, scope: active.key, instance: active.instance.key) }
+            try variableStore.propagateAll(VariableDocument(leaving), chain: chain, instance: active.instance.key)
+            if isShared { try variables.setAllLocal(ruleOutputs, of: active) }
         } catch let rejection as Rejection {
             throw StepFailure.service("INVALID_OUTPUT", rejection.reason)
         }

@@ -262,7 +262,7 @@ struct ServiceData: EnginePart, UsesTransaction, UsesDataTypes, UsesNodeOverride
                     chain: try scopeChain(active.record).dropFirst()
                 )
             }
-            try variables.setLocal(name, entry?.value ?? Self.null, scope: active.key, instance: instance.key)
+            try variables.setLocal(name, entry?.value ?? Self.null, of: active)
         }
     }
 
