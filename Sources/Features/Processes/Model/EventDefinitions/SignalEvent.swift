@@ -13,18 +13,17 @@ struct SignalEvent: AwaitedEvent, ResumableEvent {
 
     let definition: SignalDefinition
 
+    private func signalName(at active: ActiveElement, chain: [Key], in execution: Execution) throws -> String {
+        try execution.expressions.evaluateString(definition.name, "the signal name", in: active, chain: chain)
+    }
+
     func prepare(
         _ element: Element,
         for active: ActiveElement,
         chain: [Key],
         in execution: Execution
     ) throws -> PreparedTrigger? {
-        let name = try execution.expressions.evaluateString(
-            definition.name,
-            "the signal name",
-            in: active,
-            chain: chain
-        )
+        let name = try signalName(at: active, chain: chain, in: execution)
         return { host in
             try execution.emit(
                 SignalSubscriptionOpened(
@@ -46,12 +45,7 @@ struct SignalEvent: AwaitedEvent, ResumableEvent {
 
     /// Sends the element's local variables, and continues without waiting for delivery.
     func throwEvent(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
-        let name = try execution.expressions.evaluateString(
-            definition.name,
-            "the signal name",
-            in: active,
-            chain: chain
-        )
+        let name = try signalName(at: active, chain: chain, in: execution)
         let instance = active.instance.record
         let variables = try execution.variables.visibleLocals(of: active)
         try execution.lifecycle.complete(active)
@@ -64,12 +58,7 @@ struct SignalEvent: AwaitedEvent, ResumableEvent {
         chain: [Key],
         in execution: Execution
     ) throws -> PreparedThrow? {
-        let name = try execution.expressions.evaluateString(
-            definition.name,
-            "the signal name",
-            in: active,
-            chain: chain
-        )
+        let name = try signalName(at: active, chain: chain, in: execution)
         let instance = active.instance.record
         return {
             _ = try execution.signals.broadcastSignal(name, variables, tenantID: instance.tenantID, from: instance.key)
