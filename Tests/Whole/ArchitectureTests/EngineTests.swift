@@ -3,7 +3,7 @@ import Testing
 /// The engine's division into a small core and parts (docs/architecture.md). The compiler checks which part calls
 /// which; these tests cover what it cannot see.
 @Suite struct EngineTests {
-    private static let core = ["Execution", "Lifecycle", "Variables"]
+    private static let core = ["Execution", "Lifecycle", "Variables", "VariableStore"]
 
     private static func files() throws -> [Project.File] {
         try Project.files(in: "Sources").filter { $0.target == "ProcessEngine" }

@@ -56,9 +56,7 @@ struct Placement {
 }
 
 /// Places tokens at elements without a flow, for start instructions, modifications and changes.
-struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesInstances, UsesLifecycle, UsesTriggers,
-    UsesVariables
-{
+struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesLifecycle, UsesTriggers, UsesVariables {
     let core: Core<Self>
 
     /// - Throws: a rejection, if there are too many to be changed at once.

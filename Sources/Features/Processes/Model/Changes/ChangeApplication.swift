@@ -6,7 +6,7 @@ import Records
 ///
 /// Applies a checked change, using a migration.
 struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesChangeChecks, UsesDataTypes,
-    UsesExpressions, UsesLifecycle, UsesMappings, UsesMigrations, UsesTriggers, UsesVariableStore, UsesVariables
+    UsesExpressions, UsesLifecycle, UsesMappings, UsesMigrations, UsesTriggers, UsesVariableStore
 {
     let core: Core<Self>
 

@@ -3,8 +3,8 @@ import Records
 
 /// Creates, cancels and deletes process instances, and sets their variables for clients.
 struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDataTypes, UsesInstanceAuthorization,
-    UsesLifecycle, UsesMappings, UsesModifications, UsesPlacements, UsesRegions, UsesRuntimeInstructions,
-    UsesServiceNodes, UsesSlots, UsesSuspensions, UsesTriggers, UsesUndo, UsesUserTasks, UsesVariables
+    UsesLifecycle, UsesMappings, UsesModifications, UsesPlacements, UsesRuntimeInstructions, UsesServiceNodes,
+    UsesSlots, UsesSuspensions, UsesTriggers, UsesUndo, UsesUserTasks, UsesVariables
 {
     let core: Core<Self>
 

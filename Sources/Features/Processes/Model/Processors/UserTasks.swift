@@ -3,8 +3,8 @@ import FEEL
 import Identifiers
 
 /// Assigns, updates and completes user tasks, and asks their listeners.
-struct UserTasks: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, UsesIncidents, UsesInstances, UsesJobs,
-    UsesLifecycle, UsesSuspensions, UsesTriggers, UsesVariables
+struct UserTasks: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, UsesIncidents, UsesJobs, UsesLifecycle,
+    UsesSuspensions, UsesTriggers, UsesVariables
 {
     let core: Core<Self>
 
