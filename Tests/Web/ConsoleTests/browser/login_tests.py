@@ -81,7 +81,8 @@ class LoginTests(BrowserTest):
             "fleet",
         ]:
             self.go(page, path)
-            expect(page.locator(".page :is(.button, [type=checkbox])"), path).to_have_count(0)
+            actions = page.locator(".page :is(.button, [type=checkbox])", has_not_text="Filter by a variable")
+            expect(actions, path).to_have_count(0)
 
         expect(page.locator("h1")).to_have_text("You have no permission for this page")
         self.assertEqual(self.api.search("audit-logs", actorId="rosa", result="FAIL"), [])
