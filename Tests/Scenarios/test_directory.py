@@ -167,9 +167,7 @@ class ActiveDirectoryTests(unittest.TestCase):
 
         def tool(*arguments):
             arguments += ("-s", settings) if settings.exists() else ()
-            result = subprocess.run(
-                ["samba-tool", *arguments], capture_output=True, text=True, check=False
-            )
+            result = subprocess.run(["samba-tool", *arguments], capture_output=True, text=True, check=False)
             self.assertEqual(result.returncode, 0, result.stderr)
 
         options = ["server services=ldap", "interfaces=lo", "bind interfaces only=yes", f"log file={folder}/samba.log"]

@@ -122,7 +122,9 @@ class Company(unittest.TestCase):
         command = 'mkdir -p "$0/proc" "$0/dev" && mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev"'
         command += ' && chroot --userspec 65532:65532 "$0" /usr/bin/thalweg doctor --offline --json'
         result = subprocess.run(["unshare", "--mount", "sh", "-c", command, IMAGE], stdout=subprocess.PIPE, check=False)
-        self.assertEqual([found for found in json.loads(result.stdout)["findings"] if found["check"] == "libraries"], [])
+        self.assertEqual(
+            [found for found in json.loads(result.stdout)["findings"] if found["check"] == "libraries"], []
+        )
 
     @long
     def test_compose(self):
