@@ -7,6 +7,7 @@ import subprocess
 import unittest
 from unittest import mock
 
+from ceremonies import Ceremonies
 from harness import PROJECT, SEED, TIMEOUT_SECONDS, start_thalweg, wait_for
 from projects import Folder, model, user_task
 
@@ -259,6 +260,26 @@ class Applying(Case):
         )
         self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
         self.assertEqual(self.versions("order"), [1])
+
+
+class Tenants(Case):
+    @classmethod
+    def setUpClass(cls):
+        cls.thalweg = Ceremonies(cls.addClassCleanup, nodes=1, options=["--multi-tenancy"])
+        cls.api = cls.thalweg.api
+
+    def test_an_operator_applies_and_prunes_in_one_tenant_only(self):
+        files = everything("one")
+        folder = Folder(self.addCleanup, files)
+        self.apply(folder)
+        user = self.thalweg.user("ci", "tenants/south")
+        with mock.patch.dict(self.thalweg.environment, THALWEG_TOKEN=user.token, THALWEG_TENANT="south"):
+            self.assertEqual([change.split()[0] for change in self.apply(folder)], ["create"] * 16)
+            self.assertEqual(self.differs(folder), 0)
+            folder.write(dict.fromkeys(files) | {"thalweg.yaml": {"name": "one"}})
+            self.assertEqual([change.split()[0] for change in self.apply(folder, "--prune")], ["delete"] * 16)
+        folder.write(files)
+        self.assertEqual(self.differs(folder), 0)
 
 
 class Exporting(Case):
