@@ -55,7 +55,7 @@ import Testing
             #expect(
                 server.requests[0].headers["content-type"] == "multipart/form-data; boundary=thalweg-boundary-0"
             )
-            #expect(server.requests[0].body == form.encoded(boundary: "thalweg-boundary-0"))
+            #expect(server.requests[0].body == form.encoded(boundary: "thalweg-boundary-0").body)
             #expect(server.requests[1].headers["idempotency-key"] == "once")
         }
     }
