@@ -143,7 +143,7 @@ class EverydayTests(BrowserTest):
         press(page, "Add: Service task")
         page.get_by_label("Done by").select_option("thalweg:http")
         page.locator("[data-property='with.connection']").fill("shop")
-        expect(page.locator(".findings li")).to_contain_text("No connection “shop” exists")
+        expect(page.locator(".findings")).to_contain_text("No connection “shop” exists")
         page.locator(".canvas").press("Control+c")
         page.locator(".canvas").press("Control+v")
         expect(page.locator("[data-property='with.connection']")).to_have_value("shop")
