@@ -4,7 +4,7 @@ import json
 import time
 import unittest
 
-from harness import free_port, start_thalweg, wait_for
+from harness import LONG, free_port, start_thalweg, wait_for
 from sites import MODEL, PLACEMENT, Load, Sites, business_ids
 
 
@@ -63,17 +63,17 @@ class StandbyTests(unittest.TestCase):
         self.assert_has(south, *before, after, back)
 
     def test_four_groups(self):
-        sites = Sites(self.addCleanup, nodes=6, groups=2)
+        sites = Sites(self.addCleanup, nodes=6 if LONG else 2, groups=2)
         with Load([sites.apis[1]]) as growing:
             sites.wait_for_roles(sites.north, sites.south)
             sites.cluster(1, "groups", "add", "--total", "4")
             sites.wait_for_roles(sites.north, sites.south)
         with self.assertRaisesRegex(AssertionError, "no member runs with '--site west'"):
             sites.cluster(1, "switch-over", "--to", "west")
-        moved = self.switch_over(sites, 2, "south")
-        sites.cluster(5, "switch-over", "--to", "south")
+        moved = self.switch_over(sites, sites.north[-1], "south")
+        sites.cluster(sites.south[-1], "switch-over", "--to", "south")
         sites.wait_for_roles(sites.south, sites.north)
-        self.assert_has(sites.apis[4], growing, moved)
+        self.assert_has(sites.apis[sites.south[0]], growing, moved)
         self.lose_and_regain(sites, [growing, moved])
 
     def test_one_group_and_then_two(self):
