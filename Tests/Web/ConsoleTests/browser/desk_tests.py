@@ -284,7 +284,8 @@ class DeskTests(BrowserTest):
         for path in ["", *LISTS, *details, f"run/{self.desk.good}"]:
             self.go(page, path)
             offered = set(page.locator(".page button").all_inner_texts())
-            self.assertLessEqual(offered, {"Download", "Check a value", "Add a subscription", "Filter by an input"}, path)
+            harmless = {"Download", "Check a value", "Add a subscription", "Filter by an input"}
+            self.assertLessEqual(offered, harmless, path)
         self.assertEqual(refused, [])
 
     @long
