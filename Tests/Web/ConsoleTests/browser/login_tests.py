@@ -11,7 +11,9 @@ DEFAULT = "tenants/%3Cdefault%3E"
 
 class BasePathTests(BrowserTest):
     def test_every_request_stays_below_the_base_path(self):
-        node = self.enterContext(Node("--auth", "--base-path", "/flow"))
+        node = self.enterContext(Node("--auth"))
+        node.options += ("--base-path", "/flow")
+        node.restart()
         node.client.deploy(example("one-task"))
         urls = []
         below = SimpleNamespace(address=f"{node.address}/flow")
