@@ -9,7 +9,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from change_models import start_cluster
 from event_stream import latest
-from harness import LONG, SEED, change, start_thalweg, wait_for
+from harness import LONG, SEED, change, long, start_thalweg, wait_for
 from projects import model
 
 LIMITS = "/thalweg/v1/job-limits"
@@ -229,3 +229,16 @@ class ThreeGroups(Case):
         for job in held:
             self.complete(job)
         self.assertLessEqual(self.work_off(4)[0], 2)
+
+
+@long
+class AddedGroup(Case):
+    def test_a_new_group_gets_the_limits(self):
+        self.prepare(start_cluster(self.addCleanup))
+        self.limit(concurrency=2)
+        self.thalweg.cli("cluster", "groups", "add", "--total", 4)
+        self.thalweg.cli("cluster", "plan", "--wait", "2m")
+        keys = [self.start(businessId=f"order{number}") for number in range(16)]
+        self.assertIn(4, {int(key) >> 51 for key in keys})
+        wait_for("all jobs to be queued", lambda: self.status()["waiting"] == 16)
+        self.assertLessEqual(self.work_off(16)[0], 2)
