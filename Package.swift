@@ -1093,6 +1093,7 @@ let targets: [Target] = [
         uses: [
             "Alarms", "Changes", "ClusterState", "Connectors", "Identifiers", "Identity", "Inbox", "Objects",
             "Plugins", "ProcessEngine", "Runners", "Schedules", "SQLite", "StateMachine", "StateStore", "Subscriptions",
+            "TraceExport",
         ]
     ),
     .library("TestKits/Tiers"),

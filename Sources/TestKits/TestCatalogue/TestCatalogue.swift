@@ -12,14 +12,14 @@ import Runners
 import Schedules
 package import StateMachine
 import Subscriptions
+import TraceExport
 
 extension Catalogue {
     /// The modules that tests run without a node and a web layer, in the order of `installedFeatures`. The event
     /// stream is left out, because it would add its notes to every entry.
     package static let installed = Catalogue([
         .processEngine, .changes, .services, .clusterState, .alarms, .identity, .runners, .jobLimits, .connectors,
-        .schedules,
-        .subscriptions, .objects, .inbox, .plugins,
+        .schedules, .subscriptions, .objects, .inbox, .plugins, .tracing,
     ])
 
     /// The simulator's modules. Even an empty table changes what is written to disk, and so the course of every seed.

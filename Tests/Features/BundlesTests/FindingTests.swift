@@ -73,7 +73,7 @@ import Testing
         ("[{job: x, timeout: 30}]", "like 500ms"),
         ("[{job: x, else: [job: y]}]", "'else' needs an 'if'"),
         ("[{job: x, if: 1 == 1}]", "a single '='"),
-        ("[{set: 1}]", "an 'id' on a 'set' step"),
+        ("[{set: 1}]", "An 'id' is required on a 'set' step"),
         ("[{each: [1]}]", "key 'steps' is missing"),
         ("[{file: {action: cpy, path: a}}]", "Did you mean 'copy'?"),
         ("[{http: {body: 1}}]", "'url' or 'connection'"),

@@ -153,8 +153,8 @@ import Testing
                 else {
                     continue
                 }
-                // A user task is not one of Swift's.
-                for word in banned where code.replacing("UserTask", with: "").contains(word) {
+                // A user task or a service task is not one of Swift's.
+                for word in banned where code.replacing(/[a-z]Task/, with: "").contains(word) {
                     Issue.record("\(file.path):\(number + 1) uses \(word)")
                 }
             }

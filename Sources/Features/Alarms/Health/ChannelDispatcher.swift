@@ -3,8 +3,8 @@ import Identifiers
 
 /// Decides what to send to one channel next (`docs/internals/cluster.md`).
 ///
-/// There is no queue: pending notifications are derived from the `AlarmRegistry`. One notice is in flight at a time, and
-/// the next waits until its delivery is recorded, so a new leader repeats at most one.
+/// There is no queue: pending notifications are derived from the `AlarmRegistry`. One notice is in flight at a time,
+/// and the next waits until its delivery is recorded, so a new leader repeats at most one.
 struct ChannelDispatcher: Sendable {
     /// In milliseconds.
     private static let longestBackOff: Int64 = 60_000
