@@ -4,8 +4,12 @@ import contextlib
 import json
 import random
 import stat
+import subprocess
+import threading
 import unittest
 import zipfile
+from http.client import HTTPConnection
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from harness import LONG, SEED, long, start_thalweg, wait_for
@@ -30,6 +34,34 @@ BROKEN = {
     "prints": ("print('hello'); input()", {}, "wrote 'hello' to its output"),
     "future": (STARTED % 2 + "input()", {}, "speaks protocol 2"),
 }
+
+
+def altering_proxy(add_cleanup, url, digest, content):
+    """The URL of a proxy for a node, which hands out other content for one package."""
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self):
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            with contextlib.suppress(OSError), contextlib.closing(HTTPConnection(url.removeprefix("http://"))) as node:
+                node.request(self.command, self.path, body, {"Content-Type": "application/json"})
+                response = node.getresponse()
+                body = content if self.path.endswith(f"/package?digest={digest}") else response.read()
+                self.send_response(response.status)
+                self.send_header("Content-Type", response.getheader("Content-Type", ""))
+                self.send_header("Content-Length", str(len(body)))
+                self.end_headers()
+                self.wfile.write(body)
+
+        do_POST = do_PUT = do_DELETE = do_GET
+
+        def log_message(self, *arguments):
+            pass
+
+    server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    add_cleanup(server.server_close)
+    add_cleanup(server.shutdown)
+    return f"http://127.0.0.1:{server.server_port}"
 
 
 class BadDays(unittest.TestCase):
@@ -81,11 +113,13 @@ class BadDays(unittest.TestCase):
         self.assertIn("differ from those that were approved", self.plugins.install(changed)["reason"])
         self.assertEqual(self.plugins.run({"altered.hello": {"name": "Ada"}})["version"], "1")
 
-        name = f"/thalweg/v1/objects/thalweg-plugins/altered-{approved['digest']}.zip"
-        self.api.call("PUT", name, zipped(changed), "application/zip")
-        self.assertEqual(self.api.send("POST", f"{PLUGINS}/altered/enable", {"digest": approved["digest"]})[0], 400)
-        self.plugins.run({"altered.do": {"what": "segfault"}})
-        self.reason("altered", "was altered after it was installed")
+        url = altering_proxy(self.addCleanup, self.api.url, approved["digest"], zipped(changed))
+        command = [self.thalweg.binary, "runner", "--url", url]
+        with subprocess.Popen(command, env=self.thalweg.environment, stderr=subprocess.DEVNULL) as runner:
+            try:
+                wait_for("the refusal", lambda: "was altered after it was installed" in str(self.plugins.find("altered")))
+            finally:
+                runner.terminate()
         self.api.call("DELETE", f"{PLUGINS}/altered")
 
     def test_bad_packages_are_refused(self):

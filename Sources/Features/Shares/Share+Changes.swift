@@ -26,6 +26,7 @@ extension Share {
         note(entry.path)
         let files = try selection(of: entry, ifUnchanged: ifUnchanged)
         guard entry.isFolder else {
+            try SystemCollections.check(.deleteObject, in: files.root.collection, tenantID: files.root.tenantID)
             try await submit(RemoveFiles(files))
             return
         }
