@@ -121,7 +121,7 @@ import Testing
 
     @Test func `files of different nodes and clusters do not fit`() throws {
         let (one, other) = (try ScratchFolder.withNode(), try ScratchFolder.withNode())
-        let cases: [(String, String)] = [("node.key", "fit"), ("ca.pem", "signed")]
+        let cases: [(String, String)] = [("node.key", "is not the key of"), ("ca.pem", "signed")]
         for (name, word) in cases {
             let kept = try one.bytes("node/\(name)")
             try one.write("node/\(name)", try other.bytes("node/\(name)"))
