@@ -130,7 +130,9 @@ class Sites(Installation):
                 placement, members = api.call("GET", PLACEMENT), api.call("GET", "/thalweg/v1/cluster/members")["items"]
                 roles = {member["nodeId"]: member["role"] for member in members if member["isConnected"]}
                 return (
-                    placement["isSettled"]
+                    (placement["moves"], placement["slotsToMove"]) == ([], 0)
+                    # A site of one node is short of replicas.
+                    and all("fewer than" in obstacle for obstacle in placement["obstacles"])
                     and all((group["voters"], group["learners"]) == (voters, learners) for group in placement["groups"])
                     and roles == dict.fromkeys(voters, "voter") | dict.fromkeys(learners, "learner")
                     and all(self.apis[node].send("GET", "/thalweg/v1/ready")[0] == 200 for node in learners)
