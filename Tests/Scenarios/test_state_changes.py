@@ -154,7 +154,7 @@ class StateChanges(Case):
         key = site.begin("plain", "collect_info", "reserve_restaurant")
         for action, body, status, text in [
             ("rewind", {"to": "bill"}, 409, "has not reached 'bill'"),
-            ("rewind", {"to": "nothing"}, 400, "'nothing' is not there"),
+            ("rewind", {"to": "nothing"}, 400, "'nothing' of process 'plain' cannot be activated"),
             ("rewind", {"to": "undo_invite"}, 400, "compensation handler"),
             ("repetition", {"elementId": "split"}, 400, "Only an activity"),
             ("rebinding", {"elementId": "reserve_restaurant"}, 409, "is not active"),
