@@ -345,7 +345,7 @@ import Testing
         try scenario("parallel", limits: limits) { engine in
             let instance = try engine.start("parallel")
             try engine.modify(instance, activate: [.init("after"), .init("after")])
-            #expect(try engine.refusalToModify(instance, activate: [.init("a")]).reason.contains("at most 4"))
+            #expect(try engine.refusalToModify(instance, activate: [.init("a")]).reason.contains("more than 4"))
         }
     }
 
