@@ -19,7 +19,7 @@ import Testing
         let lines = LintCommand.lines(for: Array(self.model.utf8), of: "a/order.bpmn", isJSON: false)
 
         #expect(!lines.isEmpty)
-        #expect(lines.contains { $0.hasPrefix("a/order.bpmn:4: pay: Expected ") })
+        #expect(lines.contains { $0.hasPrefix("a/order.bpmn:4: pay: The service task has no ") })
         #expect(lines.allSatisfy { !$0.contains("\n") })
     }
 

@@ -150,7 +150,7 @@ import Testing
     @Test func `what cannot be shown is refused in words`() throws {
         try withFolder(Self.entries) { folder in
             let group = #expect(throws: NodeFailure.self) { try lines(folder, group: 7) }
-            #expect(group?.description == "has no group 7. Use one of 1")
+            #expect(group?.description == "This log has no group 7. Use one of 1")
             let running = try DataFolder(path: folder)
             let used = #expect(throws: DataFolderError.self) { try lines(folder) }
             #expect(used?.description.contains("Another process uses") == true)

@@ -86,7 +86,7 @@ import Testing
             try Files.write(Array("äöü".utf8) + [0xE9], to: "\(bench.folder)/mixed")
 
             let failure = try await bench.failure("file", #"{"action":"read","path":"mixed"}"#)
-            #expect(failure.code == "BAD_CONTENT" && failure.text.contains("Byte 7"))
+            #expect(failure.code == "BAD_CONTENT" && failure.text.contains("byte 7 is not UTF-8"))
         }
     }
 

@@ -82,7 +82,8 @@ import Testing
 
             #expect(
                 reply.text == """
-                    {"clusterId":"cluster-1","nodeId":3,"version":"0.1.0","notReadyReason":null,"lagReason":null,\
+                    {"clusterId":"cluster-1","epoch":0,"nodeId":3,"version":"0.1.0",\
+                    "notReadyReason":null,"lagReason":null,\
                     "state":"sound","stateReason":null,"featureLevel":1,"supportedFeatureLevel":2,"heldBackBy":[1,4],\
                     "groups":[\
                     {"group":0,"leader":3,"role":"leader","isHealthy":true,"term":1,"commitIndex":1,"appliedIndex":1,\

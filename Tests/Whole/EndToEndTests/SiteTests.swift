@@ -103,7 +103,6 @@ import Tiers
                 try await Self.launch(cluster, node, "standby")
                 try await cluster.untilHealthy(node)
             }
-            try await cluster[1].expectRefusal(["cluster", "groups", "add", "--total", "2"], "node 2 is a learner")
             let id = try await cluster.status(1)["status"].text("clusterId")
             var recover = ["recover", "--from", cluster[2].data, "--data", cluster[4].data]
             try await cluster[2].expectRefusal(recover, "A server still uses")

@@ -46,10 +46,11 @@ package struct LimitsCommand: AsyncParsableCommand {
             discussion: "Example:\n  thalweg limits list"
         )
 
+        @OptionGroup var watch: WatchOption
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            try await common.perform { session in
+            try await common.perform(watch) { session in
                 let request = session.request(.get, path: "/job-limits", nil, about: "the job limits")
                 let answer = try await session.connection.send(request)
                 var table = Table([
