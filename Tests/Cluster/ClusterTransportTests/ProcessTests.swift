@@ -13,7 +13,7 @@ import Testing
 
         copy.transport.setPeers([first.node: first.address])
 
-        await first.recorder.waitForLog("error Connection refused", "duplicateProcess", "folder was copied", "stop")
+        await first.recorder.waitForLog("error Connection refused", "duplicateProcess", "folder was copied", "Stop")
         await copy.recorder.waitForLog("critical Another process with this node's identity", "127.0.0.1")
         await copy.recorder.wait { Recorder.refusals($0).first?.isFinal == true }
         #expect(Recorder.refusals(second.recorder.events).isEmpty)
