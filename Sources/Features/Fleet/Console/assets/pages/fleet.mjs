@@ -1,6 +1,6 @@
 // All clusters that this node reaches, each with a light for itself and for each of its nodes.
 
-import { command, probe } from '../api.mjs';
+import { command, probe, Reader } from '../api.mjs';
 import { countFailedRuns } from '../bundles.mjs';
 import { clusterState, clusterTag, colourOf, colours, linkToCluster, nameOf } from '../clusters.mjs';
 import { h } from '../element.mjs';
@@ -25,7 +25,7 @@ async function lookAt(cluster, kept) {
             probe(path, { filter, page, sort: sort && [sort] }, { cluster, time: patience });
         // A cluster without a majority still has lights.
         if (look.data.alarms.noQuorum) return look;
-        return { ...look, failed: await countFailedRuns({ search }, kept).catch(() => {}) };
+        return { ...look, failed: await countFailedRuns({ search, all: Reader.prototype.all }, kept).catch(() => {}) };
     } catch (error) {
         return { error };
     }
