@@ -162,6 +162,26 @@ def walk_decisions():
     for key in ["decisionDefinitionKey", "decisionRequirementsKey", "decisionEvaluationKey"]:
         KNOWN[key] = result[key]
     KNOWN["decisionEvaluationInstanceKey"] = result["evaluatedDecisions"][0]["decisionEvaluationInstanceKey"]
+    decision, form = (content for _, (_, content) in files)
+    step("POST /thalweg/v1/trials/decision", {"content": decision, "decisionId": "discount", "variables": body["variables"]})
+    step("POST /thalweg/v1/trials/form", {"content": form})
+    step("GET /thalweg/v1/deployed-files", query={"kind": "decision", "id": "discount"})
+
+
+def walk_retries():
+    def deploy(job):
+        text = f"name: retried\ninputs: {{a: {{type: number, default: 1}}}}\nsteps: [{{id: work, job: {job}}}]\n"
+        deployed = call("POST", "/v2/deployments", files=[("resources", ("retried.bundle.yaml", text))])
+        return next(one["processDefinition"] for one in deployed["deployments"] if one.get("processDefinition"))
+
+    deploy("broken")
+    runs = [call("POST", "/v2/process-instances", {"processDefinitionId": "retried"}) for _ in range(2)]
+    for job in call("POST", "/v2/jobs/activation", {"type": "broken", "timeout": 600_000, "maxJobsToActivate": 2})["jobs"]:
+        call("POST", f"/v2/jobs/{job['jobKey']}/failure", {"retries": 0})
+    mended = {"processDefinitionKey": deploy("mended")["processDefinitionKey"]}
+    step("GET /thalweg/v1/bundles/{processDefinitionKey}/inputs", **mended)
+    step("POST /thalweg/v1/process-instances/{processInstanceKey}/retry", {}, processInstanceKey=runs[0]["processInstanceKey"])
+    assert step("POST /thalweg/v1/bundles/{processDefinitionKey}/retries", {}, **mended)["items"]
 
 
 def walk_changes():
@@ -364,6 +384,7 @@ def walk():
     for action in ["flush", "resume", "compaction"]:
         step(f"POST /thalweg/v1/lake/{action}")
     step("POST /thalweg/v1/lake/erasure", {"processInstanceKeys": ["1"]})
+    step("POST /thalweg/v1/lake/verification", {})
     assert step("GET /thalweg/v1/lake")["tables"]
     assert b'"isComplete":true' in send(OPERATIONS["GET /thalweg/v1/lake/event-log"].Case()).content
     assert step("POST /thalweg/v1/validation", {"name": "a.bundle.yaml", "content": "steps: 1"})["findings"]
@@ -385,6 +406,7 @@ def walk():
     walk_changes()
     walk_inbox()
     walk_state_changes()
+    walk_retries()
     for name, operation in OPERATIONS.items():
         if name.startswith("GET") or name.endswith("/search") or "/statistics/" in name:
             send(operation.Case(path_parameters=existing(name)))
@@ -395,6 +417,8 @@ def walk():
     excused = {"GET /thalweg/v1/cluster/comparison", "POST /thalweg/v1/cluster/comparison", "POST /v2/setup/user"}
     # It needs a signature; TriggerTests has those.
     excused.add("POST /thalweg/v1/webhooks/{name}")
+    # It needs a webhook that fails; test_webhook_delivery.py has one.
+    excused.add("POST /thalweg/v1/subscriptions/{name}/skip")
     # It needs an identity provider; test_sign_on.py has one.
     excused.add("POST /thalweg/v1/session/sign-on")
     for name, operation in OPERATIONS.items():
@@ -460,7 +484,9 @@ walk()
 compare_properties()
 for name in sorted(OPERATIONS, key=turn):
     operation = OPERATIONS[name]
-    fuzz(name, operation, GenerationMode.POSITIVE)
+    # The server would spend minutes on starting up to 1,024 groups.
+    if name != "POST /thalweg/v1/cluster/placement/groups":
+        fuzz(name, operation, GenerationMode.POSITIVE)
     if operation.body or operation.query:
         fuzz(name, operation, GenerationMode.NEGATIVE)
 for name, reason in failures.items():
