@@ -105,7 +105,7 @@ import Tiers
             try await user.call("POST", "/v2/resources/\(key)/deletion")
             try await Self.moveClock(of: user, to: "2099-01-01T02:00:00Z")
             let failed = try await Self.expectRuns("CANCELED CANCELED FAILED", of: "s", user)[2]
-            #expect(failed.text("reason").contains("Deploy it first"))
+            #expect(failed.text("reason").contains("deploy it first"))
         }
     }
 
