@@ -160,6 +160,10 @@ let targets: [Target] = [
     .library("Base/DMN", uses: ["FEEL", "JSON", "XMLReading"]),
     .library("Base/Encodings", .hot),
     .library("Base/FEEL", .hot, uses: ["Encodings", "Randomness"]),
+    .library(
+        "Base/FileStores",
+        uses: ["Hashing", "OutboundHTTP", "ProcessKit", "XMLReading", httpClient, nioCore, nioHTTP1]
+    ),
     .library("Base/Forms", uses: ["FEEL", "JSON"]),
     .library("Base/Hashing", uses: ["COpenSSL"]),
     .library("Base/Identifiers", .hot),
@@ -711,11 +715,6 @@ let targets: [Target] = [
     .library("Features/Lake/DeltaLog", uses: ["FileStores", "JSON", "Parquet", "ProcessKit"]),
     .library("Features/Lake/EventLogs", uses: ["Encodings", "JSON", "ProcessKit"]),
     .library("Features/Lake/Parquet", .hot, uses: ["CZlib", "CZstd", "JSON"]),
-    .library(
-        "Features/Lake/Stores",
-        named: "FileStores",
-        uses: ["Hashing", "OutboundHTTP", "ProcessKit", "XMLReading", httpClient, nioCore, nioHTTP1]
-    ),
     .library(
         "Features/Lake/Tables",
         named: "LakeTables",
