@@ -1,6 +1,5 @@
-import ProcessKit
-
-/// A folder or a bucket. Paths are relative, files appear whole or not at all, and every call blocks.
+/// A folder or a bucket. Paths are relative, files appear whole or not at all, and every call blocks. A file is held in
+/// memory, so large content must be cut into pieces.
 package protocol FileStore: Sendable {
     /// Makes the root if it is missing. Nothing else does, so that a disk that has gone is noticed.
     func prepare() throws
@@ -13,8 +12,27 @@ package protocol FileStore: Sendable {
     func replace(_ path: String, _ content: [UInt8]) throws
     /// Does nothing if there is no such file.
     func remove(_ path: String) throws
-    /// All files below a folder, relative to it and sorted. A write that was interrupted may have left `.NAME.*.tmp`.
-    func list(_ folder: String) throws -> [String]
+    /// All files below a folder ("" is the root), relative to it, in pages of no particular order. A write that was
+    /// interrupted may have left `.NAME.*.tmp`.
+    func list(_ folder: String, page: ([String]) throws -> Void) throws
+    /// The names of a folder's direct subfolders, sorted. Some of them may be empty.
+    func folders(_ folder: String) throws -> [String]
+}
+
+extension FileStore {
+    /// All files below a folder, relative to it and sorted.
+    package func list(_ folder: String) throws -> [String] {
+        var names: [String] = []
+        try list(folder) { names += $0 }
+        return names.sorted()
+    }
+}
+
+/// What a store is for. Each use has its own environment variables, which begin with the raw value.
+package enum StoreUse: String, Sendable {
+    case lake = "THALWEG_LAKE_"
+    case backup = "THALWEG_BACKUP_"
+    case objects = "THALWEG_OBJECTS_"
 }
 
 /// Why files cannot be used, in words for the operator.
@@ -24,9 +42,9 @@ package struct StoreFailure: Error, CustomStringConvertible {
     package init(_ description: String) { self.description = description }
 }
 
-/// The store at a path, or at `s3://BUCKET/PREFIX` with the usual `AWS_` variables. It is not touched yet.
-package func fileStore(at location: String) throws -> any FileStore {
-    if location.hasPrefix("s3://") { return try S3Store(location) { SystemText.environment($0) } }
+/// The store at a path, or at `s3://BUCKET/PREFIX`. It is not touched yet.
+package func fileStore(at location: String, for use: StoreUse) throws -> any FileStore {
+    if location.hasPrefix("s3://") { return try S3Store(location, for: use) }
     guard !location.isEmpty, !location.contains("://") else {
         throw StoreFailure("The location must be a folder or s3://BUCKET/PREFIX, not '\(location)'")
     }

@@ -49,7 +49,19 @@ struct FolderStore: FileStore {
         if parts.count > 1 { rmdir(folder) }
     }
 
-    func list(_ folder: String) throws -> [String] {
+    func list(_ folder: String, page: ([String]) throws -> Void) throws {
+        let entries = try entries(of: folder)
+        try page(entries.filter { !$0.isFolder }.map(\.name))
+        for (name, isFolder) in entries where isFolder {
+            try list("\(folder)/\(name)") { try page($0.map { "\(name)/\($0)" }) }
+        }
+    }
+
+    func folders(_ folder: String) throws -> [String] {
+        try entries(of: folder).filter(\.isFolder).map(\.name).sorted()
+    }
+
+    private func entries(of folder: String) throws -> [(name: String, isFolder: Bool)] {
         let path = "\(root)/\(folder)"
         guard let directory = opendir(path) else {
             let number = errno
@@ -57,7 +69,7 @@ struct FolderStore: FileStore {
             throw SystemFailure.system("list '\(path)'", number)
         }
         defer { closedir(directory) }
-        var names: [String] = []
+        var entries: [(name: String, isFolder: Bool)] = []
         while true {
             errno = 0
             guard let entry = readdir(directory) else { break }
@@ -67,10 +79,10 @@ struct FolderStore: FileStore {
             if name == "." || name == ".." { continue }
             var status = stat()
             let isFolder = lstat("\(path)/\(name)", &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
-            names += isFolder ? try list("\(folder)/\(name)").map { "\(name)/\($0)" } : [name]
+            entries.append((name, isFolder))
         }
         // A list that was cut short would pass for files that are gone.
-        guard case let number = errno, number != 0 else { return names.sorted() }
+        guard case let number = errno, number != 0 else { return entries }
         throw SystemFailure.system("list '\(path)'", number)
     }
 

@@ -4,119 +4,154 @@ import NIOCore
 import NIOHTTP1
 import OutboundHTTP
 import ProcessKit
+import Synchronization
 import XMLReading
 
 /// A prefix in a bucket of S3, or of a compatible store that has conditional writes.
 struct S3Store: FileStore {
-    private static let attempts = 3
-    private static let client = RoutingClient(.outbound(readTimeout: .seconds(60)))
+    private static let attempts = 5
+    /// By the authority that they trust. They live as long as the process.
+    private static let clients = Mutex<[String?: RoutingClient]>([:])
 
     private let location: String
-    private let signer: S3Signer
-    private let scheme: String
-    private let host: String
-    /// Empty where the host names the bucket.
-    private let bucketPath: String
+    private let endpoint: S3Endpoint
     /// Empty, or ends with a slash.
     private let prefix: String
+    /// The largest file, and so the most memory that an answer can take. S3 accepts 5 GB in one request.
+    private let byteLimit: Int
+    /// For all attempts of a request together.
+    private let timeLimit: TimeAmount
 
-    init(_ location: String, environment: (String) -> String?) throws {
-        func variable(_ names: String...) -> String? { names.compactMap(environment).first { !$0.isEmpty } }
+    init(_ location: String, for use: StoreUse) throws {
         let parts = location.dropFirst("s3://".count).split(separator: "/")
-        guard let bucket = parts.first.map(String.init), bucket.percentEncoded == bucket else {
+        // Proxies resolve dots in a path, and would so change what was signed.
+        guard let bucket = parts.first.map(String.init), bucket.percentEncoded == bucket,
+            !parts.contains(where: { $0 == "." || $0 == ".." })
+        else {
             throw StoreFailure("The location must be s3://BUCKET/PREFIX, not '\(location)'")
         }
-        guard let keyID = variable("AWS_ACCESS_KEY_ID"), let secret = variable("AWS_SECRET_ACCESS_KEY") else {
-            throw StoreFailure("'\(location)' needs credentials. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
-        }
-        let region = variable("AWS_REGION", "AWS_DEFAULT_REGION") ?? "us-east-1"
-        signer = S3Signer(keyID: keyID, secret: secret, sessionToken: variable("AWS_SESSION_TOKEN"), region: region)
-        (self.location, prefix) = (location, parts.dropFirst().map { "\($0)/" }.joined())
-        if let endpoint = variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") {
-            let words = endpoint.split(separator: "/").map(String.init)
-            guard words.count == 2, ["http:", "https:"].contains(words[0]), !words[1].contains("@") else {
-                throw StoreFailure("AWS_ENDPOINT_URL must be an address like https://s3.example.com:9000")
-            }
-            (scheme, host, bucketPath) = (words[0], words[1], "/\(bucket)")
-        } else if bucket.contains(".") {
-            // Amazon's certificate does not cover such a name as part of the host.
-            (scheme, host, bucketPath) = ("https:", "s3.\(region).amazonaws.com", "/\(bucket)")
-        } else {
-            (scheme, host, bucketPath) = ("https:", "\(bucket).s3.\(region).amazonaws.com", "")
-        }
+        endpoint = try S3Endpoint(bucket: bucket, for: use)
+        (self.location, prefix) = ("s3://" + parts.joined(separator: "/"), parts.dropFirst().map { "\($0)/" }.joined())
+        // A client waits for an object.
+        (byteLimit, timeLimit) = use == .objects ? (512 << 20, .minutes(2)) : (2 << 30, .minutes(10))
     }
 
     func prepare() {}
 
-    func read(_ path: String) throws -> [UInt8]? {
-        let (status, body) = try send(.GET, path, accepting: [404])
-        return status == 404 ? nil : body
-    }
+    func read(_ path: String) throws -> [UInt8]? { try send(.GET, path, unless: "NoSuchKey") }
 
     func create(_ path: String, _ content: [UInt8]) throws -> Bool {
-        try send(.PUT, path, body: content, isConditional: true, accepting: [412]).status != 412
+        try send(.PUT, path, body: content, isConditional: true) != nil
     }
 
     func replace(_ path: String, _ content: [UInt8]) throws { _ = try send(.PUT, path, body: content) }
 
-    func remove(_ path: String) throws { _ = try send(.DELETE, path, accepting: [404]) }
+    func remove(_ path: String) throws { _ = try send(.DELETE, path, unless: "NoSuchKey") }
 
-    func list(_ folder: String) throws -> [String] {
-        let start = "\(prefix)\(folder)/"
-        var (names, token) = ([String](), String?.none)
-        repeat {
-            let next = token.map { "continuation-token=\($0.percentEncoded)&" } ?? ""
-            let body = try send(.GET, nil, query: "\(next)list-type=2&prefix=\(start.percentEncoded)").body
-            guard let page = Self.document(body, root: "ListBucketResult") else {
-                throw StoreFailure("\(host) did not return a list of objects. Check that it is the address of S3's API")
-            }
-            for key in page.children(of: 0, "Contents").compactMap({ page.child(of: $0, "Key") }) {
-                names.append(String(decoding: page[key].text.utf8.dropFirst(start.utf8.count), as: UTF8.self))
-            }
-            token = page.child(of: 0, "NextContinuationToken").map { page[$0].text }
-        } while token?.isEmpty == false
+    func list(_ folder: String, page: ([String]) throws -> Void) throws {
         // Consoles make empty objects to show folders.
-        return names.filter { !$0.isEmpty && !$0.hasSuffix("/") }.sorted()
+        try list(folder, isShallow: false) { try page($0.filter { !$0.isEmpty && !$0.hasSuffix("/") }) }
+    }
+
+    func folders(_ folder: String) throws -> [String] {
+        var names: Set<String> = []
+        try list(folder, isShallow: true) { names.formUnion($0.map { String($0.dropLast()) }) }
+        return names.subtracting([""]).sorted()
+    }
+
+    private func list(_ folder: String, isShallow: Bool, page take: ([String]) throws -> Void) throws {
+        let start = folder.isEmpty ? prefix : "\(prefix)\(folder)/"
+        let (entry, field, delimiter) =
+            isShallow ? ("CommonPrefixes", "Prefix", "delimiter=%2F&") : ("Contents", "Key", "")
+        var token = ""
+        while true {
+            let next = token.isEmpty ? "" : "continuation-token=\(token.percentEncoded)&"
+            let body = try send(.GET, nil, query: "\(next)\(delimiter)list-type=2&prefix=\(start.percentEncoded)")
+            guard let page = Self.document(body ?? [], root: "ListBucketResult") else {
+                throw StoreFailure(
+                    "\(endpoint.host) did not return a list of objects. Check that it is the address of S3's API"
+                )
+            }
+            func text(_ name: String, of element: Int = 0) -> String {
+                page.child(of: element, name).map { page[$0].text } ?? ""
+            }
+            let keys = page.children(of: 0, entry).map { text(field, of: $0) }
+            try take(keys.map { String(decoding: $0.utf8.dropFirst(start.utf8.count), as: UTF8.self) })
+            let following = text("NextContinuationToken")
+            if following.isEmpty, text("IsTruncated") != "true" { return }
+            // A list that was cut short would pass for files that are gone.
+            guard !following.isEmpty, following != token else {
+                throw StoreFailure("\(endpoint.host) cut a list short. Use a store that supports ListObjectsV2")
+            }
+            token = following
+        }
     }
 
     /// Repeats a request that may succeed later. A conditional write may so find its own first attempt.
     ///
     /// - Parameter file: nil for the bucket.
+    /// - Returns: nil if the condition fails, or if the error has the code `expected`.
     private func send(
         _ method: HTTPMethod,
         _ file: String?,
         query: String = "",
         body: [UInt8] = [],
         isConditional: Bool = false,
-        accepting: Set<UInt> = []
-    ) throws -> (status: UInt, body: [UInt8]) {
+        unless expected: String? = nil
+    ) throws -> [UInt8]? {
+        let name = "'\(location)/\(file ?? "")'"
+        guard body.count <= byteLimit else { throw StoreFailure("\(name) exceeds the limit of \(byteLimit >> 20) MiB") }
+        let (host, bucket) = (endpoint.host, endpoint.bucketPath)
         let key = file.map { (prefix + $0).split(separator: "/").map { "/" + String($0).percentEncoded }.joined() }
-        let path = key.map { bucketPath + $0 } ?? (bucketPath.isEmpty ? "/" : bucketPath)
+        let path = key.map { bucket + $0 } ?? (bucket.isEmpty ? "/" : bucket)
+        let deadline = NIODeadline.now() + timeLimit
         var reason = ""
-        for attempt in 0..<Self.attempts {
-            usleep(UInt32(attempt) * 200_000)
-            var headers = HTTPHeaders(signer.headers(method.rawValue, host: host, path: path, query: query, body: body))
+        for attempt in 0..<Self.attempts where NIODeadline.now() < deadline {
+            if attempt > 0 { usleep(UInt32.random(in: 50_000...100_000) << attempt) }
+            let signed = endpoint.signer.headers(method.rawValue, host: host, path: path, query: query, body: body)
+            var headers = HTTPHeaders(signed)
             if isConditional { headers.add(name: "if-none-match", value: "*") }
             if method == .PUT { headers.add(name: "content-type", value: "application/octet-stream") }
             do {
-                var url = "\(scheme)//\(host)\(path)" + (query.isEmpty ? "" : "?\(query)")
-                let (client, _) = try Self.client.route(&url, &headers)
-                let content: HTTPClient.Body? = method == .PUT ? .byteBuffer(ByteBuffer(bytes: body)) : nil
-                let request = try HTTPClient.Request(url: url, method: method, headers: headers, body: content)
-                let response = try client.execute(request: request, deadline: .now() + .minutes(10)).wait()
-                let (status, answer) = (response.status.code, response.body.map { Array($0.readableBytesView) } ?? [])
-                if status / 100 == 2 || accepting.contains(status) { return (status, answer) }
+                let target = path + (query.isEmpty ? "" : "?\(query)")
+                let (status, answer) = try exchange(method, target, headers, body, deadline: deadline)
+                if status / 100 == 2 { return answer }
                 // The rest of an error can quote the request, with its token.
                 let code = Self.document(answer, root: "Error").flatMap { error in
-                    error.child(of: 0, "Code").map { " " + error[$0].text.prefix(100) }
+                    error.child(of: 0, "Code").map { String(error[$0].text.prefix(100)) }
                 }
-                reason = "\(status)\(code ?? "")"
-                guard status >= 500 || status == 409 || status == 429 else { break }
+                // A missing bucket has the status of a missing file.
+                if (isConditional && status == 412) || (code != nil && code == expected) { return nil }
+                reason = "\(status)" + (code.map { " \($0)" } ?? "")
+                guard status >= 500 || [408, 409, 429].contains(status) || code == "RequestTimeout" else { break }
             } catch {
                 reason = "\(error)"
             }
         }
-        throw StoreFailure("\(host) failed to \(method.rawValue) '\(location)/\(file ?? "")': \(reason)")
+        throw StoreFailure("\(host) failed to \(method.rawValue) \(name): \(reason)")
+    }
+
+    private func exchange(
+        _ method: HTTPMethod,
+        _ target: String,
+        _ headers: HTTPHeaders,
+        _ body: [UInt8],
+        deadline: NIODeadline
+    ) throws -> (status: UInt, body: [UInt8]) {
+        let routing = Self.clients.withLock { [authority = endpoint.authority] clients in
+            if let known = clients[authority] { return known }
+            let trusted = authority.map { [$0] } ?? []
+            let client = RoutingClient(.outbound(readTimeout: .seconds(60), connections: 32, authorities: trusted))
+            clients[authority] = client
+            return client
+        }
+        var (url, headers) = ("\(endpoint.scheme)//\(endpoint.host)\(target)", headers)
+        let (client, _) = try routing.route(&url, &headers)
+        let content: HTTPClient.Body? = method == .PUT ? .byteBuffer(ByteBuffer(bytes: body)) : nil
+        let request = try HTTPClient.Request(url: url, method: method, headers: headers, body: content)
+        let collector = ResponseAccumulator(request: request, maxBodySize: byteLimit)
+        let response = try client.execute(request: request, delegate: collector, deadline: deadline).futureResult.wait()
+        return (response.status.code, response.body?.withUnsafeReadableBytes { [UInt8]($0) } ?? [])
     }
 
     private static func document(_ bytes: [UInt8], root: String) -> XMLDocument? {

@@ -75,7 +75,7 @@ package struct LakeOptions: ParsableArguments, Sendable {
         }
         let rules = VariableRules(excluded: names(lakeExcludeVariable), masked: names(lakeMaskVariable))
         do {
-            let store = try fileStore(at: lake)
+            let store = try fileStore(at: lake, for: .lake)
             return LakeSettings(
                 location: lake,
                 store: store,

@@ -10,7 +10,7 @@ package struct LakeReader: Sendable {
     private let store: any FileStore
 
     package init(_ store: any FileStore) { self.store = store }
-    package init(location: String) throws { store = try fileStore(at: location) }
+    package init(location: String) throws { store = try fileStore(at: location, for: .lake) }
 
     /// Changes whenever the table does; -1 while it does not exist.
     package func version(of table: LakeTable) async throws -> Int64 {
