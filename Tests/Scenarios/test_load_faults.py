@@ -137,19 +137,18 @@ class FaultTests(RunnerCase):
         self.start_runner()
         for database in self.servers:
             job, obstacle = self.blocked_load(database, "fenced", retries=1)
-            # What a newer attempt does first. It gets the row's lock before the next batch does.
-            rival = database.session()
+            # What a newer attempt does first. It must get the lock before the next batch does, and PostgreSQL grants
+            # only table locks in the order of the requests.
+            takeover = "update thalweg_state set epoch = epoch + 1"
+            if database is self.postgres:
+                takeover = f"begin; lock table thalweg_state in exclusive mode; {takeover}; commit"
+                waiting = "pg_locks where relation = 'thalweg_state'::regclass and not granted"
+            else:
+                waiting = "information_schema.global_status where variable_name = 'innodb_row_lock_current_waits'"
+                waiting += " and variable_value = 2"
             with ThreadPoolExecutor() as pool:
-                pool.submit(rival.sql, "update thalweg_state set epoch = epoch + 1")
-                view = (
-                    "pg_stat_activity where query"
-                    if database is self.postgres
-                    else "information_schema.processlist where info"
-                )
-                wait_for(
-                    "the rival",
-                    lambda view=view, database=database: database.count(f"{view} like 'update thalweg_state%'"),
-                )
+                pool.submit(database.session().sql, takeover)
+                wait_for("the rival", lambda waiting=waiting, database=database: database.count(waiting))
                 obstacle.close()
             self.assertRegex(job.failure(), "^FENCED")
             self.assertEqual(database.count("fenced"), 300)
