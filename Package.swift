@@ -182,7 +182,7 @@ let targets: [Target] = [
     .library("Base/Waiting", .hot),
     .library("Base/XMLReading", uses: ["CExpat"]),
     .tests("Base/DMNTests", uses: ["DMN", "FEEL", "JSON", "Randomness", "TimeZones", "XMLReading"]),
-    .tests("Base/FEELTests", uses: ["FEEL", "Randomness"]),
+    .tests("Base/FEELTests", uses: ["FEEL", "Randomness", "Tiers"]),
     .tests("Base/FormsTests", uses: ["FEEL", "Forms", "JSON", "Randomness"]),
     .tests("Base/JSONTests", uses: ["JSON", "Randomness"]),
     .tests("Base/LinearizabilityTests", uses: ["Linearizability", "Randomness"]),
@@ -976,7 +976,11 @@ let targets: [Target] = [
             "Shares", "XMLReading", nioCore, nioHTTP1,
         ]
     ),
-    .tests("Features/BPMNParsingTests", uses: ["BPMNModel", "BPMNParsing", "Randomness"], exclude: ["Models"]),
+    .tests(
+        "Features/BPMNParsingTests",
+        uses: ["BPMNModel", "BPMNParsing", "Randomness", "Tiers"],
+        exclude: ["Models"]
+    ),
     .tests("Features/BundlesTests", uses: ["BPMNParsing", "BuiltInJobs", "Bundles", "FEEL", "JobKit", "JSON"]),
     .tests("Features/ChannelsTests", uses: ["Channels", "Health", "MailTransport", "OutboundHTTP"]),
     .tests(
@@ -1118,7 +1122,7 @@ let targets: [Target] = [
             "Alarms", "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "Channels",
             "Checksum", "ClusterTransport", "Compression", "DMN", "FEEL", "Health", "HTTPAPI", "Identifiers",
             "Identity", "JobKit", "JSON", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records",
-            "ReplicaCore", "Rows", "SQLite", "StateMachine", "StateStore", "TestCatalogue", swiftProtobuf,
+            "ReplicaCore", "Rows", "SQLite", "StateMachine", "StateStore", "TestCatalogue", "Tiers", swiftProtobuf,
         ],
         exclude: ["Findings"]
     ),
@@ -1156,9 +1160,10 @@ let package = Package(
 )
 
 // Only for scripts/fuzz, which says where libFuzzer's runtime is: the decoders that the tests feed too, instrumented,
-// with a program that breeds inputs for them. Whatever FuzzTests depends on is there.
+// with a program that breeds inputs for them. It gets the dependencies of FuzzTests, except the test library.
 if let runtime = Context.environment["THALWEG_FUZZER_RUNTIME"] {
-    let dependencies = package.targets.first { $0.name == "FuzzTests" }?.dependencies ?? []
+    var dependencies = package.targets.first { $0.name == "FuzzTests" }?.dependencies ?? []
+    dependencies.removeAll { if case .byNameItem("Tiers", _) = $0 { true } else { false } }
     package.targets.removeAll { $0.type == .test }
     package.targets += [
         .systemLibrary(name: "CLibFuzzer", path: "scripts/fuzz.d/CLibFuzzer"),

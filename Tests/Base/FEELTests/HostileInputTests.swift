@@ -1,6 +1,7 @@
 import FEEL
 import Foundation
 import Testing
+import Tiers
 
 struct HostileInputTests {
     /// Runs a body on a thread with the stack of an ordinary secondary thread.
@@ -91,13 +92,14 @@ struct HostileInputTests {
     ])
     func `endless work ends at a limit`(source: String) throws {
         let expression = try FEELExpression(source)
-        let start = ContinuousClock.now
 
-        #expect(throws: FEELEvaluationError.self) {
-            try expression.evaluate(FEELContext(), environment: FEELEnvironment())
+        let time = processorTime {
+            #expect(throws: FEELEvaluationError.self) {
+                try expression.evaluate(FEELContext(), environment: FEELEnvironment())
+            }
         }
 
-        #expect(ContinuousClock.now - start < .seconds(20))
+        #expect(time < .seconds(20))
     }
 
     @Test(arguments: [

@@ -1,6 +1,7 @@
 import BPMNModel
 import BPMNParsing
 import Testing
+import Tiers
 
 @Suite struct HostileXMLTests {
     struct Attack: CustomTestStringConvertible {
@@ -78,16 +79,15 @@ import Testing
 
     @Test(arguments: attacks)
     func `a hostile file is refused with one clear finding`(attack: Attack) throws {
-        let clock = ContinuousClock()
+        var found: [ValidationFinding] = []
 
-        let start = clock.now
-        let found = findings(for: attack.bytes)
+        let time = processorTime { found = findings(for: attack.bytes) }
 
         #expect(found.map(\.rule) == [attack.rule])
         let finding = try #require(found.first)
         #expect(finding.line >= 1 && finding.column >= 1)
         #expect(finding.message.hasSuffix("."))
-        #expect(start.duration(to: clock.now) < .seconds(10))
+        #expect(time < .seconds(10))
     }
 
     @Test func `a document type declaration is found where it stands`() {
@@ -157,12 +157,11 @@ import Testing
             TestModels.flow("f\(index)", "t\(index / 2)", "t\(min(count - 1, index / 2 + 1 + index % 2))")
         }
         let text = TestModels.process("<bpmn:startEvent id=\"s\"/>" + tasks + flows.joined())
-        let clock = ContinuousClock()
+        var found: [ValidationFinding] = []
 
-        let start = clock.now
-        let found = findings(for: Array(text.utf8))
+        let time = processorTime { found = findings(for: Array(text.utf8)) }
 
         #expect(found.map(\.rule).allSatisfy { $0 == .straightThroughLoop })
-        #expect(start.duration(to: clock.now) < .seconds(20))
+        #expect(time < .seconds(20))
     }
 }

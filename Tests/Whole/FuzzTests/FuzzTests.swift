@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import Tiers
 
 extension FuzzTarget: CustomTestStringConvertible {
     var testDescription: String { name }
@@ -21,17 +22,17 @@ extension FuzzTarget: CustomTestStringConvertible {
     func `changed inputs neither trap nor hang`(target: FuzzTarget) {
         let seeds = target.seeds()
         var mutation = Mutation(seed: 1, words: target.dictionary)
-        let clock = ContinuousClock()
-        let begin = clock.now
+        var total = Duration.zero
         var count = 0
         // Bounded by number and by time, so that a slow machine does not wait long.
-        while count < 3_000, clock.now - begin < .milliseconds(1_500) {
+        while count < 3_000, total < .milliseconds(1_500) {
             let input = mutation.child(of: seeds, limit: target.bytesLimit)
-            let start = clock.now
-            let problem = target.run(input)
+            var problem: String?
+            let time = processorTime { problem = target.run(input) }
             #expect(problem == nil, "\(target.name): \(problem ?? "") for \(input)")
-            #expect(clock.now - start < .seconds(5), "\(target.name) hangs at \(input)")
+            #expect(time < .seconds(5), "\(target.name) hangs at \(input)")
             count += 1
+            total += time
         }
         #expect(count > 10)
     }
