@@ -1,24 +1,19 @@
 """Each row reaches the lake exactly once, whatever fails."""
 
 import http.client
-import os
 import random
 import shutil
 import signal
 import subprocess
-import sys
 import threading
 import unittest
 
+from buckets import Bucket, without_s3
 from event_stream import latest, start
 from harness import (
     LONG,
-    PROJECT,
-    PYTHON,
     SEED,
-    Server,
     Thalweg,
-    free_port,
     long,
     start_thalweg,
     temporary_folder,
@@ -27,7 +22,6 @@ from harness import (
 from lakes import LAKE, TABLES, Reader, failure, flush, has_alarm, instant, table_status
 
 OPTIONS = ["--lake", "lake", "--lake-every", "1s"]
-PYTHONS = [PYTHON, sys.executable]
 
 
 class Faults(unittest.TestCase):
@@ -300,22 +294,14 @@ class Faults(unittest.TestCase):
 
     @long
     def test_a_bucket_that_checks_signatures(self):
-        root, port = temporary_folder(self.addCleanup), free_port()
-        probes = {p: subprocess.run([p, "-c", "import moto"], capture_output=True, check=False) for p in PYTHONS}
-        python = next((python for python, probe in probes.items() if probe.returncode == 0), None)
-        if not python:
-            self.skipTest("moto is not installed; run THALWEG_LONG=1 scripts/setup --tests")
-        clean = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
-        command = [python, PROJECT / "Tests/Scenarios/s3_server.py", port, "right-secret"]
-        self.addCleanup(Server(command, port, root / "s3.log", env=clean).start().stop)
-        access = {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{port}", "AWS_REGION": "us-east-1"}
-        access |= {"AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "right-secret", "AWS_SESSION_TOKEN": "token"}
-
+        root, bucket = temporary_folder(self.addCleanup), Bucket(self.addCleanup, real=False)
+        access = bucket.environment() | {"AWS_SESSION_TOKEN": "token"}
         thalweg = Thalweg(root, runner=False, options=["--lake", "s3://bucket/our/lake", "--lake-every", "1s"])
-        thalweg.environment = {name: value for name, value in thalweg.environment.items() if name in clean} | access
+        thalweg.environment = without_s3(thalweg.environment) | access
         self.addCleanup(thalweg.kill)
         self.adopt(thalweg.boot())
-        self.lake, self.storage = "s3://bucket/our/lake", access | {"AWS_ALLOW_HTTP": "true"}
+        direct = {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{bucket.port}", "AWS_ALLOW_HTTP": "true"}
+        self.lake, self.storage = "s3://bucket/our/lake", access | direct
         for turn in range(25):
             self.run_some(2)
             flush(thalweg.api)
