@@ -295,6 +295,9 @@ final class Connection {
         case .hello(let hello):
             if hello.epoch > self.core.identity.epoch {
                 self.core.configuration.epoch.superseded(name.node, hello.epoch, Int(hello.groups))
+            } else if hello.epoch < self.core.identity.epoch, self.role == .accepted {
+                // The peer may have been removed since, and then nobody would dial it to lock it out.
+                self.enqueue(.hello(self.core.currentIdentity.hello(for: .consensus)))
             }
             let stream = try self.core.currentIdentity.stream(openedBy: hello, certificate: name)
             if let expected = self.stream, expected != stream {
