@@ -11,10 +11,12 @@ extension PlacementSurvey {
         return directory.isPresent(node) && lag <= Self.soundLag && lag < report.index.rawValue
     }
 
-    /// The row's learners, with further standby nodes up to the replication factor.
+    /// The row's learners, with further standby nodes up to the replication factor. A lost one stays until another can
+    /// replace it: after a long outage of the link, the standby site would otherwise delete all its copies.
     func filledLearners(of row: PlacementTable.Row, in table: PlacementTable) -> [NodeID] {
         let free = standbyByLoad(in: table).map(\.node).filter { !(row.learners + row.voters).contains($0) }
-        return (row.learners + free.prefix(max(0, table.replicationFactor - row.learners.count))).sorted()
+        let candidates = row.learners.filter { !isLost($0) } + free + row.learners.filter(isLost)
+        return candidates.prefix(max(table.replicationFactor, row.learners.count)).sorted()
     }
 
     /// The standby nodes that can take a replica, those with the fewest first.
@@ -28,7 +30,7 @@ extension PlacementSurvey {
     func placeStandby(in next: inout PlacementTable) {
         for (place, row) in next.rows.enumerated() {
             next.rows[place].learners = row.learners.filter {
-                next.standby.contains($0) && !row.voters.contains($0) && !next.isVacating($0) && !isLost($0)
+                next.standby.contains($0) && !row.voters.contains($0) && !next.isVacating($0)
             }
         }
         guard !next.standby.isEmpty, !next.isPaused, groupsBeingCopied.isEmpty else { return }
@@ -78,7 +80,9 @@ extension PlacementSurvey {
             throw PlacementRefusal("node \(node) is not a standby node; name only sites of the standby")
         }
         for (group, row) in zip(table.groups, table.rows) {
-            let voters = row.learners.filter(nodes.contains)
+            // Voters count too: a group stays where it was if a switch-over is abandoned.
+            let holders = (row.voters + row.learners).sorted()
+            let voters = holders.filter(nodes.contains)
             guard voters.count >= min(table.replicationFactor, nodes.count),
                 voters.allSatisfy({ hasCopy(of: group, on: $0) })
             else {
@@ -87,7 +91,7 @@ extension PlacementSurvey {
                         + "nothing to do"
                 )
             }
-            table[group]?.learners = row.voters
+            table[group]?.learners = holders.filter(others.contains)
             table[group]?.voters = voters
             table[group]?.isPinned = false
         }
