@@ -20,7 +20,7 @@ package final class ClusterLink: Sendable {
     private let directories: PeerDirectories
     let node: NodeID
     /// See `ClusterSettings.epoch`.
-    let epoch: Int64
+    package let epoch: Int64
     /// Decodes the states, commands and responses that other nodes send.
     let schema: Schema
     private let logger: Logger

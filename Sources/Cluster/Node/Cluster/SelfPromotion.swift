@@ -26,8 +26,10 @@ package enum SelfPromotion {
         var open = listed.isEmpty ? [administration.node] : listed.map { NodeID($0) }
         while !open.isEmpty, (try? await Task.sleep(for: .milliseconds(500))) != nil {
             for node in open {
-                let members = administration.groups.membership.configuration.allMembers
-                if node == administration.node || members.isEmpty || members.contains(node) {
+                let members = administration.groups.membership.configuration
+                // Without a vote here, there has been a switch-over, and the listed nodes are the standby again.
+                let isWanted = members.allMembers.contains(node) && members.voters.contains(administration.node)
+                if node == administration.node || members.allMembers.isEmpty || isWanted {
                     let outcome = await administration.change(.promote(node: node.rawValue), timeout: .seconds(10))
                     guard outcome == .done else { continue }
                     logger.notice("caught up and promoted to voter", metadata: ["node": "\(node)"])

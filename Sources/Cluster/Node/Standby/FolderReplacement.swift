@@ -5,34 +5,45 @@ package import Logging
 
 /// Replaces a node's data after a takeover, and keeps the old data in a subfolder (`docs/internals/standby.md`).
 ///
-/// The new content is prepared in `successor.partial`, and counts once that is renamed to `successor`. The server then
-/// restarts. Before it opens the folder it moves the old content aside, renames `successor` to `successor.moving`, and
-/// moves the new content into place. After a crash, the next start continues.
+/// The new content is prepared in a draft, and counts once that is renamed to `successor`. The server then restarts.
+/// Before it opens the folder it moves the old content aside, renames `successor` to `successor.moving`, and moves the
+/// new content into place. After a crash, the next start continues.
 package enum FolderReplacement {
-    private static let partialName = "successor.partial"
+    /// A node may hear of another's takeover while it prepares its own. Only the first draft to be committed counts.
+    enum Draft: String {
+        case takeover = "successor.takeover"
+        case rejoin = "successor.rejoin"
+    }
+
     private static let readyName = "successor"
     private static let movingName = "successor.moving"
     /// Everything that belongs to one history of the cluster. Other files, such as the operator's, stay.
     private static let replacedNames: Set<String> = [
         "format", "feature-level", IdentityFile.name, ClusterSettings.fileName, PeerDirectories.fileName, "members",
         SelfPromotion.fileName, GroupCount.fileName, GroupCount.foundedName, "crash", "log", "state", "history",
-        DataFolder.bulkFolderName,
+        DataFolder.bulkFolderName, Takeover.reportName,
     ]
 
     /// The subfolder that keeps the data from before a takeover.
     static func keptName(epoch: Int64) -> String { "before-takeover-\(epoch)" }
 
     /// Removes what an earlier attempt has left, and returns the path at which to prepare the new content.
-    static func begin(in folder: String) throws -> String {
-        let path = "\(folder)/\(partialName)"
+    @discardableResult
+    static func clear(_ draft: Draft, in folder: String) throws -> String {
+        let path = "\(folder)/\(draft.rawValue)"
         if FileManager.default.fileExists(atPath: path) { try FileManager.default.removeItem(atPath: path) }
         return path
     }
 
-    static func commit(in folder: String) throws { try move(partialName, to: readyName, in: folder) }
+    static func commit(_ draft: Draft, in folder: String) throws { try move(draft.rawValue, to: readyName, in: folder) }
 
     /// Whether the server has to restart.
     package static func isDue(folder: String) -> Bool { access("\(folder)/\(readyName)", F_OK) == 0 }
+
+    /// Whether a replacement is committed, but not complete.
+    static func isUnderWay(folder: String) -> Bool {
+        isDue(folder: folder) || access("\(folder)/\(movingName)", F_OK) == 0
+    }
 
     /// Prepares an empty folder, with which this node rejoins the cluster after another site has taken over. It keeps
     /// its node id: the new epoch has none of its votes or acknowledgements.
@@ -45,10 +56,10 @@ package enum FolderReplacement {
         do {
             try await offload { [next] in
                 guard !isDue(folder: folder) else { return }
-                let path = try begin(in: folder)
+                let path = try clear(.rejoin, in: folder)
                 try ClusterSettings.initialize(folder: path, settings: next)
                 unlink(FolderOwner.path(of: path))
-                try commit(in: folder)
+                try commit(.rejoin, in: folder)
             }
         } catch {
             base.logger.critical("cannot rejoin; fix the cause and restart this node", metadata: ["error": "\(error)"])
@@ -58,7 +69,7 @@ package enum FolderReplacement {
     /// Carries out a replacement, if one is due. Call it only while no node runs in the folder.
     package static func complete(folder: String, logger: Logger) throws {
         let moving = "\(folder)/\(movingName)"
-        guard isDue(folder: folder) || access(moving, F_OK) == 0 else { return }
+        guard isUnderWay(folder: folder) else { return }
         let lock = try DataFolder.lockFolder(folder)
         defer { close(lock) }
         if let next = try ClusterSettings.load(folder: "\(folder)/\(readyName)") {

@@ -51,7 +51,9 @@ extension NodeAdministration {
             guard outcome == .done else { return outcome }
         }
         let present = members.voters.filter(target.contains)
-        let voters = present.isEmpty ? StandbySite.voters(among: target.sorted()) : present
+        // An interrupted switch-over may have promoted only some.
+        let chosen = StandbySite.voters(among: present + target.subtracting(present).sorted())
+        let voters = Set(present + chosen).sorted()
         while ContinuousClock.now < deadline, !Task.isCancelled {
             let unplaced = groups.placement.isInUse ? [groups.cluster] : groups.all.reversed()
             var isDone = groups.survey?.movesUnderWay.isEmpty ?? true

@@ -15,8 +15,10 @@ package enum Takeover {
     private static let requestName = "takeover"
     /// Exists while the server works, and names the current step.
     private static let progressName = "takeover-progress"
-    /// The report in JSON, or an object with `error`.
-    private static let resultName = "takeover-result"
+    /// Why the server has not taken over.
+    private static let failureName = "takeover-failure"
+    /// What was kept and lost. It is part of the new data, so that it exists exactly if the takeover has happened.
+    static let reportName = "takeover-report.json"
 
     // MARK: The command
 
@@ -40,28 +42,38 @@ package enum Takeover {
     package static func request(folder: String, progress: Restore.Progress) async throws -> [UInt8] {
         let epoch = try check(folder: folder).epoch
         func exists(_ name: String) -> Bool { access("\(folder)/\(name)", F_OK) == 0 }
-        unlink("\(folder)/\(resultName)")
+        func hasTakenOver() -> Bool { (try? ClusterSettings.load(folder: folder))?.epoch ?? epoch != epoch }
+        unlink("\(folder)/\(failureName)")
         try DataFolder.writeDurably("", to: requestName, in: folder)
         defer { unlink("\(folder)/\(requestName)") }
-        while !exists(resultName) {
-            let isWorking = (exists(requestName) || exists(progressName)) && DataFolder.isLocked(folder)
-            guard isWorking || exists(resultName) else {
-                throw NodeFailure("The server stopped during the takeover; read its log, start it, and try again")
-            }
+        // The lock is probed last, and not once the server restarts, which would find it taken.
+        while exists(requestName) || exists(progressName), !FolderReplacement.isDue(folder: folder),
+            DataFolder.isLocked(folder)
+        {
             if let step = DataFolder.readText("\(folder)/\(progressName)"), !step.isEmpty { progress(step) }
             try await Task.sleep(for: .milliseconds(50))
         }
-        let result = try DataFolder.readFile("\(folder)/\(resultName)", limit: 64 << 20) ?? []
-        if let error = try JSONParser.parse(result).objectValue?["error"]?.stringValue { throw NodeFailure(error) }
+        if let failure = try DataFolder.readFile("\(folder)/\(failureName)", limit: 1 << 20) {
+            throw NodeFailure(String(decoding: failure, as: UTF8.self))
+        }
+        guard FolderReplacement.isUnderWay(folder: folder) || hasTakenOver() else {
+            throw NodeFailure("The server stopped before it had taken over; read its log, start it, and try again")
+        }
         progress("restarting the server")
         let deadline = ContinuousClock.now + .seconds(120)
-        while (try? ClusterSettings.load(folder: folder))?.epoch ?? epoch == epoch {
+        while FolderReplacement.isUnderWay(folder: folder) {
             guard ContinuousClock.now < deadline else {
-                throw NodeFailure("The new data is ready, but the server has not restarted; restart it by hand")
+                throw NodeFailure(
+                    "The new data is ready, but the server has not restarted. Restart it to finish the takeover; "
+                        + "'\(folder)/\(reportName)' then says what is lost"
+                )
             }
             try await Task.sleep(for: .milliseconds(50))
         }
-        return result
+        guard let report = try DataFolder.readFile("\(folder)/\(reportName)", limit: 64 << 20) else {
+            throw NodeFailure("Another node has taken over meanwhile, and this one has rejoined it")
+        }
+        return report
     }
 
     // MARK: The server
@@ -71,25 +83,26 @@ package enum Takeover {
         let (folder, logger) = (replicas.base.folder.path, replicas.base.logger)
         // The operator may have changed their mind since an earlier process was asked.
         for name in [requestName, progressName] { unlink("\(folder)/\(name)") }
+        _ = try? await offload { try FolderReplacement.clear(.takeover, in: folder) }
         while (try? await Task.sleep(for: .milliseconds(250))) != nil {
             guard rename("\(folder)/\(requestName)", "\(folder)/\(progressName)") == 0 else { continue }
             defer { unlink("\(folder)/\(progressName)") }
             do {
-                let report = try await takeOver(settings, replicas)
-                try FolderReplacement.commit(in: folder)
-                try DataFolder.writeDurably(report, to: resultName, in: folder)
+                try await prepare(settings, replicas)
+                // A later epoch would discard all that the other node has acknowledged.
+                if let reason = replicas.base.link?.conflict.reason { throw NodeFailure(reason) }
+                try FolderReplacement.commit(.takeover, in: folder)
                 return logger.warning("took over from the main site")
             } catch {
                 logger.error("cannot take over", metadata: ["error": "\(error)"])
-                _ = try? FolderReplacement.begin(in: folder)
-                let result = JSONValue(members: ["error": .string("\(error)")])
-                try? DataFolder.writeDurably(result.serialized(), to: resultName, in: folder)
+                _ = try? await offload { try FolderReplacement.clear(.takeover, in: folder) }
+                try? DataFolder.writeDurably("\(error)", to: failureName, in: folder)
             }
         }
     }
 
     /// Prepares the first folder of the next epoch.
-    private static func takeOver(_ settings: ClusterSettings, _ replicas: ReplicaAccess) async throws -> [UInt8] {
+    private static func prepare(_ settings: ClusterSettings, _ replicas: ReplicaAccess) async throws {
         let (base, folder) = (replicas.base, replicas.base.folder.path)
         let members = base.groups.membership
         let standby = try standbyNodes(base)
@@ -100,7 +113,7 @@ package enum Takeover {
         // From the clock, so that of two takeovers that know nothing of each other, the later one wins.
         founder.epoch = max(settings.epoch + 1, base.clock.now.rawValue)
 
-        let path = try FolderReplacement.begin(in: folder)
+        let path = try FolderReplacement.clear(.takeover, in: folder)
         var recovery = Recovery(from: base.configuration, into: path) { step in
             try? DataFolder.writeDurably(step, to: progressName, in: folder)
         }
@@ -117,7 +130,7 @@ package enum Takeover {
         report.set("epoch", .int(founder.epoch))
         report.set("voters", .array(voters.sorted().map { .whole($0.rawValue) }))
         report.set("keptIn", .string(FolderReplacement.keptName(epoch: founder.epoch)))
-        return JSONValue.object(report).serialized()
+        try DataFolder.writeDurably(JSONValue.object(report).serialized(), to: reportName, in: path)
     }
 
     /// - Throws: unless this node is one of them, and the main site is gone.
@@ -126,11 +139,19 @@ package enum Takeover {
         guard base.groups.clusterLevel >= PlacementTable.standbyLevel else {
             throw NodeFailure("The cluster's upgrade was not finished; use 'thalweg recover' instead")
         }
-        let standby = base.groups.placement.table?.standby ?? Set(members.learners)
-        guard standby.contains(base.node) else {
-            throw NodeFailure("Node \(base.node) is not a standby node; run this on one, or use 'thalweg recover'")
-        }
         let electorates = base.groups.all.map(\.topology.members)
+        var standby = base.groups.placement.table?.standby ?? Set(members.learners)
+        // During a switch-over the table calls the old main site the standby, and either site may be the one left.
+        if !standby.contains(base.node), !standby.isDisjoint(with: electorates.flatMap(\.allVoters)) {
+            standby = Set(members.allMembers).subtracting(standby)
+        }
+        guard standby.contains(base.node) else {
+            let report = "\(base.folder.path)/\(reportName)"
+            throw NodeFailure(
+                "Node \(base.node) is not a standby node; run this on one, or use 'thalweg recover'"
+                    + (access(report, F_OK) == 0 ? ". It has taken over before, and '\(report)' has the report" : "")
+            )
+        }
         guard let reach = base.link?.reach, !electorates.allSatisfy(reach.hasQuorum) else {
             throw NodeFailure("The main site still responds; use 'thalweg cluster switch-over', which loses nothing")
         }
