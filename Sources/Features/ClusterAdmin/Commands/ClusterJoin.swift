@@ -52,8 +52,7 @@ extension CommonOptions {
             let isPlacedStandby = wish.isStandby && Self.instanceGroups(view) > 1
             if isPlacedStandby { try await Self.awaitStandbyLevel(session) }
             try await Self.removeReplaced(by: wish, from: &members, session)
-            let known = members.first { $0.node == node.number }
-            if known == nil {
+            if !members.contains(where: { $0.node == node.number && $0.role == "learner" }) {
                 _ = try await session.withProgress({ "asking the cluster to add node \(node)" }) {
                     try await session.connection.send(.addMember(node, address: wish.address))
                 }
@@ -154,7 +153,8 @@ extension CommonOptions {
             )
         }
         guard let known = view.members.first(where: { $0.node == Int(wish.node) }) else { return view.members }
-        guard known.role == "learner", known.address == wish.address else {
+        // An interrupted attempt may have added it to one group, so that it has no role in the other.
+        guard ["learner", "none"].contains(known.role), known.address == wish.address else {
             throw .refused(
                 "node \(wish.node) is already a \(known.role) at \(known.address); create a certificate with another "
                     + "id (an id is never used twice)"
