@@ -225,6 +225,13 @@ struct LakePump {
                     + "from it and replaces it, run 'thalweg lake resume'; else give --lake another folder"
             )
         }
+        // A takeover keeps the cluster's id, and the old site may still run and reach the lake.
+        guard acceptsLoss || last.cursor.belongs(to: ancestry.forks) else {
+            throw StoreFailure(
+                "Another site has taken over and continues the lake '\(settings.location)'. Stop this site; if it "
+                    + "replaces the other one, run 'thalweg lake resume'"
+            )
+        }
         if last.origin != origin, last.clusterID != clusterID {
             // No restore that this cluster knows of connects the two, so only the times of the positions count.
             var cursor = EventCursor(lineage: ancestry.forks)

@@ -29,7 +29,9 @@ enum EventRoutes {
             throw Problem.unsupported("The event stream")
         }
         let filter = try Self.filter(call)
-        let clusterID = await call.backend.status.clusterStatus().clusterID
+        let status = await call.backend.status.clusterStatus()
+        // A takeover keeps the cluster's id, but reuses the indexes of the entries that it has lost.
+        let clusterID = status.epoch == 0 ? status.clusterID : String(String(status.epoch, radix: 16).suffix(8))
         let lastID = call.request.header("Last-Event-ID")
         let resumed = lastID.flatMap { EventPosition($0, clusterID: clusterID) }
         let beat = call.backend.shared { StreamTicker() }
