@@ -35,6 +35,7 @@ DRILL_PARTS = {
     "drills-disks": ["amnesia", "damaged-*", "disk-*", "flip-bits", "power-*", "rotten-*", "slow-disk"],
     "drills-groups": ["add-groups-*", "drain-*", "grow-*", "kill-during-moves", "lose-node-*", "shrink-*", "wipe-*"],
     "drills-disasters": ["*-lost*", "detect-*", "majority-*", "no-false-alarm", "point-in-time"],
+    "drills-standby": ["standby-*"],
     "drills-leaders": ["*"],
 }
 

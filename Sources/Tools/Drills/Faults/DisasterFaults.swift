@@ -41,10 +41,7 @@ extension FaultInjector {
         let report = try self.refound(founder, by: ["recover", "--from", "\(data).old", "--confirm", cluster])
         Files.removeTree("\(data).old")
         for node in survivors.dropFirst() { try self.stopInOrder(node, &record) }
-        var loss = AnnouncedLoss(until: self.stopwatch.seconds)
-        for group in report["groups"].arrayValue ?? [] where group.integer("group") != 0 {
-            loss.since[group.integer("group") ?? 0] = try self.moment(group.text("time"))
-        }
+        let loss = AnnouncedLoss(since: try self.lastChanges(in: report), until: self.stopwatch.seconds)
         try self.regrow(from: founder, after: loss, &record)
     }
 
@@ -151,6 +148,15 @@ extension FaultInjector {
         return self.stopwatch.seconds + date.timeIntervalSinceNow
     }
 
+    /// By group of instances, the time of the last entry that a recovery or a takeover has kept.
+    func lastChanges(in report: JSONValue) throws -> [Int64: Double] {
+        var times: [Int64: Double] = [:]
+        for group in report["groups"].arrayValue ?? [] where group.integer("group") != 0 {
+            times[group.integer("group") ?? 0] = try self.moment(group.text("time"))
+        }
+        return times
+    }
+
     private func loss(announcedBy report: JSONValue) throws -> AnnouncedLoss {
         var loss = AnnouncedLoss(until: self.stopwatch.seconds)
         let time = try self.moment(report.text("until"))
@@ -190,13 +196,18 @@ extension FaultInjector {
     }
 
     /// Waits until the cluster has the expected members, each with its expected role.
-    private func awaitWholeCluster(seenBy node: Int, _ record: inout FaultRecord) throws {
+    func awaitWholeCluster(seenBy node: Int, _ record: inout FaultRecord) throws {
         let members = self.cluster.present.map { self.cluster.member($0) }.sorted { $0.id < $1.id }
         let wanted = members.map { "\($0.id) \($0.isStandby ? "learner" : "voter")" }
         var found: [String] = []
+        var noted = self.stopwatch.seconds
         _ = waitFor(seconds: Self.rejoinLimit, every: 0.1) { () -> Bool? in
             let items = self.cluster.ask("/thalweg/v1/cluster/members", of: node)["items"].arrayValue ?? []
             found = items.map { "\($0.integer("nodeId") ?? 0) \($0.text("role"))" }
+            if self.stopwatch.seconds > noted + 15 {
+                noted = self.stopwatch.seconds
+                self.note("waiting for the members, which are \(found.joined(separator: ", "))")
+            }
             return found == wanted || self.isAborted.value ? true : nil
         }
         record.prove("the members are \(found.joined(separator: ", "))", found == wanted)

@@ -126,6 +126,8 @@ struct FaultInjector: Sendable {
         case .killDuringMoves: try self.killDuringMoves(plan, &record)
         case .replace: try self.replace(plan, targets, &record)
         case .recover: try self.recover(plan, targets, &record)
+        case .switchOver: try self.switchOver(&record)
+        case .takeOver: try self.takeOver(plan, &record)
         case .restore: try self.restoreBackup(plan, &record)
         case .addGroupsThenRestore: try self.addGroupsThenRestore(plan, &record)
         case .rewind: try self.rewind(plan, &record)
@@ -138,6 +140,7 @@ struct FaultInjector: Sendable {
     /// Resolves the plan's target to nodes.
     private func targets(_ plan: FaultPlan) throws -> [Int] {
         let all = self.cluster.present
+        if plan.kind.needsStandby { return all.filter { !self.cluster.member($0).isStandby } }
         switch plan.kind.needsBackup || [.busy, .grow, .upgrade].contains(plan.kind) ? .all : plan.target {
         case .all: return all
         case .node(let number): return [number - 1]

@@ -5,6 +5,8 @@ struct Acknowledgement: Hashable, Sendable {
     /// Seconds since the drill began.
     var sent: Double
     var answered: Double
+    /// The URL of the node that responded.
+    var server = ""
 }
 
 /// What the load knows of an instance that it started.

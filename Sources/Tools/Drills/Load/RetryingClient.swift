@@ -52,7 +52,7 @@ struct RetryingClient {
         guard let connection = self.connection else { throw .notConnected("no address") }
         let sent = self.stopwatch.seconds
         let reply = try connection.send(request)
-        return (reply, Acknowledgement(sent: sent, answered: self.stopwatch.seconds))
+        return (reply, Acknowledgement(sent: sent, answered: self.stopwatch.seconds, server: address.description))
     }
 
     mutating func moveOn() {

@@ -111,6 +111,7 @@ final class WorkerLog: Sendable {
         writer.member("outcome", report.outcome.rawValue)
         writer.member("sent", Int64(report.acknowledgement.sent * 1_000_000_000))
         writer.member("answered", Int64(report.acknowledgement.answered * 1_000_000_000))
+        writer.member("server", report.acknowledgement.server)
         writer.endObject()
         let bytes = writer.bytes + [10]
         self.lock.withLock { _ in try? Files.append(bytes, to: self.descriptor, path: self.path) }
@@ -130,7 +131,8 @@ final class WorkerLog: Sendable {
                 outcome: outcome,
                 acknowledgement: Acknowledgement(
                     sent: stopwatch.seconds(at: sent),
-                    answered: stopwatch.seconds(at: answered)
+                    answered: stopwatch.seconds(at: answered),
+                    server: value.text("server")
                 )
             )
         }

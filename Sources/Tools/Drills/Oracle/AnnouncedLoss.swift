@@ -1,5 +1,5 @@
-/// The period that `restore` or `recover` has reported as possibly lost. Only writes acknowledged in this period may be
-/// missing. Times are seconds since the drill began.
+/// The period that `restore`, `recover` or `take-over` has reported as possibly lost. Only writes acknowledged in this
+/// period may be missing. Times are seconds since the drill began.
 struct AnnouncedLoss: Hashable, Sendable {
     /// How many acknowledged commands are really gone.
     struct Tally: Hashable, Sendable {
@@ -20,15 +20,18 @@ struct AnnouncedLoss: Hashable, Sendable {
 
     /// By group: writes acknowledged before this time must survive.
     var since: [Int64: Double] = [:]
-    /// When no node of the old cluster ran any more.
+    /// When no node of the old cluster ran any more, except those in `lockOuts`.
     var until: Double
     /// Whether the loss is intended. Instances started in the period must then be gone.
     var isWanted = false
+    /// By URL, the nodes of a cut-off site that kept serving: when each was seen to have given up its data.
+    var lockOuts: [String: Double] = [:]
 
     /// - Parameter key: of the entity that the command created or changed. It identifies the group.
     func covers(_ acknowledgement: Acknowledgement?, of key: String?) -> Bool {
         guard let acknowledgement, let since = self.start(for: key) else { return false }
-        return acknowledgement.answered >= since - Self.rounding && acknowledgement.sent < self.until
+        let isOld = self.lockOuts[acknowledgement.server].map { acknowledgement.answered < $0 }
+        return acknowledgement.answered >= since - Self.rounding && isOld ?? (acknowledgement.sent < self.until)
     }
 
     /// Whether an instance should not have survived.
@@ -54,8 +57,9 @@ extension LedgerContents {
         for (id, instance) in self.instances.sorted(by: { $0.key < $1.key }) {
             guard let key = instance.key else { continue }
             let state = records.instances[key]
-            if state == nil, self.losses.contains(where: { $0.covers(instance.creation, of: key) }) {
-                self.instances[id] = nil
+            if state == nil, let loss = self.losses.first(where: { $0.covers(instance.creation, of: key) }) {
+                // While two sites served, an attempt with an unknown outcome may have reached the other one.
+                self.instances[id] = loss.lockOuts.isEmpty ? nil : StartedInstance(model: instance.model)
                 tally.instances += 1
             } else if self.losses.contains(where: { $0.condemns(instance) }) {
                 self.violations.append("instance \(key) (\(id)) was begun after the restored moment, but is there")
@@ -65,16 +69,16 @@ extension LedgerContents {
             }
         }
         // A job whose completion was lost is gone, or was completed again.
-        let completions = self.jobs.filter { $0.outcome == .completed }
-        let latest = Dictionary(completions.map { ($0.job, $0.acknowledgement.sent) }, uniquingKeysWith: max)
+        let completions = Dictionary(grouping: self.jobs.filter { $0.outcome == .completed }, by: \.job)
         let (losses, before) = (self.losses, self.jobs.count)
         self.jobs.removeAll { report in
-            guard report.outcome == .completed,
-                losses.contains(where: { $0.covers(report.acknowledgement, of: report.job) })
-            else { return false }
+            guard report.outcome == .completed else { return false }
             let isShown = records.completedJobs[report.instance]?[report.element]?.contains(report.job) ?? false
-            let again = latest[report.job] ?? 0
-            return !isShown || losses.contains { report.acknowledgement.sent < $0.until && $0.until <= again }
+            let all = completions[report.job]?.map(\.acknowledgement) ?? []
+            return losses.contains { loss in
+                guard loss.covers(report.acknowledgement, of: report.job) else { return false }
+                return !isShown || all.contains { $0.sent >= loss.until && !loss.covers($0, of: report.job) }
+            }
         }
         tally.completions = before - self.jobs.count
         return tally

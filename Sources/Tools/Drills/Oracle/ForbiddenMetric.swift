@@ -9,7 +9,7 @@ enum ForbiddenMetric: String, CaseIterable {
     /// Faults that do not touch the disks, and so cannot explain any damage.
     private static let harmlessToDisks: Set<FaultKind> = [
         .kill, .killAtFire, .pause, .stop, .restartAll, .rollingRestart, .transfer, .cut, .cutOneWay, .slowLinks,
-        .lossyLinks, .clockJump, .expireCertificate, .garbage, .runaway, .upgrade,
+        .lossyLinks, .clockJump, .expireCertificate, .garbage, .runaway, .upgrade, .switchOver, .takeOver,
     ]
 
     /// The counters that must not rise in a drill with these faults.

@@ -89,6 +89,11 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case replace
     /// A majority loses its machines; after `lasting` the survivors make a new cluster by `recover`.
     case recover
+    /// The standby site and the main site change places by `cluster switch-over`.
+    case switchOver = "switch-over"
+    /// The main site is cut off, and serves for `lasting` beside the standby site that has taken over. Then it rejoins,
+    /// and gets its votes back.
+    case takeOver = "take-over"
     /// All machines are lost; after `lasting` the backup is restored.
     case restore
     /// Groups are added; after `lasting` all machines are lost, and the backup is restored.
@@ -103,17 +108,18 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case upgrade
 
     /// Whether it ends with a new cluster, which may lack what was acknowledged last.
-    var foundsCluster: Bool { self == .recover || self.needsBackup }
+    var foundsCluster: Bool { self == .recover || self == .takeOver || self.needsBackup }
+    var needsStandby: Bool { self == .switchOver || self == .takeOver }
     var needsBackup: Bool { self == .restore || self == .rewind || self == .addGroupsThenRestore }
 
     /// Whether links have to be under the drill's control.
     package var needsLinks: Bool {
         switch self {
-        case .cut, .cutOneWay, .slowLinks, .lossyLinks, .killDuringMoves: true
+        case .cut, .cutOneWay, .slowLinks, .lossyLinks, .killDuringMoves, .takeOver: true
         case .kill, .pause, .stop, .restartAll, .rollingRestart, .wipe, .transfer, .fillDisk, .slowDisk, .clockJump,
             .expireCertificate, .garbage, .trap, .runaway, .rotHistory, .rotState, .flipBits, .amnesia,
             .powerCutAfterKill, .join, .drain, .retire, .lose, .addGroups, .replace, .recover, .restore, .rewind,
-            .busy, .grow, .upgrade, .killAtFire, .damageAtRest, .addGroupsThenRestore:
+            .busy, .grow, .upgrade, .killAtFire, .damageAtRest, .addGroupsThenRestore, .switchOver:
             false
         }
     }
@@ -124,7 +130,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
         case .transfer, .wipe, .rollingRestart, .expireCertificate, .garbage, .rotHistory, .rotState: true
         case .powerCutAfterKill, .flipBits, .join, .drain, .retire, .lose, .addGroups, .grow, .upgrade: true
         case .cut, .cutOneWay, .slowLinks, .lossyLinks, .replace, .recover, .restore, .rewind, .killDuringMoves: true
-        case .addGroupsThenRestore: true
+        case .addGroupsThenRestore, .switchOver, .takeOver: true
         case .busy, .killAtFire, .damageAtRest: false
         case .kill, .pause, .stop, .restartAll, .fillDisk, .slowDisk, .clockJump, .trap, .runaway, .amnesia: false
         }
@@ -144,7 +150,8 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
         case .addGroups, .addGroupsThenRestore: ["total"]
         case .join, .drain, .retire, .lose, .replace, .recover, .restore, .rewind, .busy, .grow, .upgrade: []
         case .kill, .pause, .stop, .restartAll, .rollingRestart, .wipe, .transfer, .cut, .cutOneWay, .fillDisk,
-            .expireCertificate, .garbage, .trap, .rotHistory, .rotState, .amnesia, .powerCutAfterKill, .damageAtRest:
+            .expireCertificate, .garbage, .trap, .rotHistory, .rotState, .amnesia, .powerCutAfterKill, .damageAtRest,
+            .switchOver, .takeOver:
             []
         }
     }

@@ -63,8 +63,8 @@ enum ScenarioBuilder {
         guard count == scenario.nodes, count > 1 else {
             throw node.error("The sites have \(count) nodes, but the cluster has \(scenario.nodes)")
         }
-        if scenario.sites.contains(where: \.isStandby), scenario.groups > 1 || scenario.sites[0].isStandby {
-            throw node.error("A standby site needs one group, and a first site of voters")
+        if scenario.sites[0].isStandby {
+            throw node.error("The first site founds the cluster, so it cannot be a standby")
         }
     }
 
@@ -210,6 +210,9 @@ enum ScenarioBuilder {
             }
             if case .site(let name) = fault.target, !scenario.sites.contains(where: { $0.name == name }) {
                 throw node.error("The site '\(name.prefix(60))' is not listed under 'sites'")
+            }
+            if fault.kind.needsStandby, !scenario.sites.contains(where: \.isStandby) {
+                throw node.error("The fault \(fault.kind.rawValue) needs a site with 'standby: true'")
             }
             if fault.kind.foundsCluster, scenario.load.registers > 0 {
                 throw node.error("The fault \(fault.kind.rawValue) loses writes, so the load must have no registers")

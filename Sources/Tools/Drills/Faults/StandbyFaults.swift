@@ -1,0 +1,120 @@
+import JSON
+import ProcessKit
+
+/// A standby site takes the place of the main site, by the procedures of `docs/guides/sites.md`.
+extension FaultInjector {
+    private var standbyNodes: [Int] { self.cluster.present.filter { self.cluster.member($0).isStandby } }
+    private var mainNodes: [Int] { self.cluster.present.filter { !self.cluster.member($0).isStandby } }
+
+    func switchOver(_ record: inout FaultRecord) throws {
+        try self.awaitWholeCluster(seenBy: self.mainNodes[0], &record)
+        self.begin(&record)
+        try self.switchToStandby(&record)
+    }
+
+    /// Clients reach both sites throughout, which is the worst case: the old site acknowledges work that is lost.
+    func takeOver(_ plan: FaultPlan, _ record: inout FaultRecord) throws {
+        let (old, new) = (self.mainNodes, self.standbyNodes)
+        try self.awaitWholeCluster(seenBy: old[0], &record)
+        self.begin(&record)
+        try self.setLinks(between: old, and: new, to: LinkCondition(isCut: true))
+        defer { try? self.setLinks(between: old, and: new, to: .good) }
+        self.awaitAlarm(about: old, &record)
+        let probes = try self.cluster.network.measure(from: old[0], to: new[0])
+        record.prove("between the sites: \(probes.text)", probes.received == 0)
+
+        let began = self.stopwatch.seconds
+        let id = self.cluster.ask("/thalweg/v1/cluster/status", of: new[0]).text("clusterId")
+        let report = try self.cluster.report(["take-over", "--data", self.cluster.member(new[0]).data, "--confirm", id])
+        self.exchangeRoles()
+        var loss = AnnouncedLoss(since: try self.lastChanges(in: report), until: began)
+        let tookOver = self.stopwatch.seconds
+        try self.proveServing(new, after: "take-over", since: began, &record)
+        self.awaitFromNow(&record)
+        self.last(plan.lasting)
+        let strays = waitFor(seconds: Self.returnLimit, every: 0.2) { () -> [String]? in
+            let keys = self.instances(startedThrough: old, since: tookOver)
+            return keys.isEmpty ? nil : keys
+        }
+        record.prove("the old site still serves, and has started \(strays?.count ?? 0) instances", strays != nil)
+
+        try self.setLinks(between: old, and: new, to: .good)
+        loss.lockOuts = self.awaitEpoch(report.integer("epoch"), on: old)
+        record.prove(
+            "\(loss.lockOuts.count) of its \(old.count) nodes are locked out",
+            loss.lockOuts.count == old.count
+        )
+        self.ledger.announce(loss)
+        record.loss = loss
+        try self.awaitWholeCluster(seenBy: new[0], &record)
+        try self.switchToStandby(&record)
+        let shown = try NodeRecords.read(from: self.cluster.addresses[old[0]], run: "").instances
+        record.prove("none of those instances has come back with it", strays?.allSatisfy { shown[$0] == nil } ?? false)
+    }
+
+    private func switchToStandby(_ record: inout FaultRecord) throws {
+        let new = self.standbyNodes
+        let sites = Set(new.map { self.cluster.settings.sites[$0].name }).sorted()
+        let began = self.stopwatch.seconds
+        try self.cluster.operate(["switch-over"] + sites.flatMap { ["--to", $0] }, at: new[0])
+        self.exchangeRoles()
+        try self.proveServing(new, after: "switch-over", since: began, &record)
+        let ids = new.map { Int64(self.cluster.member($0).id) }
+        let groups = self.cluster.ask("/thalweg/v1/cluster/placement", of: new[0])["groups"].arrayValue ?? []
+        let voters = groups.flatMap { $0["voters"].arrayValue ?? [] }.compactMap(\.int64Value)
+        record.prove("only nodes \(ids) vote in the \(groups.count) groups", !groups.isEmpty && Set(voters) == Set(ids))
+        try self.awaitWholeCluster(seenBy: new[0], &record)
+    }
+
+    private func exchangeRoles() {
+        for node in self.cluster.present { self.cluster.change(node) { $0.isStandby.toggle() } }
+    }
+
+    private func setLinks(between some: [Int], and others: [Int], to condition: LinkCondition) throws {
+        for node in some {
+            for other in others {
+                try self.cluster.network.set(condition, from: node, to: other)
+                try self.cluster.network.set(condition, from: other, to: node)
+            }
+        }
+    }
+
+    /// Measures from the start of a command that has just returned, until these nodes acknowledge another one.
+    private func proveServing(_ nodes: [Int], after command: String, since began: Double, _ record: inout FaultRecord)
+        throws
+    {
+        let (servers, returned) = (self.urls(of: nodes), self.stopwatch.seconds)
+        let served = waitFor(seconds: Self.returnLimit, every: 0.1) { () -> Double? in
+            let answers = self.ledger.snapshot.acknowledgements
+            return answers.first { $0.sent >= returned && servers.contains($0.server) }?.answered
+        }
+        guard let served else { throw DrillFailure("The site acknowledges nothing after the \(command)") }
+        let text = "\(command): \(Figures.milliseconds(served - began)) from the command to serving"
+        record.prove(text, true)
+        self.note(text)
+    }
+
+    /// The keys of the instances that were first requested after a moment, and acknowledged by these nodes.
+    private func instances(startedThrough nodes: [Int], since time: Double) -> [String] {
+        let servers = self.urls(of: nodes)
+        let instances = self.ledger.snapshot.instances.values
+        return instances.filter { $0.began > time && servers.contains($0.creation?.server ?? "") }.compactMap(\.key)
+    }
+
+    /// - Returns: by URL, when each node was first seen in the epoch.
+    private func awaitEpoch(_ epoch: Int64?, on nodes: [Int]) -> [String: Double] {
+        var seen: [String: Double] = [:]
+        _ = waitFor(seconds: Self.moveLimit, every: 0.05) { () -> Bool? in
+            for (node, url) in zip(nodes, self.urls(of: nodes)) where seen[url] == nil {
+                // A restarting node must not delay the others' times.
+                let request = HTTPRequest.get("/thalweg/v1/cluster/status")
+                let reply = try? HTTPConnection.send(request, to: self.cluster.addresses[node], timeoutSeconds: 0.3)
+                if let reply, reply.json.integer("epoch") == epoch { seen[url] = self.stopwatch.seconds }
+            }
+            return seen.count == nodes.count || self.isAborted.value ? true : nil
+        }
+        return seen
+    }
+
+    private func urls(of nodes: [Int]) -> [String] { nodes.map { self.cluster.addresses[$0].description } }
+}
