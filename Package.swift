@@ -725,10 +725,11 @@ let targets: [Target] = [
         "Features/Objects",
         named: "ObjectsFeature",
         uses: [
-            "Authentication", "ClusterTransport", "CObjectsConsole", "CommandLineClient", "Console", "COpenSSL",
-            "Encodings", "FeatureKit", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "Identity", "IdentityFeature",
-            "JSON", "Node", "Objects", "ObjectsCommands", "Outcomes", "RaftCore", "Records", "ReplicaCore",
-            "StateMachine", "StateStore", argumentParser, logging, nioCore, nioHTTP1, nioPosix,
+            "Alarms", "AlarmsFeature", "Authentication", "ClusterTransport", "CObjectsConsole", "CommandLineClient",
+            "Console", "COpenSSL", "Encodings", "FeatureKit", "FileStores", "Gateway", "Hashing", "Health", "HTTPAPI",
+            "Identifiers", "Identity", "IdentityFeature", "JSON", "Node", "Objects", "ObjectsCommands", "Outcomes",
+            "RaftCore", "Records", "ReplicaCore", "StateMachine", "StateStore", argumentParser, logging, nioCore,
+            nioHTTP1, nioPosix,
         ]
     ),
     .library(

@@ -13,7 +13,7 @@ package struct ObjectsFeature: Feature {
 
     package var module: Module? { .objects }
 
-    package var routes: [Route] { ObjectRoutes.routes + DocumentRoutes.routes }
+    package var routes: [Route] { ObjectRoutes.routes + DocumentRoutes.routes + ObjectStoreRoutes.routes }
 
     package var viewRules: [ViewRule] {
         [

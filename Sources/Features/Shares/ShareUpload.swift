@@ -137,7 +137,7 @@ private final class ResumedSource: ByteSource {
     private let client: any ByteSource
     private let keepsFailure: Bool
     private var blobs: (any BlobGateway)?
-    private var chunks: ArraySlice<ChunkName> = []
+    private var chunks: ArraySlice<ChunkAddress> = []
     private var bytes: ArraySlice<UInt8> = []
     /// Of the stored version.
     private var remaining = 0

@@ -209,4 +209,5 @@ private func fillForCluster(_ state: SQLiteState) throws {
     try state.insert(ObjectRecord.blank)
     try state.insert(BlobRecord.blank)
     try state.insert(UploadRecord.blank)
+    try state.insert(ObjectStoreRecord.blank)
 }

@@ -68,7 +68,7 @@ import Testing
 
         let forTriggers = ["DELIVER_EVENTS", "DELIVER_WEBHOOK", "OFFER_FILE", "REPORT_FOLDER", "SHOW_WEBHOOK_SECRET"]
         let forJobs = ["ACQUIRE_LOCK", "NOTE_CONNECTION_USE", "READ_JOB_LIMITS", "RELEASE_LOCKS"]
-        let forUploads = ["BEGIN_UPLOAD", "END_UPLOAD", "RENEW_UPLOAD"]
+        let forUploads = ["BEGIN_UPLOAD", "END_UPLOAD", "MOVE_BLOB", "RENEW_UPLOAD"]
         let others = ["APPEND_AUDIT_LOG", "CHANGE_ALARMS", "CHANGE_PLACEMENT", "MOVE_SLOTS", "RETIRE_GROUP"]
         let forEvents = ["KEEP_TRACE_CURSOR", "NOTE_DEAD_LETTER"]
         #expect(forNodes == Set(others + forTriggers + forJobs + forUploads + forEvents))

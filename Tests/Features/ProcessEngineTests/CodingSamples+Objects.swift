@@ -33,5 +33,7 @@ extension CodingSamples {
         ("objectLockRemoved", ObjectLockRemoved(key)),
         ("arrivalSaved", ArrivalSaved(ArrivalRecord(key: key, dueAt: 9, subject: "s", formerName: "a"))),
         ("arrivalEnded", ArrivalEnded(key)),
+        ("blobMoved", BlobMoved(key: key, place: "0f")),
+        ("objectStoreSaved", ObjectStoreSaved(ObjectStoreRecord(storeID: "1e", location: "s3://b"))),
     ]
 }

@@ -49,6 +49,8 @@ package struct NodeContext: Sendable {
 
     /// Nil for a single server.
     package var link: ClusterLink? { base.link }
+    /// Including this node; empty for a single server.
+    package var members: [NodeID] { link == nil ? [] : Array(groups.membership.configuration.allMembers) }
     /// The site of each node that has one.
     package var sites: [NodeID: String] { link?.sites.labels.compactMapValues(\.site) ?? [:] }
 

@@ -1,6 +1,6 @@
 import ClusterCertificates
 package import Gateway
-import Identifiers
+package import Identifiers
 package import Synchronization
 
 /// The health data of a node's parts. Reading it never touches a disk.
@@ -34,6 +34,12 @@ package final class NodeVitals: Sendable {
         let status = service.status
         guard status.interval != nil else { return nil }
         return (clock.now - (status.backups.last?.time ?? since)) / 1_000
+    }
+
+    /// The time of this node's oldest backup; nil if it takes none. While it sees none, its backup storage may only be
+    /// out of reach, so any time is possible.
+    package var earliestRestorePoint: WallTime? {
+        backups.withLock { $0 }.map { $0.service.status.backups.map(\.time).min() ?? WallTime(0) }
     }
 
     /// When the certificates in use stop working, in seconds since 1970.

@@ -28,6 +28,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
     case subscriptionLag = "subscription-lag"
     case subscriptionFailing = "subscription-failing"
     case lakeStalled = "lake-stalled"
+    case objectStore = "object-store"
     case channelFailing = "channel-failing"
     case channelsDiffer = "channels-differ"
     case alarmStorm = "alarm-storm"
@@ -43,7 +44,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .quorumLost, .incidents: 2_000
         case .schedulesOverdue, .runsMissed, .runFailed, .subscriptionLag, .subscriptionFailing: 2_000
         case .linkDown, .noLeader, .singleCopy, .clockSkew: 5_000
-        case .lakeStalled: 5_000
+        case .lakeStalled, .objectStore: 5_000
         case .replicaLag, .memoryHigh: 30_000
         case .timersOverdue, .jobsUnattended, .channelFailing: 60_000
         case .channelsDiffer: 300_000
@@ -81,6 +82,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .subscriptionLag: "Run 'thalweg subscriptions show', and start or repair the subscriber."
         case .subscriptionFailing: "Run 'thalweg subscriptions show', fix the cause, then replay the dead letters."
         case .lakeStalled: "Run 'thalweg lake status', and repair the lake's storage before events expire."
+        case .objectStore: "Run 'thalweg objects store' on that node, and check the bucket and its credentials."
         case .channelFailing: "Fix the receiver, then try it with 'thalweg alarms test'."
         case .channelsDiffer: "Give every node the same --alarms file and reload them."
         case .alarmStorm: "Run 'thalweg alarms' and look for the common cause."

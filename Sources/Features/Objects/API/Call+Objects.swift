@@ -128,13 +128,13 @@ extension Call {
     }
 
     /// Of an object whose content is not inline.
-    package func chunks(of object: FoundObject) async throws -> [ChunkName] {
+    package func chunks(of object: FoundObject) async throws -> [ChunkAddress] {
         // The blob outlives the object, and this node has both by now.
         let blob = try await self.seeingAll.queries { try await $0.row(.blob, key: object.key, consistency: $1) }
         guard let blob else {
             throw Problem.notFound("The object has just been deleted")
         }
-        return ChunkName.list(BlobRecord(blob).chunks)
+        return BlobRecord(blob).addresses
     }
 
     /// - Parameter range: not empty, and within an object whose content is not inline.

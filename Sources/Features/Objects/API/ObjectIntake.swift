@@ -6,7 +6,8 @@ import JSON
 package import Objects
 import StateMachine
 
-/// Receives the objects of one request: small ones go into their commands, large ones to the nodes' disks.
+/// Receives the objects of one request: small ones go into their commands, large ones to the nodes' disks or the
+/// bucket.
 package final class ObjectIntake {
     private let call: Call
     private let tenantID: String

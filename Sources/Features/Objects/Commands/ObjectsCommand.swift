@@ -18,6 +18,7 @@ struct ObjectsCommand: AsyncParsableCommand {
             """,
         subcommands: [
             Collections.self, List.self, Put.self, Get.self, Show.self, Delete.self, Query.self, Configure.self,
+            Store.self,
         ],
         defaultSubcommand: Collections.self
     )

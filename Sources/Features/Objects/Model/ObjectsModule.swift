@@ -9,19 +9,21 @@ extension Module {
         eventNumbers: 1_700...1_749,
         records: [
             CollectionRecord.self, ObjectRecord.self, BlobRecord.self, UploadRecord.self, ObjectEntryRecord.self,
-            ObjectLockRecord.self, ArrivalRecord.self,
+            ObjectLockRecord.self, ArrivalRecord.self, ObjectStoreRecord.self,
         ],
-        views: [.collection, .object, .objectContent, .blob, .upload, .objectFile, .objectEntry, .objectLock],
+        views: [
+            .collection, .object, .objectContent, .blob, .upload, .objectFile, .objectEntry, .objectLock, .objectStore,
+        ],
         events: [
             CollectionSaved.self, CollectionRemoved.self, ObjectStored.self, ObjectSuperseded.self, ObjectIndexed.self,
             ObjectRemoved.self, BlobStored.self, BlobDiscarded.self, BlobDropped.self, UploadSaved.self,
             UploadEnded.self, ObjectCopied.self, ObjectEntrySaved.self, ObjectEntryRemoved.self, ObjectLockSaved.self,
-            ObjectLockRemoved.self, ArrivalSaved.self, ArrivalEnded.self,
+            ObjectLockRemoved.self, ArrivalSaved.self, ArrivalEnded.self, BlobMoved.self, ObjectStoreSaved.self,
         ],
         commands: [
             StoreObject.self, DeleteObject.self, SaveCollection.self, DeleteCollection.self, BeginUpload.self,
             RenewUpload.self, EndUpload.self, StoreFile.self, MakeFolder.self, SetFileProperties.self, LockFile.self,
-            UnlockFile.self, RemoveFiles.self, TransferFiles.self,
+            UnlockFile.self, RemoveFiles.self, TransferFiles.self, MoveBlob.self,
         ],
         internalCommands: [TidyObjects.self],
         answers: [StoredVersion.self],

@@ -6,7 +6,7 @@ package enum BlobFailure: Error, Hashable, Sendable, CustomStringConvertible {
     /// It may work later, or on another node.
     case unavailable(String)
     case diskFull(String)
-    /// All nodes that should have a chunk were asked, and none has an intact copy.
+    /// All that should have a chunk were asked, and none has an intact copy.
     case lost(String)
 
     package var description: String {
@@ -20,8 +20,8 @@ package enum BlobFailure: Error, Hashable, Sendable, CustomStringConvertible {
 package protocol BlobGateway: Sendable {
     /// - Parameter size: how many bytes will come, if that is known.
     func beginUpload(size: Int64?) async throws -> any BlobUpload
-    /// The bytes of a chunk, checked against its name: this node's, or else another's.
-    func read(_ chunk: ChunkName) async throws -> ChunkBuffer
+    /// The bytes of a chunk, checked against its name: from the bucket, this node or another.
+    func read(_ chunk: ChunkAddress) async throws -> ChunkBuffer
     /// Reserves the memory for the transfer of an object, for as long as the result lives.
     func reserveMemory(size: Int64?) throws -> any Sendable
 }
@@ -34,7 +34,7 @@ package protocol BlobUpload: Sendable {
 
     /// An empty buffer with room for so many bytes, or for one chunk if that is less.
     func makeBuffer(for count: Int) -> ChunkBuffer
-    /// Returns when a quorum has every chunk on its disks.
+    /// Returns when the bucket has every chunk, or a quorum has it on its disks.
     ///
     /// - Parameter next: returns the next chunk, or nil after the last. Its errors are rethrown.
     func write(_ next: () async throws -> ChunkBuffer?) async throws -> [ChunkName]

@@ -28,7 +28,10 @@ struct ChunkContent: BackupContent {
             case .backup(let path): ChunkRestore(backup: path)
             case .survivors(let services): ChunkRestore(from: services.required(ChunkExchange.self))
             }
-        return try restore.copy(for: state, into: data, progress: progress)
+        let lost = try restore.copy(for: state, into: data, progress: progress)
+        // A takeover must not wait for a store that may be at the lost site.
+        if case .survivors = source { return lost }
+        return lost + (try BucketAudit(state: state).lostObjects(progress: progress))
     }
 }
 
@@ -61,7 +64,7 @@ struct ChunkBackup: BackupCopier {
     mutating func copy() async throws {
         let (exchange, target, pace) = (exchange, target, pace)
         for blob in listed {
-            for chunk in ChunkName.list(blob.chunks) where try await offload({ !target.has(chunk) }) {
+            for chunk in blob.localChunks where try await offload({ !target.has(chunk) }) {
                 try Task.checkCancellation()
                 guard let bytes = try await Self.read(chunk, of: blob, exchange) else { continue }
                 try await offload {
@@ -122,7 +125,7 @@ struct ChunkRestore {
         while case let blobs = try state.rows(BlobRecord.self).scan(after: last, limit: 64), !blobs.isEmpty {
             for blob in blobs where blob.expiresAt == nil {
                 var isWhole = true
-                for chunk in ChunkName.list(blob.chunks) where !target.has(chunk) {
+                for chunk in blob.localChunks where !target.has(chunk) {
                     count += 1
                     if count % 256 == 1 { progress("copying and checking the content of objects, chunk \(count)") }
                     guard let bytes = try source(chunk) else {

@@ -35,13 +35,15 @@ struct ChunkExchange: Sendable {
     func forEachRow(
         of view: View,
         after key: Key = Key(0),
+        where condition: SearchFilter? = nil,
         _ body: (ViewRow) async throws -> Void
     ) async throws {
         let queries = base.queries
         var last = ViewValue.integer(key.rawValue)
         while true {
             // A search counts all that passes its filter, so the filter does the paging.
-            let filter = SearchFilter.compare(field: 0, .greater, values: [last])
+            let later = SearchFilter.compare(field: 0, .greater, values: [last])
+            let filter = condition.map { .all([later, $0]) } ?? later
             let request = SearchRequest(view: view, filter: filter, limit: Self.blobsAtOnce)
             let rows = try await queries.search(request, consistency: .linearizable).rows
             for row in rows { try await body(row) }

@@ -118,7 +118,7 @@ struct ChunkReconciler: Sendable {
         if !lost.isEmpty {
             try await exchange.forEachRow(of: .blob) { row in
                 let blob = BlobRecord(row)
-                let own = blob.expiresAt == nil ? lost.intersection(ChunkName.list(blob.chunks)) : []
+                let own = blob.expiresAt == nil ? lost.intersection(blob.localChunks) : []
                 confirmed.formUnion(own)
                 if !own.isEmpty, objects.count < 100 { objects.append(blob.key) }
             }

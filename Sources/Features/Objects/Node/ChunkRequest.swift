@@ -2,6 +2,7 @@ import Gateway
 import Identifiers
 import Node
 import Objects
+import Outcomes
 import Records
 import StateMachine
 
@@ -71,5 +72,14 @@ enum ChunkRequest: Hashable, PeerRequest {
 extension BlobFailure {
     init(_ error: any Error) {
         self = error as? BlobFailure ?? .unavailable((error as? QueryError)?.reason ?? "\(error)")
+    }
+
+    /// Of a command that has not succeeded.
+    init(_ outcome: RequestOutcome) {
+        switch outcome {
+        case .refused(let reason), .unknown(let reason, _): self = .unavailable(reason)
+        case .answered(.rejected(let rejection)): self = .unavailable(rejection.reason)
+        default: self = .unavailable("The cluster gave an unexpected answer: \(outcome)")
+        }
     }
 }

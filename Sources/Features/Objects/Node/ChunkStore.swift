@@ -17,6 +17,7 @@ final class ChunkStore: Sendable {
         var damagesFound = 0
         var fetched = 0
         var collected = 0
+        var collectedFromBucket = 0
         var scans = 0
     }
 
@@ -191,9 +192,13 @@ final class ChunkStore: Sendable {
             ("chunks_lost", "Chunks of which no node has a sound copy.", now.lost),
         ]
         let counters = [
-            ("chunks_damaged", "Chunks that were found damaged on this node.", now.damagesFound),
+            (
+                "chunks_damaged", "Chunks that this node has found damaged, on its disk or in the bucket.",
+                now.damagesFound
+            ),
             ("chunks_fetched", "Chunks that this node lacked and has got from others.", now.fetched),
             ("chunks_collected", "Chunks that were deleted from this node.", now.collected),
+            ("store_chunks_collected", "Chunks that this node has deleted from the bucket.", now.collectedFromBucket),
             ("scans", "Passes of the scan over all chunks of this node.", now.scans),
         ]
         return gauges.map { NodeMetrics.gauge("thalweg_object_\($0.0)", help: $0.1, [("", "\($0.2)")]) }.joined()

@@ -11,22 +11,27 @@ struct NodeBlobs: BlobGateway {
     let exchange: ChunkExchange
     /// For how long the chunks of an object stay after it was deleted.
     let grace: Duration
+    let store: ObjectStore
+    let sweeper: BucketSweeper
 
     var commands: NodeCommands { exchange.base.commands }
 
     func beginUpload(size: Int64?) async throws -> any BlobUpload {
-        try await offload { try exchange.store.checkSpace(for: size ?? 1) }
-        let outcome = await commands.submit(Command(BeginUpload()), options: RequestOptions())
-        switch outcome {
-        case .answered(.made(let key, _)): return NodeUpload(key, self)
-        case .refused(let reason), .unknown(let reason, _): throw BlobFailure.unavailable(reason)
-        default: throw BlobFailure.unavailable("The upload cannot start: \(outcome)")
-        }
+        try await beginUpload(size: size, toBucket: store.bucket != nil)
     }
 
-    func read(_ chunk: ChunkName) async throws -> ChunkBuffer {
+    func beginUpload(size: Int64?, toBucket: Bool) async throws -> any BlobUpload {
+        if !toBucket { try await offload { try exchange.store.checkSpace(for: size ?? 1) } }
+        let command = toBucket ? try await store.beginning() : BeginUpload()
+        let outcome = await commands.submit(Command(command), options: RequestOptions())
+        guard case .answered(.made(let key, _)) = outcome else { throw BlobFailure(outcome) }
+        return NodeUpload(key, place: command.place, self)
+    }
+
+    func read(_ chunk: ChunkAddress) async throws -> ChunkBuffer {
+        if chunk.place != nil { return try await store.read(chunk) }
         do {
-            return try await exchange.read(chunk)
+            return try await exchange.read(chunk.name)
         } catch {
             // The keeper raises the alarm.
             exchange.store.wantRound()
@@ -37,7 +42,7 @@ struct NodeBlobs: BlobGateway {
     func reserveMemory(size: Int64?) throws -> any Sendable { try exchange.store.reserveMemory(size: size) }
 }
 
-/// Each chunk is written here, and the other holders fetch it from here (`docs/internals/objects.md`).
+/// Each chunk goes to the bucket, or is written here for the other holders to fetch (`docs/internals/objects.md`).
 private final class NodeUpload: BlobUpload {
     private struct Progress {
         /// Pending requests to hold a chunk. A quorum does not wait for them.
@@ -47,6 +52,8 @@ private final class NodeUpload: BlobUpload {
     }
 
     let key: Key
+    /// See `BlobRecord.place`.
+    private let place: String?
     private let blobs: NodeBlobs
     private let renewal: Task<Void, Never>
     private let progress = Mutex(Progress())
@@ -54,8 +61,9 @@ private final class NodeUpload: BlobUpload {
     private var exchange: ChunkExchange { blobs.exchange }
     var grace: Int64 { blobs.grace.milliseconds }
 
-    init(_ key: Key, _ blobs: NodeBlobs) {
+    init(_ key: Key, place: String?, _ blobs: NodeBlobs) {
         self.key = key
+        self.place = place
         self.blobs = blobs
         renewal = Task.detached {
             while (try? await Task.sleep(for: .milliseconds(UploadRecord.lease / 6))) != nil {
@@ -82,6 +90,7 @@ private final class NodeUpload: BlobUpload {
     }
 
     private func store(_ bytes: ChunkBuffer) async throws -> ChunkName {
+        if let place { return try await blobs.store.requireBucket().perform { try $0.write(bytes, place: place) } }
         let (store, node, key) = (exchange.store, exchange.base.node, key)
         let isFetched = exchange.holders.all.contains { $0 != node }
         let chunk = try await store.perform {

@@ -1,7 +1,9 @@
+import AlarmsFeature
 import ClusterTransport
 import Gateway
 import Identifiers
 package import Node
+import Synchronization
 
 extension ObjectsFeature {
     package var backupContent: (any BackupContent)? { ChunkContent() }
@@ -9,8 +11,16 @@ extension ObjectsFeature {
     package func nodeService(on node: NodeContext) throws -> (any NodeService)? {
         let store = ChunkStore(node.folder, logger: node.logger)
         node.vitals.watchDamage { store.trouble }
-        let grace = try node.configuration.options[ObjectOptions.self]?.grace() ?? ObjectOptions.defaultGrace
-        return NodeBlobs(exchange: ChunkExchange(base: node, store: store), grace: grace)
+        let (exchange, options) = (
+            ChunkExchange(base: node, store: store), node.configuration.options[ObjectOptions.self]
+        )
+        let grace = try options?.grace() ?? ObjectOptions.defaultGrace
+        let remote = ObjectStore(
+            exchange,
+            bucket: try options?.bucket(),
+            keep: try options?.keep() ?? ObjectOptions.defaultKeep
+        )
+        return NodeBlobs(exchange: exchange, grace: grace, store: remote, sweeper: BucketSweeper(remote))
     }
 }
 
@@ -18,6 +28,7 @@ extension NodeBlobs: NodeService {
     func register(in services: inout Services) {
         services[(any BlobGateway).self] = self
         services[ChunkExchange.self] = exchange
+        if let health = services[(any HealthGateway).self] { sweeper.health.withLock { $0 = health } }
     }
 
     func run() async {
@@ -25,11 +36,17 @@ extension NodeBlobs: NodeService {
         await withDiscardingTaskGroup { tasks in
             tasks.addTask { await keeper.run() }
             tasks.addTask { await keeper.scan() }
+            tasks.addTask { await sweeper.watch() }
+            tasks.addTask { await sweeper.run() }
         }
     }
 
     var peerHandlers: [PeerHandler] {
-        [PeerHandler(ChunkRequest.self) { request, incoming in Task { await exchange.answer(request, to: incoming) } }]
+        [
+            PeerHandler(ChunkRequest.self) { request, incoming in Task { await exchange.answer(request, to: incoming) }
+            },
+            sweeper.peerHandler,
+        ]
     }
 
     func serve(_ request: BulkRequest) -> BulkAnswer? {

@@ -36,7 +36,7 @@ package struct ChunkSurvey: Sendable {
     package init() {}
 
     package mutating func add(_ blob: BlobRecord) {
-        let names = ChunkName.list(blob.chunks)
+        let names = blob.localChunks
         if blob.expiresAt == nil { needed.formUnion(names) } else { lingering.formUnion(names) }
     }
 

@@ -146,7 +146,10 @@ package struct StoreObject: CommandKind, FieldCoded {
     private func save(_ row: ObjectRecord, in transaction: Transaction) throws -> ObjectRecord {
         try transaction.emit(ObjectStored(row))
         if row.isBlob {
-            try transaction.emit(BlobStored(BlobRecord(key: row.key, grace: blob.grace, chunks: blob.chunks)))
+            let place = try upload.flatMap { try transaction.state.rows(UploadRecord.self).get($0) }?.place
+            try transaction.emit(
+                BlobStored(BlobRecord(key: row.key, grace: blob.grace, chunks: blob.chunks, place: place))
+            )
         }
         return row
     }

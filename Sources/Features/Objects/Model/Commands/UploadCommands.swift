@@ -15,15 +15,32 @@ package struct BeginUpload: CommandKind, FieldCoded {
     package static let name = "BEGIN_UPLOAD"
     package static let blank = Self()
 
+    /// See `BlobRecord.place`.
+    package private(set) var place: String?
+    private var storeID: String?
+    private var location: String?
+
+    /// To the nodes.
     package init() {}
 
-    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {}
+    package init(to store: ObjectStoreRecord, place: String) {
+        (self.place, storeID, location) = (place, store.storeID, store.location)
+    }
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("place", &place, since: 3)
+        try visitor.field("storeId", &storeID, since: 3)
+        try visitor.field("location", &location, since: 3)
+    }
 
     package var group: GroupID { ObjectUpkeep.home }
     package var culprit: Culprit { .command(.command, name: "the beginning of an upload") }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
-        let row = UploadRecord(key: transaction.newKey(), expiresAt: transaction.now + UploadRecord.lease)
+        if let storeID, let location {
+            try ObjectStoreRecord(storeID: storeID, location: location).adopt(in: transaction)
+        }
+        let row = UploadRecord(key: transaction.newKey(), expiresAt: transaction.now + UploadRecord.lease, place: place)
         try transaction.emit(UploadSaved(row))
         return .made(key: row.key, tenantID: tenantID)
     }
@@ -47,8 +64,9 @@ package struct RenewUpload: CommandKind, FieldCoded {
     package var culprit: Culprit { .command(.command, name: "the renewal of an upload") }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
-        guard try transaction.state.rows(UploadRecord.self).get(key) != nil else { throw UploadRecord.over }
-        try transaction.emit(UploadSaved(UploadRecord(key: key, expiresAt: transaction.now + UploadRecord.lease)))
+        guard var row = try transaction.state.rows(UploadRecord.self).get(key) else { throw UploadRecord.over }
+        row.expiresAt = transaction.now + UploadRecord.lease
+        try transaction.emit(UploadSaved(row))
         return .done
     }
 }

@@ -12,11 +12,23 @@ package struct BlobRecord: Hashable, Sendable {
     package var expiresAt: GroupTime?
     /// See `ChunkName.joined`.
     package var chunks = ""
+    /// Nil if the nodes have the chunks. Otherwise they are in the bucket, under this random name of their upload.
+    package var place: String?
+
+    package var addresses: [ChunkAddress] { ChunkName.list(chunks).map { ChunkAddress($0, place: place) } }
+    package var localChunks: [ChunkName] { place == nil ? ChunkName.list(chunks) : [] }
+    package var bucketChunks: [ChunkAddress] { place == nil ? [] : addresses }
 }
 
 extension BlobRecord: Record {
     static let byExpiry = Index("object_blob_expiry", ["expiresAt"], where: .isPresent("expiresAt"))
-    package static let table = Table(number: 172, name: "object_blob", key: ["objectKey"], indexes: [byExpiry])
+    static let byPlace = Index("object_blob_place", ["place"], where: .isPresent("place"))
+    package static let table = Table(
+        number: 172,
+        name: "object_blob",
+        key: ["objectKey"],
+        indexes: [byExpiry, byPlace]
+    )
     package static let blank = BlobRecord()
     package var id: Key { key }
 
@@ -25,6 +37,7 @@ extension BlobRecord: Record {
         try visitor.field("grace", &grace)
         try visitor.field("expiresAt", &expiresAt)
         try visitor.field("chunks", &chunks)
+        try visitor.field("place", &place, since: 3)
     }
 
     /// Reads a row of `View.blob`.
@@ -32,6 +45,7 @@ extension BlobRecord: Record {
         if case .integer(let number) = row.values[0] { key = Key(number) }
         if case .integer(let time) = row.values[1] { expiresAt = GroupTime(time) }
         if case .text(let text) = row.values[2] { chunks = text }
+        if case .text(let text) = row.values[3] { place = text }
     }
 }
 
@@ -42,6 +56,8 @@ package struct UploadRecord: Hashable, Sendable {
 
     package var key = Key(0)
     package var expiresAt: GroupTime = 0
+    /// See `BlobRecord.place`.
+    package var place: String?
 }
 
 extension UploadRecord: Record {
@@ -53,6 +69,7 @@ extension UploadRecord: Record {
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("uploadKey", &key)
         try visitor.field("expiresAt", &expiresAt)
+        try visitor.field("place", &place, since: 3)
     }
 }
 
@@ -62,7 +79,10 @@ extension View {
         "blob",
         "blob",
         of: BlobRecord.table,
-        [ViewField("objectKey", .key), ViewField("expiresAt", .date, isNullable: true), ViewField("chunks", .string)],
+        [
+            ViewField("objectKey", .key), ViewField("expiresAt", .date, isNullable: true), ViewField("chunks", .string),
+            ViewField("place", .string, isAdded: true),
+        ],
         isAllInFirstGroup: true
     )
 
@@ -70,7 +90,7 @@ extension View {
         "upload",
         "upload",
         of: UploadRecord.table,
-        [ViewField("uploadKey", .key), ViewField("expiresAt", .date)],
+        [ViewField("uploadKey", .key), ViewField("expiresAt", .date), ViewField("place", .string, isAdded: true)],
         isAllInFirstGroup: true
     )
 }

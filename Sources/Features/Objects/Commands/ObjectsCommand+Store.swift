@@ -1,0 +1,160 @@
+import ArgumentParser
+import CommandLineClient
+import JSON
+import Synchronization
+
+extension ObjectsCommand {
+    struct Store: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Watch and operate the S3 store of large objects.",
+            discussion: "The server needs --object-store.\n\nExample:\n  thalweg objects store move",
+            subcommands: [Status.self, Move.self, Verify.self, Forget.self],
+            defaultSubcommand: Status.self
+        )
+
+        /// Repeats a request until it has gone through all objects.
+        fileprivate static func work(_ action: String, _ body: JSONObject, verb: String, in session: Session)
+            async throws
+        {
+            let totals = Mutex((objects: Int64(0), bytes: Int64(0)))
+            let summary: @Sendable () -> String = {
+                totals.withLock { "\(verb) \($0.objects) objects, \(TerminalText.grouped(Int($0.bytes))) bytes" }
+            }
+            var (body, failures) = (body, [JSONValue]())
+            try await session.withProgress(summary) {
+                while true {
+                    let request = APIRequest(
+                        method: .post,
+                        root: APIRequest.ownRoot,
+                        path: "/object-store/\(action)",
+                        body: .json(.object(body)),
+                        // A batch has at least one whole object.
+                        timeout: .seconds(7_200),
+                        isForAllTenants: true,
+                        subject: "the object store"
+                    )
+                    let batch = try await session.connection.send(request)
+                    totals.withLock {
+                        $0.objects += batch.member("objects")?.int64Value ?? 0
+                        $0.bytes += batch.member("bytes")?.int64Value ?? 0
+                    }
+                    failures += batch.member("failures")?.arrayValue ?? []
+                    guard let next = batch.member("next")?.stringValue else { return }
+                    body.set("after", .string(next))
+                }
+            }
+            let (objects, bytes) = totals.withLock { $0 }
+            let report = JSONValue(members: [
+                "objects": .int(objects), "bytes": .int(bytes), "failures": .array(failures),
+            ])
+            try session.show(report) { [summary()] + failures.compactMap(\.stringValue).map(TerminalText.sanitized) }
+            guard failures.isEmpty else {
+                throw ClientFailure.refused("some objects have lost content; put them again, or delete them")
+            }
+        }
+    }
+}
+
+extension ObjectsCommand.Store {
+    struct Status: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show where large objects are, and which clusters use the store.",
+            discussion: "Example:\n  thalweg objects store status"
+        )
+
+        @OptionGroup var watch: WatchOption
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await common.perform(watch) { session in
+                let request = APIRequest(.get, "object-store", root: APIRequest.ownRoot, about: "the object store")
+                let status = try await session.connection.send(request)
+                try session.show(status) {
+                    var table = Table([.text("CLUSTER"), .text("LAST SWEEP"), .number("UNNEEDED CHUNKS")])
+                    let clusters = status.member("clusters")?.arrayValue ?? []
+                    for item in clusters {
+                        let mark = item.member("isThis")?.boolValue == true ? " (this one)" : ""
+                        table.append([item.text("id") + mark, item.text("sweptAt"), item.digits("unneededChunks")])
+                    }
+                    let bound = status.member("hasMoreObjects")?.boolValue == true ? "at least " : ""
+                    let lines = [
+                        "store: \(status.member("location")?.stringValue ?? "none")",
+                        "large objects: \(bound)\(status.digits("objectsInStore")) in the store, "
+                            + "\(bound)\(status.digits("objectsOnNodes")) on the nodes",
+                    ]
+                    let failure = status.member("failure")?.stringValue.map { ["failure: \($0)"] } ?? []
+                    return (lines + failure).map(TerminalText.sanitized)
+                        + (clusters.isEmpty ? [] : table.lines(fitting: session.terminal.width))
+                }
+            }
+        }
+    }
+
+    struct Move: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Move the content of all large objects to the store.",
+            discussion: """
+                They stay readable and keep their versions and ETags. Repeat the command if it was interrupted.
+
+                Example:
+                  thalweg objects store move
+                """
+        )
+
+        @Flag(help: "Move them back to the nodes' disks.")
+        var toNodes = false
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            var body = JSONObject()
+            body.set("toNodes", .bool(toNodes))
+            try await common.perform { [body] in try await work("move", body, verb: "moved", in: $0) }
+        }
+    }
+
+    struct Verify: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Read all objects in the store, and check their content.",
+            discussion: "Exits with 1 if any is missing or damaged.\n\nExample:\n  thalweg objects store verify"
+        )
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await common.perform { try await work("verification", JSONObject(), verb: "verified", in: $0) }
+        }
+    }
+
+    struct Forget: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Stop keeping objects for a cluster that is gone.",
+            discussion: """
+                What only that cluster and its backups need may then be deleted at once.
+
+                Example:
+                  thalweg objects store forget 9c41d07be2a35f18-0
+                """
+        )
+
+        @Argument(help: "As 'thalweg objects store status' shows it.")
+        var cluster: String
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            try await common.perform {
+                let about = "the cluster '\(cluster)'"
+                let request = APIRequest(
+                    .delete,
+                    "object-store",
+                    "clusters",
+                    cluster,
+                    root: APIRequest.ownRoot,
+                    about: about
+                )
+                try await $0.change(request, saying: "forgot \(about)")
+            }
+        }
+    }
+}
