@@ -47,6 +47,7 @@ package struct QueryError: Error, Hashable, Sendable {
 /// Answers queries from this node's own committed state.
 package protocol QueryGateway: Sendable {
     func search(_ request: SearchRequest, consistency: ReadConsistency) async throws -> SearchPage
+    func tally(_ request: TallyRequest, consistency: ReadConsistency) async throws -> SearchPage
     /// The row with this key, wherever it is kept.
     func row(_ view: View, key: Key, consistency: ReadConsistency) async throws -> ViewRow?
     /// The same from the group that owns the key `beside`, for rows that differ between groups.

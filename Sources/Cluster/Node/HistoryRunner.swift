@@ -17,6 +17,8 @@ final class HistoryRunner: Sendable {
     /// The most archived instances that may wait to leave the state.
     private static let mostWaiting = ReplicaLimits().archivedPerSave
     private static let bytesPerRound = 8 << 20
+    /// Short, so that archiving never waits long for it.
+    private static let indexingPerRound = Duration.milliseconds(100)
 
     private struct State {
         var isStopping = false
@@ -35,13 +37,15 @@ final class HistoryRunner: Sendable {
     private final class Work: @unchecked Sendable {
         let archiver: HistoryArchiver
         let eraser: HistoryEraser
+        let indexer: HistoryIndexer
         let readers: ReaderPool
         /// Whether a round has run since the last periodic check.
         var wasBusy = false
 
-        init(_ archiver: HistoryArchiver, _ eraser: HistoryEraser, _ readers: ReaderPool) {
+        init(_ archiver: HistoryArchiver, _ eraser: HistoryEraser, _ indexer: HistoryIndexer, _ readers: ReaderPool) {
             self.archiver = archiver
             self.eraser = eraser
+            self.indexer = indexer
             self.readers = readers
         }
     }
@@ -91,7 +95,10 @@ final class HistoryRunner: Sendable {
         archiver.byteLimit = byteLimit
         let index = archiver.appliedIndex
         runner.historyIndex.withLock { $0 = index }
-        let opened = Work(archiver, HistoryEraser(live: live, folder: folder), readers)
+        let indexer = HistoryIndexer(folder: folder) { [logger] error in
+            logger.warning("an index of the history failed and will be rebuilt", metadata: ["error": "\(error)"])
+        }
+        let opened = Work(archiver, HistoryEraser(live: live, folder: folder, indexer: indexer), indexer, readers)
         work.withLock { $0 = opened }
         // A partition created after one check does not expire before the next.
         let interval = isFrugal ? 10_000 : min(max(retention.milliseconds, 10_000), 60_000)
@@ -134,9 +141,11 @@ final class HistoryRunner: Sendable {
             if isFrugal, !work.wasBusy {
                 work.archiver.closeFiles()
                 work.eraser.closeFiles()
+                work.indexer.closeFiles()
             }
             if isFrugal { work.readers.closeIdle() }
             work.wasBusy = false
+            if work.indexer.hasWork { wake() }
             return work.archiver.nextExpiry.map { $0 - GroupTime(by: clock.now) } ?? interval
         }
         guard let wait else { return }
@@ -156,7 +165,10 @@ final class HistoryRunner: Sendable {
             guard let work else { return }
             work.wasBusy = true
             do {
-                if try round(work.archiver, work.eraser, readers: work.readers) { wake() }
+                let step = work.archiver.step
+                if try round(work) { wake() }
+                // An idle group catches up without pauses.
+                if work.indexer.hasWork { wake(stretch: work.archiver.step == step ? 0 : 1) }
             } catch {
                 // Nothing is lost: the log and the state keep what the history does not have.
                 if !damages.note(error, group: group) {
@@ -170,16 +182,20 @@ final class HistoryRunner: Sendable {
     }
 
     /// - Returns: whether work remains, even without new activity in the group.
-    private func round(_ archiver: HistoryArchiver, _ eraser: HistoryEraser, readers: ReaderPool) throws -> Bool {
+    private func round(_ work: Work) throws -> Bool {
+        let (archiver, eraser, readers) = (work.archiver, work.eraser, work.readers)
         if let replacement = state.withLock({ $0.replacement }) {
             try archiver.switchTo(live: replacement.live, folder: replacement.folder)
             eraser.switchTo(live: replacement.live, folder: replacement.folder)
+            work.indexer.switchTo(folder: replacement.folder)
             state.withLock { state in
                 state.generation = replacement.generation
                 state.replacement = nil
             }
         }
         if let damage = archiver.damage { throw damage }
+        // Before archiving, because a query cannot use counters that include instances newer than itself.
+        work.indexer.work(for: Self.indexingPerRound)
         let snapshot = runner.view.withLock { $0 }
         // A group in which nothing has happened yet has no time of its own.
         let now = snapshot.groupTime > 0 ? snapshot.groupTime : GroupTime(by: clock.now)

@@ -21,8 +21,7 @@ struct NodeBase: Sendable {
     let blame: CrashTracker
     let damages: DamageMonitor
     let expiry = ExpiryGate()
-    /// For blocking reads of the states.
-    let queryThreads = NIOThreadPool(numberOfThreads: 4)
+    let queryLanes = QueryLanes()
     let logger: Logger
 
     /// - Parameter settings: nil for a single server.
@@ -64,6 +63,9 @@ struct NodeBase: Sendable {
     }
 
     var node: NodeID { NodeID(folder.identity.nodeID) }
+
+    /// For blocking reads of the states.
+    var queryThreads: NIOThreadPool { queryLanes.light }
 
     /// Nil for a single server.
     var briefing: LeaderCatchUp? { link.map { LeaderCatchUp(groups: groups, link: $0, clock: clock) } }

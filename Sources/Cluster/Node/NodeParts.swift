@@ -98,8 +98,10 @@ struct NodeParts: Sendable {
         try mapGroups(replicas.filter { $0.1.source.history != nil }) {
             try NodeParts.attachReaders(base, $0.0, $0.1.source, files)
         }
-        base.queryThreads.start()
-        undo.add { base.queryThreads.shutdownGracefully { _ in } }
+        for threads in base.queryLanes.pools {
+            threads.start()
+            undo.add { threads.shutdownGracefully { _ in } }
+        }
         let pace = FileScan.Pace(secondsBetweenPasses: base.configuration.scanInterval)
         scan = FileScan(log: base.log, sources: { files.all }, damages: base.damages, logger: logger, pace: pace)
     }
@@ -153,7 +155,7 @@ struct NodeParts: Sendable {
         for runner in base.groups.possible.reversed() { runner.stop() }
         await cluster?.link.stop()
         for runner in base.groups.possible { runner.stopReaders() }
-        try? await base.queryThreads.shutdownGracefully()
+        for threads in base.queryLanes.pools { try? await threads.shutdownGracefully() }
         base.log.close()
     }
 

@@ -37,7 +37,7 @@ package final class ReaderPool: Sendable {
     package init(
         live: StateFile,
         history: HistoryFolder?,
-        readers: Int = 4,
+        readers: Int = 6,
         timeLimit: Duration = .seconds(10),
         keepsPartitions: Bool = true
     ) {
@@ -52,15 +52,23 @@ package final class ReaderPool: Sendable {
     ///
     /// Null comes before all values (after them where the order is descending), texts are ordered by their UTF-8 bytes.
     /// Rows that expire while the search runs may be missing.
-    /// - Throws: `SearchError`, or `SQLiteError` if the storage fails.
-    package func search(_ request: SearchRequest) throws -> SearchPage {
+    /// - Throws: `SearchError`, `QueryEffort.Stopped`, or `SQLiteError` if the storage fails.
+    package func search(_ request: SearchRequest, effort: QueryEffort = QueryEffort()) throws -> SearchPage {
         let query = try SearchQuery(request)
-        return try self.withReader { reader in
+        return try self.withReader(effort) { reader in
             let everywhere = try reader.answerableEverywhere(request)
             return try reader.search(
                 everywhere == request ? query : try SearchQuery(everywhere),
                 countEnd: ContinuousClock.now + self.timeLimit / 4
             )
+        }
+    }
+
+    /// - Throws: as `search`.
+    package func tally(_ request: TallyRequest, effort: QueryEffort = QueryEffort()) throws -> SearchPage {
+        _ = try SearchQuery(request.search)
+        return try self.withReader(effort) {
+            try $0.tally(TallyRequest($0.answerableEverywhere(request.search), fields: request.fields))
         }
     }
 
@@ -75,9 +83,11 @@ package final class ReaderPool: Sendable {
     ///
     /// - Returns: nil if the rows are unusable: a save came in between, or they were not counted and have to be.
     /// - Throws: as `search`.
-    package func search(_ selection: UnsavedSelection, over rows: UnsavedRows) throws -> SearchPage? {
+    package func search(_ selection: UnsavedSelection, over rows: UnsavedRows, effort: QueryEffort = QueryEffort())
+        throws -> SearchPage?
+    {
         let (query, unsaved) = (selection.query, UnsavedSearch(rows, selection))
-        return try self.withReader { reader in
+        return try self.withReader(effort) { reader in
             guard try reader.fits(rows) else { return nil }
             let page = try reader.search(query, over: unsaved, countEnd: ContinuousClock.now + self.timeLimit / 4)
             self.note(selection.totalQuery, isCrowded: !unsaved.needsCount)
@@ -121,8 +131,10 @@ package final class ReaderPool: Sendable {
     /// What a tenant keeps in the saved state.
     /// - Parameter withFiles: whether deployed files count, of which every group has a copy.
     /// - Throws: as `search`.
-    package func usage(of tenantID: String, withFiles: Bool) throws -> TenantUsage {
-        try self.withReader { try $0.usage(of: tenantID, withFiles: withFiles) }
+    package func usage(of tenantID: String, withFiles: Bool, effort: QueryEffort = QueryEffort()) throws
+        -> TenantUsage
+    {
+        try self.withReader(effort) { try $0.usage(of: tenantID, withFiles: withFiles) }
     }
 
     /// Entries of the event stream in the order of their indexes, as far as the history has them.
@@ -165,16 +177,18 @@ package final class ReaderPool: Sendable {
         }
     }
 
-    private func withReader<Result>(_ body: (StateReader) throws -> Result) throws -> Result {
+    private func withReader<Result>(_ effort: QueryEffort = QueryEffort(), _ body: (StateReader) throws -> Result)
+        throws -> Result
+    {
         let end = ContinuousClock.now + self.timeLimit
         guard self.free.wait(seconds: self.timeLimit / Duration.seconds(1)) else { throw SearchError.timeLimit }
         defer { self.free.signal() }
         let (reader, era) = try self.takeReader()
         do {
-            let result = try reader.query(until: end) { try body(reader) }
+            let result = try reader.query(until: end, effort) { try body(reader) }
             self.giveBack(reader, era)
             return result
-        } catch let error as SearchError {
+        } catch let error where error is SearchError || error is QueryEffort.Stopped {
             self.giveBack(reader, era)
             throw error
         }

@@ -6,6 +6,18 @@ struct SQLText: Hashable, Sendable {
     private(set) var text = ""
     private(set) var values: [ViewValue] = []
 
+    init(_ text: String = "", _ values: [ViewValue] = []) {
+        self.text = text
+        self.values = values
+    }
+
+    /// Appends SQL that ends with IN, and its list.
+    mutating func append(_ sql: String, list: [ViewValue]) {
+        self.text += "\(sql)("
+        self.append(values: list)
+        self.text += ")"
+    }
+
     mutating func append(_ sql: String) { self.text += sql }
 
     mutating func append(_ other: SQLText) {

@@ -57,7 +57,10 @@ final class SearchDatabase {
         self.overlay = SchemaOverlay(database, tables: tables.filter { packs == nil || !$0.table.owner.isInstance })
         try database.addFunction(Self.sortedJSON) { CanonicalJSON.sorted($0) }
         self.statementLimit = statementLimit
-        self.database.setProgressHandler(every: 1000) { !deadline.isOver }
+        self.database.setProgressHandler(every: Int32(QueryEffort.stride)) {
+            deadline.effort.spend()
+            return !deadline.isOver
+        }
     }
 
     /// Every read until `endSnapshot` shows what is committed now.
@@ -86,13 +89,7 @@ final class SearchDatabase {
     ) throws -> Result {
         let statement = try self.prepared(sql)
         defer { statement.reset() }
-        for (index, value) in values.enumerated() {
-            switch value {
-            case .null: try statement.bindNull(Int32(index + 1))
-            case .integer(let number): try statement.bind(Int32(index + 1), number)
-            case .text(let text): try statement.bind(Int32(index + 1), text)
-            }
-        }
+        try statement.bind(values)
         return try body(statement)
     }
 
@@ -183,11 +180,7 @@ final class SearchDatabase {
         }
         let all =
             try self.known.keys[sql]
-            ?? self.query(sql.text, sql.values) { statement in
-                var all = Set<Int64>()
-                while try statement.step() { all.insert(statement.int64(0)) }
-                return all
-            }
+            ?? self.query(sql.text, sql.values) { Set(try $0.integers()) }
         if self.known.keys[sql] == nil, self.known.keys.count >= Self.mostKnownKeySets { self.known.keys = [:] }
         self.known.keys[sql] = all
         return keys.count(where: all.contains)
@@ -205,13 +198,24 @@ final class SearchDatabase {
         }
     }
 
+    /// Goes through the rows of the query, in any order.
+    func forEachRow(of query: SearchQuery, fields: [Int], _ body: (FoundRow) throws -> Void) throws {
+        let sql = query.values(of: fields)
+        let isText = fields.map { query.table.view.fields[$0].type.isText }
+        try self.query(sql.text, sql.values) { statement in
+            while try statement.step() {
+                let values = isText.indices.map { statement.value(Int32($0 + 2), isText: isText[$0]) }
+                try body(FoundRow(key: statement.int64(0), instance: statement.int64(1), values: values))
+            }
+        }
+    }
+
     /// The instances of a live state that have ended and wait to be removed; nil if there are more than `limit`.
     func endedInstances(limit: Int) throws -> [Int64]? {
         if let keys = self.known.endedInstances, keys.count <= limit { return keys }
         let sql = "SELECT processInstanceKey FROM finished_instance LIMIT ?"
         self.known.endedInstances = try self.query(sql, [.integer(Int64(limit + 1))]) { statement in
-            var keys: [Int64] = []
-            while try statement.step() { keys.append(statement.int64(0)) }
+            let keys = try statement.integers()
             return keys.count > limit ? nil : keys
         }
         return self.known.endedInstances
@@ -266,24 +270,35 @@ final class SearchDatabase {
     }
 }
 
+/// Some fields of a row.
+struct FoundRow {
+    var key: Int64
+    var instance: Int64
+    var values: [ViewValue]
+}
+
 extension Statement {
+    func bind(_ values: [ViewValue]) throws {
+        for (index, value) in values.enumerated() {
+            switch value {
+            case .null: try self.bindNull(Int32(index + 1))
+            case .integer(let number): try self.bind(Int32(index + 1), number)
+            case .text(let text): try self.bind(Int32(index + 1), text)
+            }
+        }
+    }
+
+    /// The first column of all remaining rows; 0 for null.
+    func integers() throws -> [Int64] {
+        var numbers: [Int64] = []
+        while try self.step() { numbers.append(self.int64(0)) }
+        return numbers
+    }
+
     /// The value of a column of the current row.
     fileprivate func value(_ column: Int32, isText: Bool) -> ViewValue {
         if self.isNull(column) { return .null }
         return isText ? .text(self.text(column)) : .integer(self.int64(column))
-    }
-}
-
-/// The deadline of the running query. Shared by a reader and its connections, on one thread at a time.
-final class Deadline {
-    private var end: ContinuousClock.Instant?
-
-    func set(_ end: ContinuousClock.Instant?) { self.end = end }
-
-    var isOver: Bool { self.end.map { ContinuousClock.now >= $0 } ?? false }
-
-    func check() throws {
-        if self.isOver { throw SearchError.timeLimit }
     }
 }
 

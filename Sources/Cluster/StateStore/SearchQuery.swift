@@ -1,4 +1,5 @@
-import StateMachine
+import InstanceRecords
+import Records
 
 /// A validated search, ready to run on one database after the other with the same SQL.
 ///
@@ -22,10 +23,14 @@ struct SearchQuery: Sendable {
     let start: SearchEntry?
     /// Whether rows of instances that left the state may pass the filter.
     let concernsHistory: Bool
+    /// Nil if the indexes of the history cannot help.
+    let indexFilter: IndexFilter?
+    /// Whether it was narrowed to nothing.
+    private(set) var isEmpty = false
 
     private let aliases: TableAliases
     private let joins: JoinedTables
-    private let condition: SQLText
+    private var condition: SQLText
 
     init(_ request: SearchRequest) throws {
         guard (1...Self.rowLimit).contains(request.limit) else {
@@ -60,6 +65,25 @@ struct SearchQuery: Sendable {
         if let base = self.table.condition { condition.append(" AND \(base(self.aliases))") }
         self.condition = condition
         self.joins = joins
+        self.indexFilter = self.concernsHistory ? IndexFilter(request.filter, on: request.view) : nil
+    }
+
+    /// The same query on the rows of some instances only.
+    func narrowed(toInstances keys: [Int64]) -> SearchQuery { self.narrowed("processInstanceKey", keys) }
+
+    /// The same query on some rows only.
+    func narrowed(toKeys keys: [Int64]) -> SearchQuery { self.narrowed(self.table.keyColumn, keys) }
+
+    private func narrowed(_ column: String, _ keys: [Int64]) -> SearchQuery {
+        var query = self
+        query.isEmpty = keys.isEmpty
+        query.condition = SQLText()
+        query.condition.append("\(self.aliases.own).\(column) IN ", list: keys.map { .integer($0) })
+        // IS TRUE hides the filter from SQLite's planner, which might otherwise prefer an index on it to the keys.
+        query.condition.append(" AND (")
+        query.condition.append(self.condition)
+        query.condition.append(") IS TRUE")
+        return query
     }
 
     private static func entry(_ cursor: [ViewValue], _ request: SearchRequest) throws -> SearchEntry {
@@ -140,15 +164,22 @@ struct SearchQuery: Sendable {
     /// The same of their own keys.
     var keys: SQLText { self.select("\(self.aliases.own).\(self.table.keyColumn)") }
 
-    private func select(_ column: String) -> SQLText {
-        var sql = SQLText()
-        sql.append("SELECT \(column)")
-        self.appendUnordered(to: &sql)
+    /// SQL of the key, the instance's key and some fields of each row, in any order.
+    func values(of fields: [Int]) -> SQLText {
+        let columns = fields.map { self.table.columns[$0] }
+        let keys = ["\(self.aliases.own).\(self.table.keyColumn)", self.table.instanceKey(self.aliases)]
+        let list = (keys + columns.map { $0.expression(self.aliases) }).joined(separator: ", ")
+        return self.select(list, joining: JoinedTables(columns.map(\.joins)))
+    }
+
+    private func select(_ columns: String, joining more: JoinedTables = []) -> SQLText {
+        var sql = SQLText("SELECT \(columns)")
+        self.appendUnordered(to: &sql, joining: more)
         return sql
     }
 
-    private func appendUnordered(to sql: inout SQLText) {
-        sql.append(" FROM \(self.table.source(self.aliases, joining: self.joins)) WHERE ")
+    private func appendUnordered(to sql: inout SQLText, joining more: JoinedTables = []) {
+        sql.append(" FROM \(self.table.source(self.aliases, joining: self.joins.union(more))) WHERE ")
         sql.append(self.condition)
     }
 }
@@ -159,9 +190,12 @@ extension SearchFilter {
         switch self {
         case .all(let filters): filters.contains { $0.endsWithInstance(view) }
         case .any(let filters): !filters.isEmpty && filters.allSatisfy { $0.endsWithInstance(view) }
+        case .compare(let field, .equal, [.integer(1)]) where view == .processInstance:
+            field == view.position("hasIncident")
+        case .related(let other, let inner): other.table.owner.isInstance && inner.endsWithInstance(other)
         case .compare(let field, .equal, let values), .compare(let field, .in, let values):
             view.fields.indices.contains(field) && view.fields[field].wordsEndWithInstance(values)
-        case .compare, .related, .element, .inside, .tag: false
+        case .compare, .element, .inside, .tag: false
         }
     }
 }

@@ -14,24 +14,28 @@ extension StateReader {
         if self.crowded.contains(query, sources) { return Self.countLimit + 1 }
         self.deadline.set(end)
         do {
+            var narrowed: [GroupTime: SearchQuery] = [:]
+            func count(in source: Source, _ body: (SearchQuery, SearchDatabase) throws -> Int) throws -> Int {
+                let part = try narrowed[source.partition] ?? self.narrowed(query, in: source.partition)
+                narrowed[source.partition] = part
+                return part.isEmpty ? 0 : try self.withSource(source) { try body(part, $0) } ?? 0
+            }
             // Under load the newest packs alone exceed the limit, so nothing else needs counting.
             if let packs = sources.first(where: \.isPacked),
-                try self.withSource(packs, { try self.total(query, $0, packs) }) ?? 0 > Self.countLimit
+                try count(in: packs, { try self.total($0, $1, packs) }) > Self.countLimit
             {
                 return Self.countLimit + 1
             }
-            let ended = sources.isEmpty ? [] : try self.endedInstances(sources, unsaved)
+            let ended = sources.isEmpty ? [] : try self.endedInstances(sources, unsaved, limit: Self.countLimit)
             var total = try self.countSaved(query, unsaved)
             for source in sources where total <= Self.countLimit {
                 let limit = Self.countLimit + 1 - total
-                total +=
-                    try self.withSource(source) { try self.count(query, $0, source, besides: ended, limit, unsaved) }
-                    ?? 0
+                total += try count(in: source) { try self.count($0, $1, source, besides: ended, limit, unsaved) }
             }
             return total
-        } catch let error as SQLiteError where error.isInterrupted {
+        } catch let error as SQLiteError where error.isInterrupted && !self.deadline.effort.isStopped {
             return nil
-        } catch SearchError.timeLimit {
+        } catch SearchError.timeLimit where !self.deadline.effort.isStopped {
             return nil
         }
     }
@@ -79,10 +83,7 @@ extension StateReader {
     /// The instances that may be both in the live state and in the history: ended ones that wait to be removed. Nil if
     /// there are too many, or if the list is incomplete, as it is after a crash until the state has caught up with the
     /// history.
-    private func endedInstances(
-        _ sources: [Source],
-        _ unsaved: UnsavedSearch?
-    ) throws -> [Int64]? {
+    func endedInstances(_ sources: [Source], _ unsaved: UnsavedSearch?, limit: Int) throws -> [Int64]? {
         if let required = self.requiredStateIndex {
             // The history keeps advancing, so use its position when this reader first checked.
             if required == .max, let newest = sources.first {
@@ -91,7 +92,7 @@ extension StateReader {
             guard try self.live.appliedIndex() >= self.requiredStateIndex ?? 0 else { return nil }
             self.requiredStateIndex = nil
         }
-        return try self.live.endedInstances(limit: Self.countLimit).map { $0 + (unsaved?.presentInstances ?? []) }
+        return try self.live.endedInstances(limit: limit).map { $0 + (unsaved?.presentInstances ?? []) }
     }
 }
 
@@ -104,6 +105,7 @@ struct CrowdedPartitions {
     }
 
     private static let limit = 100
+    private static let longestQuestion = 16_384
     private static let lifetime = Duration.seconds(60)
 
     private var times: [Question: ContinuousClock.Instant] = [:]
@@ -118,7 +120,9 @@ struct CrowdedPartitions {
     }
 
     mutating func note(_ query: SearchQuery, _ source: StateReader.Source) {
+        let sql = query.count()
+        guard sql.byteCount <= Self.longestQuestion else { return }
         if self.times.count >= Self.limit { self.times = [:] }
-        self.times[Question(sql: query.count(), source: source)] = .now
+        self.times[Question(sql: sql, source: source)] = .now
     }
 }

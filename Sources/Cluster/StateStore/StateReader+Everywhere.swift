@@ -19,11 +19,7 @@ extension StateReader {
             return .related(other, try self.answerable(inner, on: other))
         case .related(let other, let inner):
             let sql = try SearchQuery(SearchRequest(view: other, filter: inner)).instances
-            let keys = try self.live.query(sql.text, sql.values) { statement in
-                var keys: Set<Int64> = []
-                while try statement.step() { keys.insert(statement.int64(0)) }
-                return keys
-            }
+            let keys = try self.live.query(sql.text, sql.values) { Set(try $0.integers()) }
             guard keys.count <= SearchCondition.valueLimit else {
                 throw SearchError.invalid(
                     "The filter names \(keys.count) instances by rows of \(other.name), and the limit is "

@@ -12,7 +12,7 @@ import StateMachine
 /// `@unchecked Sendable`: the pool hands a reader to one thread at a time.
 final class StateReader: @unchecked Sendable {
     /// Connections to partitions that stay open. Each costs two or three file handles and a small cache.
-    static let connectionLimit = 80
+    static let connectionLimit = 100
     /// Entries that are held in memory while pages are skipped.
     static let windowLimit = 10_000
     /// Rows are counted no further.
@@ -22,6 +22,8 @@ final class StateReader: @unchecked Sendable {
     struct Source: Hashable {
         var partition: GroupTime
         var isPacked: Bool
+        /// Set for the partition's index instead, whose file may be another one at the next revision.
+        var indexRevision: Int?
     }
 
     private struct OpenSource {
@@ -31,8 +33,10 @@ final class StateReader: @unchecked Sendable {
 
     var crowded = CrowdedPartitions()
     let live: SearchDatabase
-    private let history: HistoryFolder?
+    let history: HistoryFolder?
     let deadline = Deadline()
+    /// A time before the current query took its snapshot.
+    private(set) var start = ContinuousClock.now
     private var open: [Source: OpenSource] = [:]
     /// Partitions with packed rows.
     private var packed: Set<GroupTime> = []
@@ -61,19 +65,31 @@ final class StateReader: @unchecked Sendable {
     func closePartitions() { self.open = [:] }
 
     /// Runs a query in a snapshot that ends with it, and with `end` at the latest.
-    func query<Result>(until end: ContinuousClock.Instant, _ body: () throws -> Result) throws -> Result {
+    func query<Result>(until end: ContinuousClock.Instant, _ effort: QueryEffort, _ body: () throws -> Result) throws
+        -> Result
+    {
         self.deadline.set(end)
+        self.deadline.effort = effort
+        self.start = .now
         defer {
-            self.live.endSnapshot()
-            for source in self.open.values { source.database.endSnapshot() }
             self.deadline.set(nil)
+            self.deadline.effort = QueryEffort()
+            self.live.endSnapshot()
+            self.endPartitionSnapshots()
         }
         do {
+            try self.deadline.check()
             try self.live.beginSnapshot()
             return try body()
         } catch let error as SQLiteError where error.isInterrupted {
-            throw SearchError.timeLimit
+            throw effort.isStopped ? QueryEffort.Stopped() : SearchError.timeLimit
+        } catch SearchError.timeLimit where effort.isStopped {
+            throw QueryEffort.Stopped()
         }
+    }
+
+    func endPartitionSnapshots() {
+        for source in self.open.values { source.database.endSnapshot() }
     }
 
     // MARK: Sources
@@ -96,7 +112,14 @@ final class StateReader: @unchecked Sendable {
                 guard try self.withSource(rows, { try $0.hasPacks() }) ?? false else { return nil }
                 self.packed.insert(source.partition)
             }
-            let database = try self.opened(source, in: history)
+            if let damage = history.damage(of: source.partition) { throw damage }
+            let database = try self.opened(source) {
+                try history.openSource(
+                    source.partition,
+                    packs: source.isPacked ? self.packs : nil,
+                    deadline: self.deadline
+                )
+            }
             if !database.isInSnapshot { try database.beginSnapshot() }
             return try body(database)
         } catch let error as SQLiteError {
@@ -106,8 +129,15 @@ final class StateReader: @unchecked Sendable {
         }
     }
 
-    private func opened(_ source: Source, in history: HistoryFolder) throws -> SearchDatabase {
-        if let damage = history.damage(of: source.partition) { throw damage }
+    func openedIndex(of partition: GroupTime, revision: Int, in history: HistoryFolder) throws -> SearchDatabase {
+        try self.opened(Source(partition: partition, isPacked: false, indexRevision: revision)) {
+            self.open = self.open.filter { $0.key.partition != partition || $0.key.indexRevision == nil }
+            let file = try HistorySchema.openReader(history.indexPath(of: partition), vfs: history.vfs)
+            return try SearchDatabase(file, tables: [], statementLimit: 16, deadline: self.deadline)
+        }
+    }
+
+    private func opened(_ source: Source, _ make: () throws -> SearchDatabase) throws -> SearchDatabase {
         self.uses += 1
         if let known = self.open[source] {
             self.open[source]?.lastUse = self.uses
@@ -118,16 +148,7 @@ final class StateReader: @unchecked Sendable {
         {
             self.open[oldest.key] = nil
         }
-        let file = try HistorySchema.openReader(history.path(of: source.partition), vfs: history.vfs)
-        let packs = source.isPacked ? PackStorage(file, partition: source.partition, cache: self.packs) : nil
-        try packs?.overlayTables(of: file, history.schema)
-        let database = try SearchDatabase(
-            file,
-            tables: history.schema.tables(of: .history),
-            statementLimit: 16,
-            deadline: self.deadline,
-            packs: packs
-        )
+        let database = try make()
         self.open[source] = OpenSource(database: database, lastUse: self.uses)
         return database
     }
@@ -181,17 +202,24 @@ final class StateReader: @unchecked Sendable {
         after place: SearchEntry?,
         count: Int
     ) throws -> [SearchEntry] {
-        let scan = query.scan(after: place)
         // The newest rows are in memory. Where they fill the window, each database is asked for one row only.
         var window = unsaved?.entries(after: place, count) ?? []
         var worst: SearchEntry? { window.count == count ? window.last : nil }
-        let saved = try self.run(query, scan, self.live, unsaved, source: 0, count: count, worst: worst)
+        let saved = try self.run(query, after: place, self.live, unsaved, source: 0, count: count, worst: worst)
         window = Self.merge(saved, window, by: query.order, count: count)
-        for (index, source) in sources.enumerated() {
-            let run = try self.withSource(source) {
-                try self.run(query, scan, $0, unsaved, source: index + 1, count: count, worst: worst)
+        // Each partition has two sources.
+        for first in stride(from: 0, to: sources.count, by: 2) {
+            let run = try self.firstEntries(query, in: sources[first].partition, between: (place, worst), count: count)
+            {
+                query in
+                try (first..<first + (query.isEmpty ? 0 : 2)).reduce([]) { found, index in
+                    let run = try self.withSource(sources[index]) {
+                        try self.run(query, after: place, $0, unsaved, source: index + 1, count: count, worst: worst)
+                    }
+                    return Self.merge(found, run ?? [], by: query.order, count: count)
+                }
             }
-            if let run, !run.isEmpty { window = Self.merge(window, run, by: query.order, count: count) }
+            if !run.isEmpty { window = Self.merge(window, run, by: query.order, count: count) }
         }
         return window
     }
@@ -199,7 +227,7 @@ final class StateReader: @unchecked Sendable {
     /// The first entries of one database, as far as they come before `worst`.
     private func run(
         _ query: SearchQuery,
-        _ firstScan: SQLText,
+        after place: SearchEntry?,
         _ database: SearchDatabase,
         _ unsaved: UnsavedSearch?,
         source: Int,
@@ -207,7 +235,7 @@ final class StateReader: @unchecked Sendable {
         worst: SearchEntry?
     ) throws -> [SearchEntry] {
         var run: [SearchEntry] = []
-        var scan = firstScan
+        var scan = query.scan(after: place)
         while true {
             var last: SearchEntry?
             var isDone = false

@@ -1,6 +1,5 @@
 import Gateway
 import Identifiers
-import NIOPosix
 import RaftCore
 import ReplicaCore
 import SQLite
@@ -15,34 +14,39 @@ struct GroupQueries: Sendable {
     /// Nil for a single server.
     let link: ClusterLink?
     let readers: ReaderPool
-    /// Queries block, so they run on threads of their own.
-    let threads: NIOThreadPool
+    let lanes: QueryLanes
     let damages: DamageMonitor
 
     func search(_ request: SearchRequest, consistency: ReadConsistency) async throws -> SearchPage {
         if consistency == .linearizable, let selection = try Self.selection(request) {
             let page = try await queryCurrent({ .page(readers.sparing(selection)) }) {
-                try $0.search(selection, over: $1)
+                try $0.search(selection, over: $1, effort: $2)
             }
             if let page { return page }
         }
-        return try await query(consistency) { try $0.search(request) }
+        return try await query(consistency) { try $0.search(request, effort: $1) }
+    }
+
+    func tally(_ request: TallyRequest, consistency: ReadConsistency) async throws -> SearchPage {
+        try await query(consistency) { try $0.tally(request, effort: $1) }
     }
 
     func row(_ view: View, key: Key, consistency: ReadConsistency) async throws -> ViewRow? {
         if consistency == .linearizable, SQLiteState.viewsInMemory.contains(view) {
-            let row = try await queryCurrent({ .row(view, key) }) { try $0.row(view, key: key, over: $1) }
+            let row = try await queryCurrent({ .row(view, key) }) { pool, rows, _ in
+                try pool.row(view, key: key, over: rows)
+            }
             if let row { return row }
         }
-        return try await query(consistency) { try $0.row(view, key: key) }
+        return try await query(consistency) { pool, _ in try pool.row(view, key: key) }
     }
 
     func definitionXML(_ key: Key, consistency: ReadConsistency) async throws -> [UInt8]? {
-        try await query(consistency) { try $0.definitionXML(key) }
+        try await query(consistency) { pool, _ in try pool.definitionXML(key) }
     }
 
     func usage(of tenantID: String, withFiles: Bool, consistency: ReadConsistency) async throws -> TenantUsage {
-        try await query(consistency) { try $0.usage(of: tenantID, withFiles: withFiles) }
+        try await query(consistency) { try $0.usage(of: tenantID, withFiles: withFiles, effort: $1) }
     }
 
     /// How long a query waits for its read barrier.
@@ -58,21 +62,21 @@ struct GroupQueries: Sendable {
     /// - Returns: nil if the query has to wait for a save instead.
     private func queryCurrent<Value: Sendable>(
         _ wanted: () -> UnsavedRowsQueue.Wanted,
-        _ body: @escaping @Sendable (ReaderPool, UnsavedRows) throws -> Value?
+        _ body: @escaping @Sendable (ReaderPool, UnsavedRows, QueryEffort) throws -> Value?
     ) async throws -> Value? {
         try checkServes()
         try await passReadBarrier(.current)
         // A save in between invalidates the rows. Forcing another save would invalidate those of other queries.
         for _ in 0..<Self.attemptsInMemory {
             guard let rows = await runner.glances.ask(wanted()) else { return nil }
-            if let value = try await read({ try body($0, rows) }) { return value }
+            if let value = try await read({ try body($0, rows, $1) }) { return value }
         }
         return nil
     }
 
     private func query<Value: Sendable>(
         _ consistency: ReadConsistency,
-        _ body: @escaping @Sendable (ReaderPool) throws -> Value
+        _ body: @escaping @Sendable (ReaderPool, QueryEffort) throws -> Value
     ) async throws -> Value {
         try checkServes()
         // A single server waits too: its database shows acknowledged changes only after the next save.
@@ -94,10 +98,14 @@ struct GroupQueries: Sendable {
         }
     }
 
-    private func read<Value: Sendable>(_ body: @escaping @Sendable (ReaderPool) throws -> Value) async throws -> Value {
+    private func read<Value: Sendable>(_ body: @escaping @Sendable (ReaderPool, QueryEffort) throws -> Value)
+        async throws -> Value
+    {
         let pool = readers
         do {
-            return try await threads.runIfActive { try body(pool) }
+            return try await lanes.run { try body(pool, $0) }
+        } catch let error as QueryError {
+            throw error
         } catch let error as SearchError {
             throw error.asQueryError
         } catch is CancellationError {

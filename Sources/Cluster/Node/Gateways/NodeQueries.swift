@@ -24,18 +24,37 @@ package struct NodeQueries: QueryGateway {
         var merged: MergedSearch
         do { merged = try MergedSearch(request) } catch let error as SearchError { throw error.asQueryError }
         while true {
-            let pages = try await pages(merged.part, consistency)
+            let pages = try await pages(.search(merged.part), consistency)
             guard var page = merged.page(of: pages.compactMap { $0 }) else { continue }
             page.leaveOut(zip(groups, pages).filter { $0.1 == nil }.map { $0.0.group })
             return page
         }
     }
 
+    package func tally(_ request: TallyRequest, consistency: ReadConsistency) async throws -> SearchPage {
+        // Nodes of earlier releases only know searches.
+        guard placed.base.groups.clusterLevel >= 3 || !groups.contains(where: \.isElsewhere) else {
+            return try await tallyByPages(request, consistency: consistency)
+        }
+        if groups.count == 1 || request.search.view.isAllInFirstGroup {
+            return try await placed.read(.tally(request), in: groups[0], consistency).page
+        }
+        if let key = request.search.keeper {
+            return try await placed.read(.tally(request), in: keeper(of: key), consistency).page
+        }
+        let pages = try await pages(.tally(request), consistency)
+        var tally = RowTally()
+        for case let part? in pages { tally.add(part) }
+        var page = tally.page
+        page.leaveOut(zip(groups, pages).filter { $0.1 == nil }.map { $0.0.group })
+        return page
+    }
+
     /// The page of each group of instances; nil for a group that is omitted.
-    private func pages(_ part: SearchRequest, _ consistency: ReadConsistency) async throws -> [SearchPage?] {
+    private func pages(_ part: GroupQuery, _ consistency: ReadConsistency) async throws -> [SearchPage?] {
         try await ask { runner -> SearchPage? in
             do {
-                return try await placed.read(.search(part), in: runner, consistency).page
+                return try await placed.read(part, in: runner, consistency).page
             } catch let error as QueryError {
                 guard error.code == .unavailable else { throw error }
                 // A stale read omits a group that no reachable node hosts.

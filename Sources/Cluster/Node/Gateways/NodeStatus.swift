@@ -210,5 +210,6 @@ package struct NodeStatus: StatusGateway {
             lags: groups.served.map { ($0.group, $0.lag) },
             space: folder.space()
         ) + damages.metricsText + scan.metricsText + recoveryMetrics + serviceMetrics + placementMetrics
+            + queries.base.queryLanes.metricsText
     }
 }

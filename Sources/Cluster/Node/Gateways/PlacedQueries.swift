@@ -45,12 +45,13 @@ struct PlacedQueries: Sendable {
             node: base.node,
             link: base.link,
             readers: pool,
-            threads: base.queryThreads,
+            lanes: base.queryLanes,
             damages: base.damages
         )
         var result = GroupQuery.Result()
         switch query {
         case .search(let request): result.page = try await own.search(request, consistency: consistency)
+        case .tally(let request): result.page = try await own.tally(request, consistency: consistency)
         case .row(let view, let key):
             if let row = try await own.row(view, key: key, consistency: consistency) { result.page.rows = [row] }
         case .resource(let key): result.resource = try await own.definitionXML(key, consistency: consistency)

@@ -8,6 +8,8 @@ package enum GroupQuery: Hashable, Sendable {
     case resource(Key)
     case quarantines
     case usage(tenantID: String, withFiles: Bool)
+    /// From feature level 3.
+    case tally(TallyRequest)
 
     /// A query's result. Only the part for its kind is set.
     package struct Result: Hashable, Sendable {
@@ -36,6 +38,11 @@ package enum GroupQuery: Hashable, Sendable {
             writer.write(UInt8(4))
             writer.write(tenantID)
             writer.write(withFiles)
+        case .tally(let request):
+            writer.write(UInt8(5))
+            request.search.write(to: &writer)
+            writer.write(UInt64(request.fields.count))
+            for field in request.fields { writer.write(field) }
         }
     }
 
@@ -47,7 +54,10 @@ package enum GroupQuery: Hashable, Sendable {
         case 2: self = .resource(try reader.key())
         case 3: self = .quarantines
         case 4: self = .usage(tenantID: try reader.string(), withFiles: try reader.bool())
-        case let other: throw DecodingFailure("Expected a query of kind 0 to 4, but got \(other)")
+        case 5:
+            let search = try SearchRequest(from: &reader, catalogue)
+            self = .tally(TallyRequest(search, fields: try reader.list { try $0.field(of: search.view) }))
+        case let other: throw DecodingFailure("Expected a query of kind 0 to 5, but got \(other)")
         }
     }
 
@@ -55,6 +65,7 @@ package enum GroupQuery: Hashable, Sendable {
         switch self {
         case .search(let request): request.view.fields
         case .row(let view, _): view.fields
+        case .tally(let request): Array(repeating: request.search.view.fields[0], count: 2 + request.fields.count)
         case .resource, .quarantines, .usage: []
         }
     }

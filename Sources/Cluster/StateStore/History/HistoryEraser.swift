@@ -39,6 +39,7 @@ package final class HistoryEraser {
     }
 
     private let workLimit: Int
+    private let indexer: HistoryIndexer?
     private var live: StateFile
     private var folder: HistoryFolder
     private var reader: LiveReader?
@@ -50,7 +51,8 @@ package final class HistoryEraser {
     private var changed: [GroupTime: Changed] = [:]
 
     /// - Parameter workLimit: the work of one call, in lookups.
-    package init(live: StateFile, folder: HistoryFolder, workLimit: Int = 200_000) {
+    package init(live: StateFile, folder: HistoryFolder, indexer: HistoryIndexer? = nil, workLimit: Int = 200_000) {
+        self.indexer = indexer
         self.workLimit = workLimit
         self.live = live
         self.folder = folder
@@ -140,6 +142,7 @@ package final class HistoryEraser {
         from partition: HistoryFolder.Partition,
         _ now: ContinuousClock.Instant
     ) throws {
+        indexer?.forget(instances, in: partition.start)
         let options = DatabaseOptions(
             access: .readWrite,
             busyTimeout: .milliseconds(100),

@@ -25,6 +25,7 @@ package final class HistoryFolder: Sendable {
     package let group: GroupID
     let schema: Schema
     let vfs: String?
+    let coverage = IndexCoverage()
     private let folder: String
     private let state = Mutex(State())
 
@@ -58,7 +59,8 @@ package final class HistoryFolder: Sendable {
         survey.settle(step: step)
         for start in survey.leftovers { try self.removeFiles(of: start) }
         for name in names {
-            let start = Self.start(of: name, suffix: ".db-wal") ?? Self.start(of: name, suffix: ".db-shm")
+            let suffixes = [".db-wal", ".db-shm", ".index", ".index-wal", ".index-shm"]
+            let start = suffixes.compactMap { Self.start(of: name, suffix: $0) }.first
             guard let start, !survey.files.contains(start) else { continue }
             try Folder.remove("\(self.folder)/\(name)")
         }
@@ -85,8 +87,23 @@ package final class HistoryFolder: Sendable {
     /// The database file of a partition.
     package func path(of start: GroupTime) -> String { "\(self.folder)/\(start).db" }
 
+    /// The partition's index, which is derived on each node and is in no snapshot or backup.
+    func indexPath(of start: GroupTime) -> String { "\(self.folder)/\(start).index" }
+
+    /// Opens a partition's ordinary rows for reading, or with a cache its packed ones.
+    func openSource(_ start: GroupTime, packs cache: PackCache?, deadline: Deadline) throws -> SearchDatabase {
+        let file = try HistorySchema.openReader(self.path(of: start), vfs: self.vfs)
+        let packs = cache.map { PackStorage(file, partition: start, cache: $0) }
+        try packs?.overlayTables(of: file, self.schema)
+        let tables = self.schema.tables(of: .history)
+        return try SearchDatabase(file, tables: tables, statementLimit: 16, deadline: deadline, packs: packs)
+    }
+
     func byteCount(of partition: Partition) throws -> UInt64 {
-        try ["", "-wal"].reduce(0) { try $0 + (Folder.size(of: self.path(of: partition.start) + $1) ?? 0) }
+        let path = self.path(of: partition.start)
+        return try [path, path + "-wal", self.indexPath(of: partition.start)].reduce(0) {
+            try $0 + (Folder.size(of: $1) ?? 0)
+        }
     }
 
     func add(_ partition: Partition) {
@@ -102,12 +119,18 @@ package final class HistoryFolder: Sendable {
             state.partitions.removeAll { $0.start == partition.start }
             state.damages[partition.start] = nil
         }
+        self.coverage.remove(partition.start)
     }
 
     /// Deletes a partition's files, the database first, since the others are meaningless without it.
     func removeFiles(of start: GroupTime) throws {
         let path = self.path(of: start)
         for suffix in ["", "-wal", "-shm"] { try Folder.remove(path + suffix) }
+        try self.removeIndex(of: start)
+    }
+
+    func removeIndex(of start: GroupTime) throws {
+        for suffix in ["", "-wal", "-shm"] { try Folder.remove(self.indexPath(of: start) + suffix) }
     }
 
     private static func start(of name: String, suffix: String) -> GroupTime? {

@@ -19,6 +19,7 @@ final class HistoryPartition {
     /// The smallest batch of instances that is packed.
     private let packedFrom: Int
     private let schema: Schema
+    private let coverage: IndexCoverage
     /// For one `schema_version` of the live state.
     private var knownCopies: (version: Int64?, statements: [Statement])?
     /// The partition has everything of this feature level; nil before that was checked.
@@ -80,6 +81,7 @@ final class HistoryPartition {
         self.inserter = HistoryInserter(database)
         self.packer = try PackWriter(database)
         self.schema = folder.schema
+        self.coverage = folder.coverage
     }
 
     /// Statements that copy the rows of the batch, with the columns that the live state has in this transaction.
@@ -176,6 +178,7 @@ final class HistoryPartition {
     ///
     /// - Parameter stateIndex: the applied index of the state that they come from.
     func insert(_ ended: [EndedInstances], stateIndex: LogIndex) throws {
+        self.coverage.expect(ended.flatMap { $0.keys.map(\.rawValue) }, in: self.partition.start)
         try self.transaction {
             let level = ended.map(\.featureLevel).max() ?? .first
             try self.raise(to: level)
@@ -198,6 +201,7 @@ final class HistoryPartition {
     }
 
     private func copyRows(of instances: [Int64]) throws {
+        self.coverage.expect(instances, in: self.partition.start)
         try self.database.execute("DELETE FROM temp.batch")
         for key in instances {
             try self.addToBatch.bind(1, key)

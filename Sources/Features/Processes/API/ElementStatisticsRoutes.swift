@@ -34,10 +34,10 @@ enum ElementStatisticsRoutes {
 
     private struct Count {
         var elementID: String
-        var active = 0
-        var completed = 0
-        var canceled = 0
-        var incidents = 0
+        var active: Int64 = 0
+        var completed: Int64 = 0
+        var canceled: Int64 = 0
+        var incidents: Int64 = 0
     }
 
     @Sendable
@@ -61,24 +61,24 @@ enum ElementStatisticsRoutes {
     }
 
     private static func answer(_ filter: SearchFilter, _ call: Call) async throws -> Response {
-        let fields = ["elementId", "state", "hasIncident"].map { View.elementInstance.position($0) }
+        let tally = try await call.tally(.elementInstance, filter, by: ["elementId", "state", "hasIncident"])
         var counts: [Count] = []
         var places: [String: Int] = [:]
-        try await call.forEachRow(of: .elementInstance, filter) { row in
-            guard case .text(let element) = row.values[fields[0]], case .text(let state) = row.values[fields[1]] else {
-                return
-            }
+        for row in tally.rows {
+            guard case .integer(let rows) = row.values[1], case .text(let element) = row.values[2],
+                case .text(let state) = row.values[3]
+            else { continue }
             let place = places[element] ?? counts.count
             if place == counts.count {
                 places[element] = place
                 counts.append(Count(elementID: element))
             }
             switch state {
-            case "ACTIVE": counts[place].active += 1
-            case "COMPLETED": counts[place].completed += 1
-            default: counts[place].canceled += 1
+            case "ACTIVE": counts[place].active += rows
+            case "COMPLETED": counts[place].completed += rows
+            default: counts[place].canceled += rows
             }
-            if row.values[fields[2]] == .integer(1) { counts[place].incidents += 1 }
+            if row.values[4] == .integer(1) { counts[place].incidents += rows }
         }
         var writer = JSONWriter()
         writer.beginObject()
@@ -95,6 +95,6 @@ enum ElementStatisticsRoutes {
         }
         writer.endArray()
         writer.endObject()
-        return try .json(writer).answering(call)
+        return try .json(writer).answering(call, with: tally)
     }
 }

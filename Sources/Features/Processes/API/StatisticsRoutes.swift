@@ -260,10 +260,9 @@ enum StatisticsRoutes {
         let key = try call.key("processDefinitionKey")
         _ = try await call.existingRow(.processDefinition, key)
         let instances = View.processInstance.equals("processDefinitionKey", .key(key))
-        let name = View.variable.position("name")
         var tally = Tally<ViewValue, Void>()
-        try await call.forEachRow(of: .variable, .related(.processInstance, instances)) { row in
-            try tally.update(row.values[name], from: ()) { _ in }
+        for row in try await call.tally(.variable, .related(.processInstance, instances), by: ["name"]).rows {
+            try tally.update(row.values[2], from: ()) { _ in }
         }
         return tally.entries.map { [$0.group] }
     }

@@ -9,19 +9,30 @@ struct VisibleQueries: QueryGateway {
     let access: Access
     let itemPermission: Permission?
 
+    private static let noRows = SearchPage(rows: [], totalItems: 0, hasMoreTotalItems: false)
+
     func search(_ request: SearchRequest, consistency: ReadConsistency) async throws -> SearchPage {
+        guard let search = try await self.restricted(request, consistency) else { return Self.noRows }
+        return try await self.all.search(search, consistency: consistency)
+    }
+
+    func tally(_ request: TallyRequest, consistency: ReadConsistency) async throws -> SearchPage {
+        guard let search = try await self.restricted(request.search, consistency) else { return Self.noRows }
+        return try await self.all.tally(TallyRequest(search, fields: request.fields), consistency: consistency)
+    }
+
+    /// The search for only what the caller may read; nil if that is nothing.
+    private func restricted(_ request: SearchRequest, _ consistency: ReadConsistency) async throws -> SearchRequest? {
         let viewer = self.viewer(of: request.view, filter: request.filter)
         let conditions = try await self.scope(of: viewer, consistency) + self.grants(of: viewer)
-        guard !conditions.contains(Viewer.nothing) else {
-            return SearchPage(rows: [], totalItems: 0, hasMoreTotalItems: false)
-        }
+        guard !conditions.contains(Viewer.nothing) else { return nil }
         var request = request
         if case .all(let own) = request.filter {
             request.filter = .all(own + conditions)
         } else {
             request.filter = .all([request.filter] + conditions)
         }
-        return try await self.all.search(request, consistency: consistency)
+        return request
     }
 
     func row(_ view: View, key: Key, consistency: ReadConsistency) async throws -> ViewRow? {

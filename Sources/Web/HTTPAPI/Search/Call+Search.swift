@@ -9,17 +9,18 @@ extension Call {
         _ query: (any QueryGateway, ReadConsistency) async throws -> Value
     ) async throws -> Value {
         let consistency = try self.consistency()
+        let queries: any QueryGateway =
+            self.restrictedAccess.map {
+                VisibleQueries(
+                    all: self.backend.queries,
+                    rules: self.backend.viewRules,
+                    access: $0,
+                    itemPermission: self.itemPermission
+                )
+            } ?? self.backend.queries
+        let hasLeft: @Sendable () -> Bool = { [client] in client.hasLeft }
         do {
-            guard let access = self.restrictedAccess else {
-                return try await query(self.backend.queries, consistency)
-            }
-            let visible = VisibleQueries(
-                all: self.backend.queries,
-                rules: self.backend.viewRules,
-                access: access,
-                itemPermission: self.itemPermission
-            )
-            return try await query(visible, consistency)
+            return try await QueryClient.$hasLeft.withValue(hasLeft) { try await query(queries, consistency) }
         } catch let error as QueryError {
             switch error.code {
             case .timeLimit: throw Problem(status: 504, title: "DEADLINE_EXCEEDED", detail: error.reason)
@@ -98,6 +99,12 @@ extension Call {
         try await self.queries { try await $0.search(request, consistency: $1) }
     }
 
+    /// Counts the rows that the caller may see, by the values of some fields (`TallyRequest`).
+    package func tally(_ view: View, _ filter: SearchFilter, by fields: [String]) async throws -> SearchPage {
+        let request = TallyRequest(SearchRequest(view: view, filter: filter), fields: fields.map(view.position))
+        return try await self.queries { try await $0.tally(request, consistency: $1) }
+    }
+
     /// An empty body for a response that may be large.
     package func spooledBody() -> SpooledBody {
         SpooledBody(spool: self.backend.spool, budget: self.backend.budgets.forAnswers(to: self.client.peer))
@@ -156,6 +163,8 @@ extension Call {
 
     /// The maximum number of rows that one request scans.
     private static let rowLimit = 1_000_000
+    /// A client that has only closed its sending side looks like one that left, so short scans always finish.
+    private static let rowsWithoutClient = 10_000
 
     /// Goes through all rows that pass a filter, page by page, in the order of their keys.
     package func forEachRow(
@@ -191,6 +200,9 @@ extension Call {
                     "This request would read more than \(Self.rowLimit) rows (\(view.noun)). Use a "
                         + "narrower filter"
                 )
+            }
+            if count >= Self.rowsWithoutClient, self.client.hasLeft {
+                throw Problem(status: 503, title: "RESOURCE_EXHAUSTED", detail: QueryError.abandoned.reason)
             }
             request.position = .after([last.values[0]])
         }

@@ -19,6 +19,8 @@ final class ClientPresence: Sendable {
         self.permit = permit
     }
 
+    var hasLeft: Bool { self.state.withLock { $0.hasLeft } }
+
     /// Sets the task that handles the current request; nil when it has finished.
     func working(_ task: Task<Void, Never>?) {
         let mustEnd = self.state.withLock { state in

@@ -1,0 +1,40 @@
+package import StateMachine
+
+/// The client for which the current task runs queries.
+package enum QueryClient {
+    /// Heavy queries ask it while they run.
+    @TaskLocal package static var hasLeft: @Sendable () -> Bool = { false }
+}
+
+extension QueryError {
+    package static let abandoned = QueryError(
+        .unavailable,
+        "the query was stopped, because the client closed its connection or the server is stopping"
+    )
+}
+
+extension QueryGateway {
+    package func tally(_ request: TallyRequest, consistency: ReadConsistency) async throws -> SearchPage {
+        try await tallyByPages(request, consistency: consistency)
+    }
+
+    /// Counts by reading every row, which needs nothing but searches.
+    package func tallyByPages(_ request: TallyRequest, consistency: ReadConsistency) async throws -> SearchPage {
+        var search = SearchRequest(view: request.search.view, filter: request.search.filter, limit: 10_000)
+        search.byteLimit = 2 << 20
+        var tally = RowTally()
+        while true {
+            let page = try await self.search(search, consistency: consistency)
+            for row in page.rows {
+                if case .integer(let key) = row.values[0] { tally.add(request.fields.map { row.values[$0] }, key: key) }
+            }
+            guard page.rows.count == search.limit || page.isCutShort, let last = page.rows.last else {
+                var result = tally.page
+                result.leaveOut(page.missingGroups)
+                return result
+            }
+            if QueryClient.hasLeft() { throw QueryError.abandoned }
+            search.position = .after([last.values[0]])
+        }
+    }
+}

@@ -1,0 +1,55 @@
+import Gateway
+import NIOPosix
+import StateStore
+import Synchronization
+
+/// Runs a node's queries, which block, on two sets of threads. Every query starts as a light one. One that turns out to
+/// be heavy starts again on the other threads, so heavy queries wait only for each other.
+final class QueryLanes: Sendable {
+    /// About a tenth of a second. A page with its total takes a fifth of this.
+    private static let lightSteps = 1_000_000
+
+    let light = NIOThreadPool(numberOfThreads: 4)
+    private let heavy = NIOThreadPool(numberOfThreads: 2)
+    private let steps = Atomic<Int>(0)
+    private let heavyQueries = Atomic<Int>(0)
+    private let abandonedQueries = Atomic<Int>(0)
+
+    var pools: [NIOThreadPool] { [light, heavy] }
+
+    /// A light query always finishes, since a client that has only closed its sending side looks like one that left.
+    func run<Value: Sendable>(_ body: @escaping @Sendable (QueryEffort) throws -> Value) async throws -> Value {
+        do {
+            return try await run(body, on: light, QueryEffort(stepLimit: Self.lightSteps))
+        } catch is QueryEffort.Stopped {
+            heavyQueries.add(1, ordering: .relaxed)
+        }
+        do {
+            return try await run(body, on: heavy, QueryEffort(isAbandoned: QueryClient.hasLeft))
+        } catch is QueryEffort.Stopped {
+            abandonedQueries.add(1, ordering: .relaxed)
+            throw QueryError.abandoned
+        }
+    }
+
+    private func run<Value: Sendable>(
+        _ body: @escaping @Sendable (QueryEffort) throws -> Value,
+        on threads: NIOThreadPool,
+        _ effort: QueryEffort
+    ) async throws -> Value {
+        defer { steps.add(effort.steps, ordering: .relaxed) }
+        return try await threads.runIfActive { try body(effort) }
+    }
+
+    /// In the Prometheus text format.
+    var metricsText: String {
+        [
+            ("query_steps", "Steps that SQLite has taken for searches.", steps.load(ordering: .relaxed)),
+            ("heavy_queries", "Searches that were moved aside as heavy.", heavyQueries.load(ordering: .relaxed)),
+            ("abandoned_queries", "Heavy searches whose client left.", abandonedQueries.load(ordering: .relaxed)),
+        ].map { name, help, value in
+            let name = "thalweg_\(name)_total"
+            return "# HELP \(name) \(help)\n# TYPE \(name) counter\n\(name) \(value)\n"
+        }.joined()
+    }
+}
