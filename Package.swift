@@ -159,6 +159,7 @@ let targets: [Target] = [
     .library("Base/Compression", .hot, uses: ["CZlib", "CZstd"]),
     .library("Base/DMN", uses: ["FEEL", "JSON", "XMLReading"]),
     .library("Base/Encodings", .hot),
+    .library("Base/Encryption", uses: ["COpenSSL"]),
     .library("Base/FEEL", .hot, uses: ["Encodings", "Randomness"]),
     .library(
         "Base/FileStores",
@@ -206,9 +207,9 @@ let targets: [Target] = [
     .library(
         "Cluster/Node",
         uses: [
-            "BackupCore", "ClusterCertificates", "ClusterTransport", "Comparison", "Gateway", "Identifiers",
-            "InstanceRecords", "JSON", "Outcomes", "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite",
-            "StateMachine", "StateStore", "Waiting", logging, nioPosix,
+            "BackupCore", "ClusterCertificates", "ClusterTransport", "Comparison", "Encryption", "FileStores",
+            "Gateway", "Hashing", "Identifiers", "InstanceRecords", "JSON", "Outcomes", "ProcessKit", "RaftCore",
+            "RaftLog", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore", "Waiting", logging, nioPosix,
         ]
     ),
     .library("Cluster/Outcomes", .hot, uses: ["StateMachine"]),
@@ -277,7 +278,8 @@ let targets: [Target] = [
     .library(
         "Web/Authentication",
         uses: [
-            "CLDAP", "COpenSSL", "Encodings", "Hashing", "JSON", "OutboundHTTP", httpClient, logging, nioCore, nioHTTP1,
+            "CLDAP", "COpenSSL", "Encodings", "Encryption", "Hashing", "JSON", "OutboundHTTP", httpClient, logging,
+            nioCore, nioHTTP1,
         ]
     ),
     .clang("Web/CConsoleSite"),

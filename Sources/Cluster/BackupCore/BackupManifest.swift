@@ -22,6 +22,10 @@ package struct BackupManifest: Hashable, Sendable {
     package var byteCount: Int64 = 0
     /// The encoded manifest of each group's snapshot.
     package var snapshots: [[UInt8]] = []
+    /// See `ClusterSettings.epoch`. It tells the two histories of a cluster apart after a takeover.
+    package var epoch: Int64 = 0
+    /// Whether the snapshots are cut into pieces, as they are in a bucket or with a key.
+    package var isInPieces = false
 
     package init() {}
 
@@ -37,6 +41,10 @@ package struct BackupManifest: Hashable, Sendable {
             writer.write(byteCount)
             writer.write(UInt64(snapshots.count))
             for snapshot in snapshots { writer.write(snapshot) }
+            // Left out where possible, so that release 0.2.0 can read the manifest.
+            guard epoch != 0 || isInPieces else { return }
+            writer.write(epoch)
+            writer.write(isInPieces)
         }
     }
 
@@ -52,6 +60,7 @@ package struct BackupManifest: Hashable, Sendable {
             manifest.chunkCount = try reader.bounded()
             manifest.byteCount = try reader.bounded()
             manifest.snapshots = try reader.list { try $0.byteArray() }
+            if !reader.isAtEnd { (manifest.epoch, manifest.isInPieces) = (try reader.bounded(), try reader.bool()) }
             return manifest
         }
     }

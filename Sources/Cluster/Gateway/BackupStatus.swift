@@ -17,7 +17,25 @@ package struct BackupStatus: Hashable, Sendable {
         }
     }
 
+    /// A trial restore that succeeded.
+    package struct Verification: Hashable, Sendable {
+        package var backup: String
+        /// It had everything acknowledged before this time.
+        package var until: WallTime
+        /// When it ended.
+        package var time: WallTime
+        /// How long it took.
+        package var milliseconds: Int64
+
+        package init(backup: String, until: WallTime, time: WallTime, milliseconds: Int64) {
+            (self.backup, self.until, self.time, self.milliseconds) = (backup, until, time, milliseconds)
+        }
+    }
+
+    /// A folder, or `s3://BUCKET/PREFIX`.
     package var directory: String
+    /// The key of new backups; nil if they are not encrypted.
+    package var keyID: String?
     /// The time between scheduled backups; nil without a schedule.
     package var interval: Duration?
     /// Oldest first.
@@ -34,6 +52,10 @@ package struct BackupStatus: Hashable, Sendable {
     package var failure: String?
     /// Why the log is not being archived; nil if it is.
     package var archiveFailure: String?
+    /// The last one that succeeded.
+    package var verification: Verification?
+    /// Why the last trial restore failed; nil if it succeeded.
+    package var verificationFailure: String?
 
     package init(directory: String, interval: Duration?) {
         self.directory = directory

@@ -20,7 +20,10 @@ extension DataFolder {
             guard more >= 0 else {
                 throw DataFolderError("Cannot read '\(path)': \(lastError())")
             }
-            if more == 0 { return Array(buffer[..<count]) }
+            if more == 0 {
+                buffer.removeLast(buffer.count - count)
+                return buffer
+            }
             count += more
         }
         throw DataFolderError("'\(path)' is larger than \(limit) bytes")

@@ -31,7 +31,7 @@ package final class ThalwegNode: Sendable {
         self.parts = parts
         self.logger = logger
         let context = parts.context
-        let backups = configuration.backups.map { BackupService($0, access: parts.replicaAccess) }
+        let backups = try configuration.backups.map { try BackupService($0, access: parts.replicaAccess) }
         backups?.start()
         if let backups { context.vitals.watch(backups) }
         (commands, queries) = (context.commands, context.queries)

@@ -58,6 +58,34 @@ struct DatabaseFileCopy {
         return sum.file(name)
     }
 
+    /// Links to another file instead of copying, if that has the same bytes.
+    ///
+    /// - Returns: the link's manifest entry; nil if there is still a copy to make.
+    func link(_ other: String, as target: String, _ name: String, _ pace: SnapshotMaker.Pace) throws -> SnapshotFile? {
+        let size = try byteCount()
+        guard (try? Folder.size(of: other)) == size else { return nil }
+        struct Difference: Error {}
+        var (sum, offset) = (SnapshotFileHasher(), 0)
+        let memory = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.pieceBytes, alignment: 16)
+        defer { memory.deallocate() }
+        do {
+            try Folder.read(other, pieceBytes: Self.pieceBytes) { piece in
+                let own = UnsafeMutableRawBufferPointer(rebasing: memory[..<piece.count])
+                try source.read(into: own, at: Int64(offset))
+                guard let left = own.baseAddress, let right = piece.baseAddress, memcmp(left, right, piece.count) == 0
+                else { throw Difference() }
+                sum.add(piece)
+                offset += piece.count
+                try pace(piece.count)
+            }
+        } catch  where error is Difference || error is FolderError {
+            return nil
+        }
+        guard offset == size, Folder.link(other, as: target) else { return nil }
+        try database.release()
+        return sum.file(name)
+    }
+
     /// A multiple of every page size, and below SQLite's limit of 128 KiB less one byte for a read.
     private static let pieceBytes = 64 << 10
 }

@@ -84,10 +84,13 @@ package final class PinnedSnapshot: @unchecked Sendable {
 
     /// Makes the files, once. They are not synced: a crash makes them garbage.
     ///
+    /// - Parameter earlier: the folder of an earlier copy. Files that have not changed since become links to it.
     /// - Throws: `SQLiteError`, `FolderError`, `StateStoreError`, and what `pace` throws.
-    package func copy(pace: SnapshotMaker.Pace, rest: @escaping SnapshotMaker.Rest = { _ in }) throws
-        -> SnapshotManifest
-    {
+    package func copy(
+        sharingWith earlier: String? = nil,
+        pace: SnapshotMaker.Pace,
+        rest: @escaping SnapshotMaker.Rest = { _ in }
+    ) throws -> SnapshotManifest {
         defer { files = [] }
         // Not earlier: the check's read transaction would keep later changes from being checkpointed.
         let check = RowCheck(live, rest: rest)
@@ -96,9 +99,8 @@ package final class PinnedSnapshot: @unchecked Sendable {
         while !files.isEmpty {
             // Release each database as soon as it is copied.
             let (name, database) = files.removeFirst()
-            copies.append(
-                try database?.copy(to: folder, name, pace) ?? SnapshotFile(name: name, in: folder, pace: pace)
-            )
+            let copy = try database?.copy(to: folder, name, sharingWith: earlier, pace)
+            copies.append(try copy ?? SnapshotFile(name: name, in: folder, pace: pace))
         }
         try check.finish()
         return manifest(of: copies)
@@ -140,8 +142,11 @@ private struct PinnedDatabase {
         return try still.byteCount()
     }
 
-    func copy(to folder: String, _ name: String, _ pace: SnapshotMaker.Pace) throws -> SnapshotFile {
+    func copy(to folder: String, _ name: String, sharingWith earlier: String?, _ pace: SnapshotMaker.Pace) throws
+        -> SnapshotFile
+    {
         let target = "\(folder)/\(name)"
+        if let earlier, let file = try still?.link("\(earlier)/\(name)", as: target, name, pace) { return file }
         if let file = try still?.copy(to: target, name, pace) { return file }
         try SnapshotMaker.copyPages(of: connection, to: target, vfs: vfs, pace)
         try connection.rollback()

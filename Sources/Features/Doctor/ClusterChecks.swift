@@ -108,6 +108,9 @@ struct ClusterChecks {
         var problems = [status.text("failure"), status.text("archiveFailure")].filter { !$0.isEmpty }
             .map { "Backing up has failed: \($0)" }
         if try SearchPage(status).items.isEmpty { problems.append("There is no backup yet.") }
+        if case let reason = status.text("verificationFailure"), !reason.isEmpty {
+            problems.append("A trial restore has failed: \(reason)")
+        }
         return problems.map { Diagnosis("backups", $0, fix: fix) }
     }
 

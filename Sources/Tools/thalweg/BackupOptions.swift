@@ -7,7 +7,10 @@ import Node
 /// The options of `serve` for backups.
 struct BackupOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp("An existing folder on another disk. Turns backups on.", valueName: "folder"),
+        help: ArgumentHelp(
+            "An existing folder on another disk, or s3://BUCKET/PREFIX. Turns backups on.",
+            valueName: "folder"
+        ),
         completion: .directory
     )
     var backupDir: String?
@@ -26,16 +29,44 @@ struct BackupOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The backup's copy rate limit, in MiB per second. Default: 32.", valueName: "number"))
     var backupRate: Int?
 
+    @Option(
+        help: ArgumentHelp(
+            "Encrypt backups with the first key in this file; the others only decrypt.",
+            valueName: "file"
+        ),
+        completion: .file()
+    )
+    var backupKeyFile: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Time between trial restores, or 'never'. Default: 1d, if backups are scheduled.",
+            valueName: "duration"
+        )
+    )
+    var backupVerifyEvery: String?
+
+    @Option(
+        help: ArgumentHelp("Where trial restores go. Default: the data folder.", valueName: "folder"),
+        completion: .directory
+    )
+    var backupVerifyDir: String?
+
     /// Nil for a server that takes no backups.
-    func settings(data: String) throws -> BackupSettings? {
+    ///
+    /// - Parameter jobFolders: those that jobs may read.
+    func settings(data: String, jobFolders: [String]) throws -> BackupSettings? {
         guard let backupDir else {
-            guard backupEvery ?? backupLogEvery ?? backupRetention == nil, backupRate == nil else {
+            let others = [
+                backupEvery, backupLogEvery, backupRetention, backupKeyFile, backupVerifyEvery, backupVerifyDir,
+            ]
+            guard others.allSatisfy({ $0 == nil }), backupRate == nil else {
                 throw ValidationError("The other backup options require --backup-dir.")
             }
             return nil
         }
-        let paths = [backupDir, data].map { URL(fileURLWithPath: $0).resolvingSymlinksInPath().pathComponents }
-        guard !paths[0].starts(with: paths[1]) else {
+        let isFolder = !backupDir.contains("://")
+        guard !isFolder || !OwnRunnerOptions.lies(backupDir, in: data) else {
             throw ValidationError(
                 "'\(backupDir)' is inside the data folder. Choose a --backup-dir outside it, on another disk."
             )
@@ -43,7 +74,7 @@ struct BackupOptions: ParsableArguments {
         let rate = backupRate ?? 32
         try Self.require("--backup-rate", rate, in: 1...100_000)
         var settings = BackupSettings(
-            directory: try ClusterSettings.absolute(backupDir),
+            directory: isFolder ? try ClusterSettings.absolute(backupDir) : backupDir.replacing(/\/+$/, with: ""),
             retention: try Self.duration(backupRetention ?? "7d", "--backup-retention"),
             bytesPerSecond: rate << 20
         )
@@ -56,7 +87,40 @@ struct BackupOptions: ParsableArguments {
         guard settings.logInterval ?? .zero <= .seconds(60) else {
             throw ValidationError("--backup-log-every must be at most 60s.")
         }
+        settings.keys = try keys(outside: [data] + (isFolder ? [backupDir] : []) + jobFolders)
+        settings.verification = try verification()
+        do { try settings.check() } catch { throw ValidationError("\(error).") }
         return settings
+    }
+
+    private func keys(outside folders: [String]) throws -> [BackupKey] {
+        guard let backupKeyFile else { return [] }
+        if let folder = folders.first(where: { OwnRunnerOptions.lies(backupKeyFile, in: $0) }) {
+            throw ValidationError(
+                "The backup key is inside '\(folder)'. Keep it apart from the data, the backups and the jobs' folders."
+            )
+        }
+        let keys: [BackupKey]
+        do { keys = try BackupKey.all(in: backupKeyFile) } catch { throw ValidationError("\(error)") }
+        try OwnRunnerOptions.requirePrivate(backupKeyFile, "backup key")
+        return keys
+    }
+
+    private func verification() throws -> VerificationSettings? {
+        let every = backupVerifyEvery ?? (backupEvery == "never" ? "never" : "1d")
+        guard every != "never" else {
+            guard backupVerifyDir == nil else {
+                throw ValidationError("--backup-verify-dir needs --backup-verify-every.")
+            }
+            return nil
+        }
+        return VerificationSettings(
+            interval: try Self.duration(every, "--backup-verify-every"),
+            scratch: backupVerifyDir,
+            // Also after an upgrade has replaced the program's file.
+            command: ["/proc/self/exe", "backup", "verify", "--stop-at-end-of-input"]
+                + (backupKeyFile.map { ["--backup-key-file=\($0)"] } ?? [])
+        )
     }
 
     private static func duration(_ text: String, _ option: String) throws -> Duration {

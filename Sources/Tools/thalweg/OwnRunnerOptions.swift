@@ -93,7 +93,7 @@ struct OwnRunnerOptions: ParsableArguments {
     )
     var secretsKeyFile: String?
 
-    private var settings: RunnerSettings {
+    var settings: RunnerSettings {
         var settings = RunnerSettings()
         (settings.labels, settings.commands, settings.hosts) = (runnerLabel, runnerAllowCommand, runnerAllowHost)
         (settings.folders, settings.parallel, settings.lease) = (runnerAllowFolder, runnerParallel, runnerLease)
@@ -132,7 +132,7 @@ struct OwnRunnerOptions: ParsableArguments {
         return services
     }
 
-    private static func lies(_ path: String, in folder: String) -> Bool {
+    static func lies(_ path: String, in folder: String) -> Bool {
         func names(_ path: String) -> [String] {
             URL(filePath: path).absoluteURL.resolvingSymlinksInPath().pathComponents
         }
@@ -146,21 +146,29 @@ struct OwnRunnerOptions: ParsableArguments {
                     + "the key."
             )
         }
-        // Not `stat`: beside Foundation, a release build takes its fields for CoreFoundation's and refuses them.
-        let file = URL(filePath: path).resolvingSymlinksInPath().path
-        let facts = try? FileManager.default.attributesOfItem(atPath: file)
-        guard let size = (facts?[.size] as? NSNumber)?.intValue, size <= 4_096,
-            let mode = (facts?[.posixPermissions] as? NSNumber)?.intValue,
+        guard let size = attribute(.size, of: path), size <= 4_096,
             let box = (try? String(contentsOfFile: path, encoding: .utf8)).flatMap(SecretBox.init(keys:))
         else {
             throw ValidationError(
                 "Cannot read a key of 64 hexadecimal digits from '\(path)'. Create one with: openssl rand -hex 32"
             )
         }
-        guard mode & 0o007 == 0 else {
-            throw ValidationError("Other users can read the secrets key; run: chmod o= \(path)")
-        }
+        try requirePrivate(path, "secrets key")
         return box
+    }
+
+    static func requirePrivate(_ path: String, _ name: String) throws {
+        guard let mode = attribute(.posixPermissions, of: path), mode & 0o007 == 0 else {
+            throw ValidationError("Other users can read the \(name); run: chmod o= \(path)")
+        }
+    }
+
+    /// Not `stat`: beside Foundation, a release build takes its fields for CoreFoundation's and refuses them.
+    private static func attribute(_ key: FileAttributeKey, of path: String) -> Int? {
+        let facts = try? FileManager.default.attributesOfItem(
+            atPath: URL(filePath: path).resolvingSymlinksInPath().path
+        )
+        return (facts?[key] as? NSNumber)?.intValue
     }
 
     /// The runner and its private listener on loopback, in start order. There it needs no certificate or account,

@@ -253,7 +253,7 @@ struct ServeCommand: AsyncParsableCommand {
         var logger = Logger(label: "thalweg") { [logFormat] in LineLogHandler(label: $0, format: logFormat) }
         logger.logLevel = level
         var configuration = nodeConfiguration(retention, ahead, budget, logger)
-        configuration.backups = try backups.settings(data: data)
+        configuration.backups = try backups.settings(data: data, jobFolders: runner.settings.folderPaths)
         configuration.options = featureOptions(logger)
         configuration.historyBytes = try historyBytes()
         configuration.hasTenants = login.multiTenancy

@@ -121,7 +121,7 @@ import Testing
                 case "CLibuv": #expect(file.target == "ClusterTransport", "\(file.path)")
                 case "COpenSSL":
                     let users = [
-                        "Authentication", "ClusterCertificates", "ClusterTransport", "Hashing",
+                        "Authentication", "ClusterCertificates", "ClusterTransport", "Encryption", "Hashing",
                         "ObjectsFeature", "PluginHost", "ProcessKit",
                     ]
                     #expect(users.contains(file.target), "\(file.path)")

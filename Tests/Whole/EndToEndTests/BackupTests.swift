@@ -144,7 +144,9 @@ import Testing
             let metrics = try await server.send(.get("/metrics")).text
             #expect(metrics.contains(/\nthalweg_backup_age_seconds [0-9]{1,2}\n/))
             #expect(Files.names(in: "\(newest)/1").count > 2)
-            Files.walk("\(newest)/1") { path, facts in #expect(facts.st_nlink == 1, "\(path)") }
+            var live: Set<ino_t> = []
+            Files.walk(server.data) { _, facts in live.insert(facts.st_ino) }
+            Files.walk("\(newest)/1") { path, facts in #expect(!live.contains(facts.st_ino), "\(path)") }
             try await server.burnDown()
             try await server.report(["restore", "--from", newest, "--data", server.data])
             try await server.start(["--clock-ahead", "3d"])

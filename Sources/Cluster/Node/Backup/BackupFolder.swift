@@ -1,9 +1,8 @@
 import BackupCore
 import ClusterCertificates
-import Foundation
 import Identifiers
 
-/// A complete backup on disk. All calls block.
+/// A complete backup, in a folder or a bucket. All calls block.
 ///
 /// ```
 /// manifest            written last
@@ -14,19 +13,45 @@ import Identifiers
 /// objects/ ...        the files of features: see `BackupContent`
 /// ```
 struct BackupFolder: Sendable {
-    static let manifestName = "manifest"
-    /// Separate from `log`, because earlier releases reject a chunk with more groups than the manifest.
-    static let addedLogName = "log-added"
+    /// The backup is encrypted with a key that was not given.
+    struct Locked: Error, CustomStringConvertible {
+        let description: String
+    }
 
-    let path: String
+    static let manifestName = "manifest"
+    /// Separate from `log`, because earlier releases reject a chunk with more groups than the manifest. They cannot
+    /// read a backup in pieces at all, so that has only `log`.
+    private static let addedLogName = "log-added"
+
+    let files: BackupFiles
     let manifest: BackupManifest
 
-    var name: String { String(path.split(separator: "/").last ?? "") }
+    var name: String { files.folder }
+    var path: String { files.path }
 
+    init(_ name: String, in storage: any BackupStorage, keys: [BackupKey]) throws {
+        let path = "\(name)/\(Self.manifestName)"
+        let location = storage.root + path
+        guard var bytes = try storage.read(path, limit: BackupManifest.byteLimit) else {
+            throw BackupDamage(description: "'\(location)' is missing")
+        }
+        let id = BackupKey.id(in: bytes)
+        let key = keys.first { $0.id == id }
+        if let key {
+            guard let content = key.open(bytes, context: Self.manifestName) else { throw BackupFiles.changed(location) }
+            bytes = content
+        } else if let id {
+            let advice = keys.isEmpty ? "Give --backup-key-file" : "The key file lacks that key. Add it on a new line"
+            throw Locked(description: "'\(location)' is encrypted with key \(id). \(advice)")
+        }
+        manifest = try Self.decode(location) { try BackupManifest(decoding: bytes) }
+        files = BackupFiles(storage, folder: name, of: manifest, key: key)
+    }
+
+    /// An unencrypted backup in a folder.
     init(path: String) throws {
-        self.path = path
-        let file = "\(path)/\(Self.manifestName)"
-        manifest = try Self.read(file, limit: BackupManifest.byteLimit) { try BackupManifest(decoding: $0) }
+        let (root, name) = BackupRepository.split(path)
+        try self.init(name, in: FolderStorage(root: root), keys: [])
     }
 
     /// The name of a new backup; names sort by time.
@@ -34,90 +59,55 @@ struct BackupFolder: Sendable {
         time.text.filter { $0 != ":" && $0 != "-" } + "-node\(node)"
     }
 
+    static func isName(_ name: String) -> Bool { name.wholeMatch(of: /[0-9T.]+Z-node[0-9]+/) != nil }
+
     static func chunkName(_ number: Int64) -> String {
         String(repeating: "0", count: max(0, 8 - String(number).count)) + String(number)
     }
 
+    static func chunkFile(_ number: Int64, isAdded: Bool = false) -> String {
+        "\(isAdded ? addedLogName : "log")/\(chunkName(number))"
+    }
+
     func lastChunkNumber() throws -> Int64 {
-        var names = try DataFolder.names(in: "\(path)/log")
-        let added = "\(path)/\(Self.addedLogName)"
-        if access(added, F_OK) == 0 { names += try DataFolder.names(in: added) }
+        let folders = files.isInPieces ? ["log"] : ["log", Self.addedLogName]
+        let names = try folders.flatMap { try files.storage.list("\(name)/\($0)") }
         return max(1, manifest.chunkCount, names.compactMap { Int64($0) }.max() ?? 0)
     }
 
     func chunk(_ number: Int64) throws -> LogChunk {
-        let name = Self.chunkName(number)
-        let added = "\(path)/\(Self.addedLogName)/\(name)"
-        let file = access(added, F_OK) == 0 ? added : "\(path)/log/\(name)"
-        return try Self.read(file, limit: LogChunk.byteLimit) { bytes in
-            let chunk = try LogChunk(decoding: bytes)
-            guard chunk.backup == manifest.id, chunk.number == number else {
-                throw NodeFailure("The file is not part \(number) of this backup's log")
+        for isAdded in files.isInPieces ? [false] : [true, false] {
+            let file = Self.chunkFile(number, isAdded: isAdded)
+            guard let bytes = try files.read(file, limit: LogChunk.byteLimit) else { continue }
+            return try Self.decode("\(path)/\(file)") {
+                let chunk = try LogChunk(decoding: bytes)
+                guard chunk.backup == manifest.id, chunk.number == number else {
+                    throw NodeFailure("The file is not part \(number) of this backup's log")
+                }
+                return chunk
             }
-            return chunk
         }
+        throw files.missing(Self.chunkFile(number))
+    }
+
+    /// The chunks from the first to `last`.
+    func chunks(through last: Int64) -> ReadAhead<Int64, LogChunk> {
+        ReadAhead(stride(from: 1, through: last, by: 1)) { try chunk($0) }
     }
 
     /// Nil for a backup of a release that recorded none.
     func options() throws -> RecordedOptions? {
-        let file = "\(path)/\(RecordedOptions.fileName)"
-        guard access(file, F_OK) == 0 else { return nil }
-        return try Self.read(file, limit: 4 << 20) { try RecordedOptions(decoding: $0) }
-    }
-
-    private static func read<Value>(_ path: String, limit: Int, _ decode: ([UInt8]) throws -> Value) throws -> Value {
-        var facts = stat()
-        guard stat(path, &facts) == 0, let bytes = try DataFolder.readFile(path, limit: min(limit, facts.st_size))
-        else { throw NodeFailure("Cannot read '\(path)': \(DataFolder.lastError())") }
-        do { return try decode(bytes) } catch { throw NodeFailure("\(error) (in '\(path)')") }
-    }
-
-    /// Returns the backup at `path`, or all backups inside it, oldest first, and the errors of unreadable ones.
-    static func all(at path: String) throws -> (sound: [BackupFolder], faults: [String]) {
-        let names = try DataFolder.names(in: path)
-        if names.contains(manifestName) { return ([try BackupFolder(path: path)], []) }
-        var (sound, faults) = ([BackupFolder](), [String]())
-        for name in names where name.wholeMatch(of: /[0-9T.]+Z-node[0-9]+/) != nil {
-            do { sound.append(try BackupFolder(path: "\(path)/\(name)")) } catch { faults.append("\(error)") }
+        try files.read(RecordedOptions.fileName, limit: 4 << 20).map { bytes in
+            try Self.decode("\(path)/\(RecordedOptions.fileName)") { try RecordedOptions(decoding: bytes) }
         }
-        return (sound.sorted { $0.manifest.time < $1.manifest.time }, faults)
-    }
-
-    /// The backup to restore. Never guesses: the operator has to name one if some are damaged or of other clusters.
-    static func choose(at path: String, until: WallTime?) throws -> BackupFolder {
-        let (backups, faults) = try all(at: path)
-        let advice = "name the folder of one backup (see 'thalweg backup list \(path)')"
-        if let fault = faults.first { throw NodeFailure("\(fault); \(advice)") }
-        guard let oldest = backups.first else { throw NodeFailure("There is no backup in '\(path)'") }
-        let clusters = Set(backups.map(\.manifest.clusterID)).sorted()
-        guard clusters.count == 1 else {
-            throw NodeFailure(
-                "'\(path)' has backups of several clusters, \(clusters.joined(separator: " and ")); "
-                    + advice
-            )
-        }
-        let limit = until ?? .max
-        // Several nodes may write here. Of the newest backup of each, take the one whose log reaches furthest.
-        var nodes: Set<UInt64> = []
-        let candidates = backups.reversed().filter {
-            $0.manifest.time <= limit && nodes.insert($0.manifest.directoryID).inserted
-        }
-        let reaches = candidates.map { backup in
-            (backup: backup, time: try? min(limit, backup.reach()))
-        }
-        guard let newest = reaches.first else {
-            throw NodeFailure(
-                "The oldest backup was taken at \(oldest.manifest.time.text), so nothing can be restored as of "
-                    + limit.text
-            )
-        }
-        guard newest.time != nil else { return newest.backup }
-        let furthest = reaches.compactMap(\.time).max()
-        return (reaches.first { $0.time == furthest } ?? newest).backup
     }
 
     /// The latest time that can be restored.
     func reach() throws -> WallTime { try chunk(lastChunkNumber()).time }
+
+    private static func decode<Value>(_ location: String, _ body: () throws -> Value) throws -> Value {
+        do { return try body() } catch { throw BackupDamage(description: "\(error) (in '\(location)')") }
+    }
 }
 
 extension WallTime {

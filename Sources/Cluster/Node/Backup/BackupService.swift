@@ -1,4 +1,5 @@
 import BackupCore
+import FileStores
 import Foundation
 import Gateway
 import Identifiers
@@ -7,7 +8,7 @@ import Synchronization
 
 /// Where and how often a node takes backups.
 package struct BackupSettings: Sendable {
-    /// Must exist: a backup disk that is not mounted should not go unnoticed.
+    /// `s3://BUCKET/PREFIX`, or a folder. That must exist: a backup disk that is not mounted should not go unnoticed.
     package var directory: String
     /// Nil for backups on request only.
     package var interval: Duration?
@@ -16,6 +17,10 @@ package struct BackupSettings: Sendable {
     /// How far back a restore must be able to go.
     package var retention: Duration
     package var bytesPerSecond: Int
+    /// The first encrypts new backups.
+    package var keys: [BackupKey] = []
+    /// Nil for never.
+    package var verification: VerificationSettings?
     /// The arguments of `serve`, which each backup records without secrets.
     package var serveArguments: [String] = []
     /// The options of `serve` that name files or folders.
@@ -26,6 +31,9 @@ package struct BackupSettings: Sendable {
         self.retention = retention
         self.bytesPerSecond = bytesPerSecond
     }
+
+    /// Throws if the location is malformed, or lacks credentials. Does not touch it.
+    package func check() throws { _ = try BackupRepository(directory, keys: keys) }
 }
 
 /// Takes a node's backups, archives the log between them and deletes those that have expired.
@@ -34,32 +42,53 @@ final class BackupService: Sendable {
         var status: BackupStatus
         var schedule: BackupSchedule
         var tasks: [Task<Void, Never>] = []
+        /// The backups that have the current key, or none as it should be. Nil until they are listed.
+        var current: [BackupStatus.Backup]?
+        /// The backup whose log is being archived.
+        var followed: String?
     }
 
     private let settings: BackupSettings
     private let access: ReplicaAccess
+    private let repository: BackupRepository
+    private let verifier: BackupVerifier?
+    /// For temporary files that are not encrypted, and so must stay with the node's own.
+    private let work: String
     private let state: Mutex<State>
 
     private var now: WallTime { access.base.clock.now }
     private var logger: Logger { access.base.logger }
-    /// Never touches a disk.
-    var status: BackupStatus { state.withLock { $0.status } }
 
-    init(_ settings: BackupSettings, access: ReplicaAccess) {
-        self.settings = settings
-        self.access = access
-        let status = BackupStatus(directory: settings.directory, interval: settings.interval)
+    /// Never touches a disk.
+    var status: BackupStatus {
+        var status = state.withLock { $0.status }
+        (status.verification, status.verificationFailure) = (verifier?.success, verifier?.failure)
+        return status
+    }
+
+    init(_ settings: BackupSettings, access: ReplicaAccess) throws {
+        let repository = try BackupRepository(settings.directory, keys: settings.keys, writingFor: access.base.folder)
+        let work = "\(access.base.folder.path)/backup-work"
+        (self.settings, self.access, self.repository, self.work) = (settings, access, repository, work)
+        verifier = settings.verification.map { BackupVerifier($0, of: repository, work: work, base: access.base) }
+        var status = BackupStatus(directory: settings.directory, interval: settings.interval)
+        status.keyID = settings.keys.first?.id
         let (interval, retention) = (settings.interval?.milliseconds, settings.retention.milliseconds)
         state = Mutex(State(status: status, schedule: BackupSchedule(interval: interval, retention: retention)))
     }
 
     func start() {
-        let tasks = [Task { await takeBackups() }, Task { await archiveLog() }]
+        let tasks = [Task { await takeBackups() }, Task { await archiveLog() }, Task { await verifyBackups() }]
         state.withLock { $0.tasks = tasks }
     }
 
     /// Does not wait, since the backup disk may hang. The next backup removes what is left half written.
-    func stop() { for task in state.withLock({ $0.tasks }) { task.cancel() } }
+    func stop() {
+        verifier?.stop()
+        for task in state.withLock({ $0.tasks }) { task.cancel() }
+    }
+
+    private func verifyBackups() async { await verifier?.run { self.state.withLock { $0.current ?? [] } } }
 
     /// Requests a backup that starts after this call. Concurrent requests share one backup.
     func request() { state.withLock { $0.status.requested = $0.status.started + 1 } }
@@ -67,11 +96,16 @@ final class BackupService: Sendable {
     // MARK: Backups
 
     private func takeBackups() async {
+        try? await offload { try FileManager.default.removeItem(atPath: self.work) }
         var nextSurvey = WallTime.min
         repeat {
             if now >= nextSurvey {
-                // Backups that have vanished must not count as fresh.
-                if (try? await offload { try self.survey() }) == nil { state.withLock { $0.status.backups = [] } }
+                do {
+                    _ = try await offload { try self.survey() }
+                } catch {
+                    // Backups that have vanished must not count as fresh. Those of a bucket that is away have not.
+                    if !(error is StoreFailure) { state.withLock { $0.status.backups = [] } }
+                }
                 nextSurvey = now + 60_000
             }
             let isDue = state.withLock {
@@ -103,79 +137,92 @@ final class BackupService: Sendable {
         }
     }
 
-    /// The temporary folder for the backup that this node is writing or deleting.
-    private var partial: String {
-        "\(settings.directory)/\(String(access.base.folder.identity.directoryID, radix: 16)).partial"
-    }
-
     private func takeBackup() async throws -> String {
-        try await offload { try self.prune() }
+        let storage = repository.storage
+        let isInPieces = !storage.isLocal || !settings.keys.isEmpty
+        let staging = "\(work)/staging"
+        let (earlier, folder) = try await offload { [self] in
+            let earlier = try prune(sparesShared: status.failure != nil).last
+            if verifier?.failure != nil { storage.distrustSharedFiles() }
+            return (earlier, isInPieces ? staging : storage.root + (try storage.begin("")))
+        }
         let pace = BackupThrottle(bytesPerSecond: settings.bytesPerSecond, beside: access.base.folder) { bytes in
             self.state.withLock { $0.status.copiedBytes += bytes }
         }
         let writer = BackupWriter(
             access: access,
-            folder: partial,
+            folder: folder,
             pace: pace,
             isExtended: settings.logInterval != nil,
             options: RecordedOptions(
                 arguments: settings.serveArguments,
                 folder: FileManager.default.currentDirectoryPath,
                 pathOptions: settings.pathOptions()
-            )
+            ),
+            destination: isInPieces ? repository : nil,
+            earlier: earlier
         )
         do {
-            try await withTaskCancellationHandler {
+            let (draft, name) = try await withTaskCancellationHandler {
                 try await writer.write()
             } onCancel: {
                 pace.cancel()
             }
+            try await offload {
+                try storage.publish(draft, as: name)
+                try self.prune(sparesShared: false)
+            }
+            return storage.root + name
         } catch {
-            try? await offload { try self.removePartial() }
+            // A bucket keeps what has arrived, so that the next attempt need not send it again.
+            try? await offload {
+                try? FileManager.default.removeItem(atPath: staging)
+                if storage.isLocal { try storage.removeLeftovers(keeping: [], sparesShared: false) }
+            }
             throw error
-        }
-        return try await offload { [self] in
-            let time = try BackupFolder(path: partial).manifest.time
-            let path = "\(settings.directory)/\(BackupFolder.name(at: time, node: access.base.node))"
-            try move(partial, to: path)
-            try prune()
-            return path
         }
     }
 
     /// Lists this node's backups and records them in the status. Blocks.
-    @discardableResult
     private func survey() throws -> [BackupFolder] {
-        let own = try BackupFolder.all(at: settings.directory).sound.filter {
+        let own = try repository.all().sound.filter {
             $0.manifest.directoryID == access.base.folder.identity.directoryID
         }
-        let items = own.map {
-            BackupStatus.Backup(name: $0.name, time: $0.manifest.time, byteCount: $0.manifest.byteCount)
-        }
-        state.withLock { $0.status.backups = items }
+        record(own)
         return own
     }
 
-    private func prune() throws {
-        try removePartial()
+    private func record(_ backups: [BackupFolder]) {
+        func item(_ backup: BackupFolder) -> BackupStatus.Backup {
+            BackupStatus.Backup(name: backup.name, time: backup.manifest.time, byteCount: backup.manifest.byteCount)
+        }
+        let (all, key) = (backups.map(item), settings.keys.first?.id)
+        let current = backups.filter { $0.files.key?.id == key }.map(item)
+        state.withLock { state in
+            // The server was restarted with another key.
+            if state.current == nil, current.last != all.last { state.schedule.archiveBroke() }
+            (state.status.backups, state.current) = (all, current)
+        }
+    }
+
+    /// Deletes what has expired. Blocks.
+    ///
+    /// - Returns: the backups that are left.
+    @discardableResult
+    private func prune(sparesShared: Bool) throws -> [BackupFolder] {
+        try? FileManager.default.removeItem(atPath: "\(work)/staging")
         let backups = try survey()
-        let count = state.withLock { $0.schedule.expiredCount(backups: backups.map(\.manifest.time), now: now) }
-        for backup in backups.prefix(count) {
-            // Rename first, so that a half-deleted backup is never mistaken for a complete one.
-            try move(backup.path, to: partial)
-            try removePartial()
+        let (count, followed) = state.withLock {
+            ($0.schedule.expiredCount(backups: backups.map(\.manifest.time), now: now), $0.followed)
         }
-        if count > 0 { try survey() }
-    }
-
-    private func removePartial() throws {
-        if FileManager.default.fileExists(atPath: partial) { try FileManager.default.removeItem(atPath: partial) }
-    }
-
-    private func move(_ path: String, to target: String) throws {
-        guard rename(path, target) == 0, DataFolder.syncFolder(settings.directory) else {
-            throw NodeFailure("Cannot rename '\(path)' to '\(target)': \(DataFolder.lastError())")
-        }
+        // While later backups cannot be restored, the last one that could stays.
+        let proven = verifier?.failure == nil ? nil : verifier?.success?.backup
+        let expired = backups.prefix(count).map(\.name).filter { $0 != followed && $0 != proven }
+        let kept = backups.filter { !expired.contains($0.name) }
+        record(kept)
+        for name in expired { try repository.storage.remove(name) }
+        try repository.storage.removeLeftovers(keeping: kept.map(\.name), sparesShared: sparesShared)
+        return kept
     }
 
     // MARK: The log between backups
@@ -184,19 +231,19 @@ final class BackupService: Sendable {
         guard let interval = settings.logInterval else { return }
         var archive: LogArchive?
         var due = ContinuousClock.now
-        var followed: String?
         var groupCount = access.base.groups.placement.visibleCount
         while (try? await Task.sleep(for: .milliseconds(200))) != nil {
             let count = access.base.groups.placement.visibleCount
             // A new group's log is retained for the archive only once a round has asked for it.
             if count != groupCount { (groupCount, due) = (count, min(due, .now + .seconds(1))) }
-            let newest = status.backups.last?.name
+            let (newest, followed) = state.withLock { ($0.status.backups.last?.name, $0.followed) }
             guard newest != followed || ContinuousClock.now >= due else { continue }
             due = .now + interval
             if newest != followed {
                 // One last round, so that the older backup covers every moment up to the newer one.
                 _ = try? await archive?.catchUp(marksTime: true)
-                (archive, followed) = (nil, newest)
+                archive = nil
+                state.withLock { $0.followed = newest }
             }
             guard let newest else { continue }
             do {
@@ -217,17 +264,20 @@ final class BackupService: Sendable {
 
     private func resume(_ name: String) throws -> LogArchive {
         do {
-            let backup = try BackupFolder(path: "\(settings.directory)/\(name)")
+            let backup = try repository.open(name)
+            guard backup.files.key != nil || settings.keys.isEmpty else {
+                throw NodeFailure("The log waits for the first encrypted backup")
+            }
             var archive = LogArchive(
                 access,
-                folder: backup.path,
+                files: backup.files,
                 next: try backup.chunk(backup.lastChunkNumber()).successor
             )
             let pace = BackupThrottle(bytesPerSecond: settings.bytesPerSecond, beside: access.base.folder)
             archive.snapshotCount = backup.manifest.snapshots.count
-            archive.content = ContentBackup(access, folder: backup.path, pace: pace)
+            archive.content = ContentBackup(access, files: backup.files, pace: pace)
             return archive
-        } catch {
+        } catch  where !(error is StoreFailure) {
             throw LogArchive.Broken(description: "\(error)")
         }
     }
@@ -255,6 +305,15 @@ final class BackupService: Sendable {
             ("log_age_seconds", "How much recent work a restore would lose.", age(reach)),
             ("size_bytes", "Size of the newest backup without its log.", "\(newest?.byteCount ?? 0)"),
             ("failing", "1 if the last backup or archiving of the log failed.", isFailing ? "1" : "0"),
+            (
+                "verified_age_seconds", "Age of the last point that a trial restore reached.",
+                age(status.verification?.until)
+            ),
+            (
+                "restore_seconds", "How long that restore took.",
+                "\(Double(status.verification?.milliseconds ?? 0) / 1_000)"
+            ),
+            ("unrestorable", "1 if the last trial restore failed.", status.verificationFailure == nil ? "0" : "1"),
         ].map { NodeMetrics.gauge("thalweg_backup_\($0.0)", help: $0.1, [("", $0.2)]) }.joined()
     }
 }

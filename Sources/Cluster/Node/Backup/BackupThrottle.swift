@@ -27,17 +27,21 @@ package final class BackupThrottle: Sendable {
     }
 
     /// Called after each piece. Blocks.
-    package func copied(_ count: Int, into folder: String) throws {
+    ///
+    /// - Parameter folder: where it went, unless it is synced already.
+    package func copied(_ count: Int, into folder: String? = nil) throws {
         let (bytes, start) = step.withLock { step in
             step.bytes += count
             return step
         }
         guard bytes >= Self.stepBytes else { return }
         progress(bytes)
-        // Drop the backup from the page cache. It would evict the node's data, and allocating fresh pages costs more
-        // processor time than the rest of the copy.
-        try FolderSync.settle(folder, keepsCached: false)
-        try data.checkReserve(writingTo: folder)
+        if let folder {
+            // Drop the backup from the page cache. It would evict the node's data, and allocating fresh pages costs
+            // more processor time than the rest of the copy.
+            try FolderSync.settle(folder, keepsCached: false)
+            try data.checkReserve(writingTo: folder)
+        }
         try rest(seconds: Double(bytes) / Double(bytesPerSecond) - start.duration(to: .now) / .seconds(1))
         step.withLock { $0 = (0, .now) }
     }

@@ -1,7 +1,7 @@
 import BackupCore
+import Foundation
 import Identifiers
 import StateStore
-import Synchronization
 
 /// Takes one backup of a running cluster (`docs/internals/backups.md`).
 ///
@@ -9,7 +9,7 @@ import Synchronization
 /// consistent cut which every snapshot can be rolled forward to. Only then are they copied, however long that takes.
 struct BackupWriter: Sendable {
     let access: ReplicaAccess
-    /// A new folder.
+    /// A new local folder for the snapshots. Without a `destination`, it becomes the whole backup.
     let folder: String
     let pace: BackupThrottle
     /// Whether the log is archived beyond the cut, so that later moments can be restored as well.
@@ -17,53 +17,54 @@ struct BackupWriter: Sendable {
     /// See `LogArchive.survivors`.
     var survivors: [GroupID: NodeID]?
     var options: RecordedOptions?
+    /// Where a backup in pieces goes.
+    var destination: BackupRepository?
+    /// The backup to share unchanged files with.
+    var earlier: BackupFolder?
 
-    func write() async throws {
-        let base = access.base
+    private var base: NodeBase { access.base }
+
+    /// - Returns: the backup's folder in its storage, and the name to publish it under.
+    @discardableResult
+    func write() async throws -> (folder: String, name: String) {
         var manifest = BackupManifest()
         manifest.id = .random(in: 0 ... .max)
         manifest.clusterID = base.folder.identity.clusterID
         manifest.directoryID = base.folder.identity.directoryID
+        manifest.epoch = base.link?.epoch ?? 0
         manifest.version = base.configuration.version
+        let (root, draft) = BackupRepository.split(folder)
+        let local = BackupFiles(FolderStorage(root: root, data: base.folder), folder: draft, of: manifest, key: nil)
 
         // Keep deleted content from being garbage-collected before it is copied.
-        let held = ContentBackup(access, folder: folder, pace: pace)
+        let held = ContentBackup(access, files: local, pace: pace)
         held.hold(true)
         defer { held.hold(false) }
         let sources = try await findSources(reader: manifest.id)
-        try await offload { try DataFolder.makeFolder("\(folder)/log") }
+        try await offload { try DataFolder.makeFolder(folder) }
         let first = LogChunk(backup: manifest.id, number: 1, time: 0, runs: sources.map(\.run))
-        var archive = LogArchive(access, folder: folder, next: first, survivors: survivors)
+        var archive = LogArchive(access, files: local, next: first, survivors: survivors)
         var copies: [GroupID: SnapshotManifest] = [:]
         var pins: [(group: GroupID, snapshot: PinnedSnapshot)] = []
-        try await following(&archive) {
-            // Remote groups first: they cannot be pinned, and local pins should be as short as possible.
-            for (node, run) in sources where node != base.node {
-                let path = path(of: run.group)
-                copies[run.group] = try await access.fetch(run.group, atLeast: run.after, from: node, into: path)
-            }
-            for (node, run) in sources where node == base.node {
-                pins.append((run.group, try await access.pin(run.group, for: path(of: run.group), pace: pace)))
-            }
-        }
+        try await following(&archive) { (copies, pins) = try await capture(sources) }
         try await closeCut(&archive)
         manifest.time = archive.next.time
         manifest.chunkCount = archive.next.number - 1
+        manifest.isInPieces = destination != nil
         archive.snapshotCount = sources.count
+        let name = BackupFolder.name(at: manifest.time, node: base.node)
+        let files = try await offload { [manifest] in try begin(name, manifest, after: local) }
+        archive.files = files
 
         // A recovery takes the features' files straight from the survivors.
-        var content = survivors == nil ? held : nil
+        var content = survivors == nil ? ContentBackup(access, files: files, pace: pace) : nil
         try await content?.list()
 
-        func copyPinned() async throws {
-            for (group, snapshot) in pins {
-                copies[group] = try await offload {
-                    try snapshot.copy(pace: { try pace.copied($0, into: path(of: group)) })
-                }
-            }
+        func copyAll() async throws {
+            copies = try await offload { [copies, pins] in try store(fetched: copies, pins, in: files) }
             try await content?.copy()
         }
-        if isExtended { try await following(&archive, copyPinned) } else { try await copyPinned() }
+        if isExtended { try await following(&archive, copyAll) } else { try await copyAll() }
         if isExtended { try await content?.catchUp() }
         manifest.byteCount = content?.byteCount ?? 0
         for copy in sources.compactMap({ copies[$0.run.group] }) {
@@ -71,9 +72,85 @@ struct BackupWriter: Sendable {
             manifest.byteCount += Int64(copy.totalBytes)
         }
         try await offload { [manifest] in
-            if let options { try DataFolder.writeDurably(options.encoded(), to: RecordedOptions.fileName, in: folder) }
-            try FolderSync.settle(folder)
-            try DataFolder.writeDurably(manifest.encoded(), to: BackupFolder.manifestName, in: folder)
+            if let options { try files.write(options.encoded(), to: RecordedOptions.fileName) }
+            try files.write(manifest.encoded(), to: BackupFolder.manifestName)
+        }
+        return (files.folder, name)
+    }
+
+    /// Remote groups go first: they cannot be pinned, and local pins should be as short as possible.
+    private func capture(_ sources: [(node: NodeID, run: LogRun)]) async throws
+        -> ([GroupID: SnapshotManifest], [(group: GroupID, snapshot: PinnedSnapshot)])
+    {
+        var copies: [GroupID: SnapshotManifest] = [:]
+        var pins: [(group: GroupID, snapshot: PinnedSnapshot)] = []
+        for (node, run) in sources where node != base.node {
+            copies[run.group] = try await access.fetch(
+                run.group,
+                atLeast: run.after,
+                from: node,
+                into: path(of: run.group)
+            )
+        }
+        for group in sources.filter({ $0.node == base.node }).map(\.run.group) {
+            pins.append(
+                (group, try await access.pin(group, for: path(of: group), mayLink: destination != nil, pace: pace))
+            )
+        }
+        return (copies, pins)
+    }
+
+    /// The files for the rest of the backup. A bucket cannot rename, so nothing goes there before the cut has named it.
+    private func begin(_ name: String, _ manifest: BackupManifest, after local: BackupFiles) throws -> BackupFiles {
+        var files = local
+        if let destination {
+            let folder = try destination.storage.begin(name)
+            files = BackupFiles(destination.storage, folder: folder, of: manifest, key: destination.keys.first)
+            for file in (1...manifest.chunkCount).map({ BackupFolder.chunkFile($0) }) {
+                guard let bytes = try local.read(file, limit: LogChunk.byteLimit) else { throw local.missing(file) }
+                try files.write(bytes, to: file)
+            }
+        }
+        files.earlier = earlier?.name
+        return files
+    }
+
+    /// Copies the pinned groups, and stores all snapshots durably. Blocks.
+    private func store(
+        fetched: [GroupID: SnapshotManifest],
+        _ pins: [(group: GroupID, snapshot: PinnedSnapshot)],
+        in files: BackupFiles
+    ) throws -> [GroupID: SnapshotManifest] {
+        let whole = files.isInPieces || earlier?.files.isInPieces == true ? nil : earlier?.path
+        var copies = fetched
+        for (group, snapshot) in pins {
+            copies[group] = try snapshot.copy(
+                sharingWith: whole.map { "\($0)/\(group)" },
+                pace: { try pace.copied($0, into: path(of: group)) }
+            )
+        }
+        for (group, copy) in copies {
+            if files.isInPieces {
+                for file in copy.files {
+                    try files.writePieces(of: file, group: group, from: path(of: group), pace: pace)
+                }
+                try FileManager.default.removeItem(atPath: path(of: group))
+            } else if let whole, fetched[group] != nil {
+                for file in copy.files { try share(file, in: path(of: group), with: "\(whole)/\(group)") }
+            }
+        }
+        if !files.isInPieces { try FolderSync.settle(folder) }
+        return copies
+    }
+
+    /// Replaces a file by a link to an earlier copy, if that is the same.
+    private func share(_ file: SnapshotFile, in folder: String, with earlier: String) throws {
+        let (path, temporary) = ("\(folder)/\(file.name)", "\(folder)/\(file.name).new")
+        guard (try? SnapshotFile(name: file.name, in: earlier, pace: { try pace.copied($0) })) == file,
+            link("\(earlier)/\(file.name)", temporary) == 0
+        else { return }
+        guard rename(temporary, path) == 0 else {
+            throw NodeFailure("Cannot write '\(path)': \(DataFolder.lastError())")
         }
     }
 

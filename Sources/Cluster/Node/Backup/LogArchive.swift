@@ -1,10 +1,9 @@
 import BackupCore
-import Glibc
 import Identifiers
 import RaftCore
 import ReplicaCore
 
-/// Copies the logs of all groups into a backup's folder, one round at a time.
+/// Copies the logs of all groups into a backup, one round at a time.
 struct LogArchive: Sendable {
     /// The archive can never be continued.
     struct Broken: Error, CustomStringConvertible {
@@ -12,7 +11,7 @@ struct LogArchive: Sendable {
     }
 
     let access: ReplicaAccess
-    let folder: String
+    var files: BackupFiles
     /// The next chunk to write; has no entries.
     private(set) var next: LogChunk
     /// For a recovery, the node to read each group from. Its whole log is used, committed or not.
@@ -28,9 +27,9 @@ struct LogArchive: Sendable {
 
     private typealias Source = (node: NodeID, excerpt: ReplicaExcerpt)
 
-    init(_ access: ReplicaAccess, folder: String, next: LogChunk, survivors: [GroupID: NodeID]? = nil) {
+    init(_ access: ReplicaAccess, files: BackupFiles, next: LogChunk, survivors: [GroupID: NodeID]? = nil) {
         self.access = access
-        self.folder = folder
+        self.files = files
         self.next = next
         self.survivors = survivors
     }
@@ -122,13 +121,8 @@ struct LogArchive: Sendable {
     }
 
     private mutating func write(_ chunk: LogChunk) async throws {
-        try await offload { [folder, hasAddedGroups, data = access.base.folder] in
-            try data.checkReserve(writingTo: folder)
-            let log = "\(folder)/\(hasAddedGroups ? BackupFolder.addedLogName : "log")"
-            // Create no parent folders: a deleted backup must not reappear as a fragment.
-            if hasAddedGroups, mkdir(log, 0o750) == 0 { _ = DataFolder.syncFolder(folder) }
-            try DataFolder.writeDurably(chunk.encoded(), to: BackupFolder.chunkName(chunk.number), in: log)
-        }
+        let file = BackupFolder.chunkFile(chunk.number, isAdded: hasAddedGroups && !files.isInPieces)
+        try await offload { [files] in try files.write(chunk.encoded(), to: file) }
         next = chunk.successor
     }
 }

@@ -22,7 +22,8 @@ struct LostPeriod {
     init(after restored: RollForward, backups: [BackupFolder], _ installation: Installation) {
         from = restored.time
         for group in restored.groups { ends[group.group] = group.position.appliedIndex }
-        for backup in backups where (try? backup.reach()) ?? .max > knownUntil ?? from {
+        let history = backups.filter { $0.manifest.epoch == restored.backup.manifest.epoch }
+        for backup in history where (try? backup.reach()) ?? .max > knownUntil ?? from {
             // A hole or damage only shortens what is known, and must not fail the restore.
             try? read(backup, installation)
         }
@@ -30,8 +31,10 @@ struct LostPeriod {
 
     private mutating func read(_ backup: BackupFolder, _ installation: Installation) throws {
         let replay = EntryReplay(catalogue: installation.catalogue)
-        for number in 1...(try backup.lastChunkNumber()) {
-            let chunk = try backup.chunk(number)
+        let last = try backup.lastChunkNumber()
+        let chunks = backup.chunks(through: last)
+        for _ in 1...last {
+            let chunk = try chunks.next()
             guard chunk.runs.allSatisfy({ $0.group == .cluster || $0.after <= end(of: $0.group) }) else { return }
             for run in chunk.runs where run.group != .cluster {
                 for entry in run.entries where entry.index > end(of: run.group) {

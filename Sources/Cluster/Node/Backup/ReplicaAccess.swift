@@ -147,13 +147,15 @@ struct ReplicaAccess: Sendable {
     }
 
     /// Pins this node's current state and history of a group, to be copied into a new folder.
-    func pin(_ group: GroupID, for folder: String, pace: BackupThrottle) async throws -> PinnedSnapshot {
+    ///
+    /// - Parameter mayLink: whether the copy may share closed partitions with the node. No backup may.
+    func pin(_ group: GroupID, for folder: String, mayLink: Bool, pace: BackupThrottle) async throws -> PinnedSnapshot {
         let source = try source(group)
         return try await offload {
             try DataFolder.makeFolder(folder)
             let live = source.folder.file(of: source.generation)
             var waits = 0
-            return try PinnedSnapshot(group: group, from: live, history: source.history, in: folder, mayLink: false) {
+            return try PinnedSnapshot(group: group, from: live, history: source.history, in: folder, mayLink: mayLink) {
                 waits += 1
                 guard waits < 3_000 else {
                     throw NodeFailure("The history of group \(group) does not catch up")

@@ -9,8 +9,9 @@ package enum Restore {
     package typealias Progress = @Sendable (String) -> Void
 
     /// The backups in a folder, and the times that each can restore.
-    package static func list(_ path: String) throws -> [UInt8] {
-        var (backups, faults) = try BackupFolder.all(at: path)
+    package static func list(_ path: String, keys: [BackupKey]) throws -> [UInt8] {
+        let (backups, unreadable) = try BackupRepository(path, keys: keys).all()
+        var faults = unreadable.map { "\($0.error)" }
         let items = backups.map { backup in
             var reach = backup.manifest.time
             do { reach = try backup.reach() } catch { faults.append("\(error)") }
@@ -21,6 +22,8 @@ package enum Restore {
                 "time": .time(backup.manifest.time),
                 "until": .time(reach),
                 "bytes": .int(backup.manifest.byteCount),
+                "epoch": .int(backup.manifest.epoch),
+                "keyId": backup.files.key.map { .string($0.id) } ?? .null,
             ])
         }
         return JSONValue(members: ["items": .array(items), "faults": .array(faults.map { .string($0) })]).serialized()
@@ -29,13 +32,14 @@ package enum Restore {
     /// Restores into a temporary folder within `scratch`, and removes that again.
     package static func verify(
         _ path: String,
+        keys: [BackupKey],
         scratch: String,
         with installation: Installation,
         progress: @escaping Progress
     ) throws -> [UInt8] {
         let data = "\(scratch)/thalweg-verify-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
         defer { try? FileManager.default.removeItem(atPath: data) }
-        let backup = try BackupFolder.choose(at: path, until: nil)
+        let backup = try BackupRepository(path, keys: keys).choose(until: nil)
         let target = try RestoreTarget(path: data, installation)
         let restored = try RollForward(
             backup,
@@ -58,11 +62,15 @@ package enum Restore {
     ///
     /// - Parameters:
     ///   - path: one backup, or a folder of backups.
+    ///   - keys: with any, only an encrypted backup is accepted.
+    ///   - allowsLostObjects: whether an encrypted backup may have missing or changed objects, as a plain one may.
     ///   - until: milliseconds since 1970; nil for everything that was archived.
     ///   - founder: the first node of the new cluster; nil for a single server.
     ///   - pathOptions: the options of `serve` that name files or folders.
     package static func run(
         from path: String,
+        keys: [BackupKey] = [],
+        allowsLostObjects: Bool = false,
         until: Int64?,
         into data: String,
         as founder: ClusterSettings?,
@@ -71,7 +79,13 @@ package enum Restore {
         progress: @escaping Progress
     ) throws -> [UInt8] {
         let until = until.map { WallTime($0) }
-        let backup = try BackupFolder.choose(at: path, until: until)
+        let repository = try BackupRepository(path, keys: keys)
+        let backup = try repository.choose(until: until)
+        do {
+            if !keys.isEmpty { _ = try backup.options() }
+        } catch let damage as BackupDamage {
+            throw NodeFailure("\(damage). Delete it to restore without the server's options")
+        }
         try check(founder, replaces: backup.manifest.clusterID)
         let target = try RestoreTarget(path: data, installation)
         defer { target.discard() }
@@ -83,14 +97,18 @@ package enum Restore {
             with: installation,
             progress: progress
         )
+        if !keys.isEmpty, !allowsLostObjects, let first = restored.lostObjects.first {
+            throw NodeFailure(
+                "The content of some objects in '\(backup.path)' is missing, damaged or replaced "
+                    + "(\(restored.lostObjects.count), the first is \(first)). Use another backup, or add "
+                    + "--allow-lost-objects to restore everything else"
+            )
+        }
         var report = restored.report
         report.set("backup", .string(backup.path))
         progress("reading the log of the lost period")
-        let lost = LostPeriod(
-            after: restored,
-            backups: (try? BackupFolder.all(at: path).sound) ?? [backup],
-            installation
-        )
+        let others = (try? repository.all().sound.filter { keys.isEmpty || $0.files.key != nil }) ?? [backup]
+        let lost = LostPeriod(after: restored, backups: others, installation)
         progress("saving")
         try restored.announce(lostFrom: restored.time, knownUntil: lost.knownUntil, in: data)
         try target.finish(restored.groups, as: founder, noting: &report)

@@ -36,7 +36,7 @@ final class RestoredGroup {
     /// Copies a snapshot and checks its files against their hashes.
     init(
         _ snapshot: SnapshotManifest,
-        from source: String,
+        from source: BackupFiles,
         for purpose: RollForward.Purpose,
         into data: String,
         with installation: Installation
@@ -52,7 +52,7 @@ final class RestoredGroup {
             group: group,
             schema: installation.schema
         )
-        let incoming = purpose == .salvage ? source : try folder.makeIncoming()
+        let incoming = purpose == .salvage ? "\(source.path)/\(group)" : try folder.makeIncoming()
         if purpose != .salvage { try Self.copy(snapshot, from: source, to: incoming) }
         comparedDigests = purpose == .restore ? 0 : 1
         try SnapshotInstaller.install(
@@ -109,23 +109,27 @@ final class RestoredGroup {
     }
 
     /// Copies state and history in parallel, because one processor cannot hash as fast as a good disk writes.
-    private static func copy(_ snapshot: SnapshotManifest, from source: String, to folder: String) throws {
+    private static func copy(_ snapshot: SnapshotManifest, from source: BackupFiles, to folder: String) throws {
         let lanes = [snapshot.files.prefix(1), snapshot.files.dropFirst()]
         let outcomes = Mutex<[Result<Void, any Error>]>(lanes.map { _ in .success(()) })
         DispatchQueue.concurrentPerform(iterations: lanes.count) { lane in
-            let outcome = Result { for file in lanes[lane] { try copy(file, from: source, to: folder) } }
+            let outcome = Result {
+                for file in lanes[lane] { try copy(file, of: snapshot.group, from: source, to: folder) }
+            }
             outcomes.withLock { $0[lane] = outcome }
         }
         for outcome in outcomes.withLock({ $0 }) { try outcome.get() }
     }
 
-    private static func copy(_ file: SnapshotFile, from source: String, to folder: String) throws {
+    private static func copy(_ file: SnapshotFile, of group: GroupID, from source: BackupFiles, to folder: String)
+        throws
+    {
         let target = try IncomingFile(path: "\(folder)/\(file.name)", size: file.byteCount)
         let damage = NodeFailure(
-            "'\(source)/\(file.name)' does not match its checksum: it is damaged or truncated. Use another copy or an "
-                + "older backup"
+            "'\(source.path)/\(group)/\(file.name)' does not match its checksum: it is damaged or truncated. Use "
+                + "another copy or an older backup"
         )
-        try file.read(in: source) { piece in
+        try source.read(file, group: group) { piece in
             guard target.size + UInt64(piece.count) <= file.byteCount else { throw damage }
             try target.append(piece: piece)
         }

@@ -29,7 +29,7 @@ struct RollForward {
     /// Empty for every backup of a cluster that had its quorums.
     private(set) var gaps: [ConsistentCut.Gap] = []
     /// Objects whose content is missing or damaged. They do not fail the restore.
-    private var lostObjects: [String] = []
+    private(set) var lostObjects: [String] = []
     /// Everything acknowledged before this time is restored.
     private(set) var time: WallTime
     private var chunkCount: Int64 = 0
@@ -58,8 +58,7 @@ struct RollForward {
                 )
             }
             progress("copying and checking group \(snapshot.group), \(snapshot.totalBytes >> 20) MiB")
-            let source = "\(backup.path)/\(snapshot.group)"
-            groups.append(try RestoredGroup(snapshot, from: source, for: purpose, into: data, with: installation))
+            groups.append(try RestoredGroup(snapshot, from: backup.files, for: purpose, into: data, with: installation))
         }
         let bounds = try survey(until: until, data: data)
         var cut = ConsistentCut()
@@ -76,7 +75,7 @@ struct RollForward {
         if !gaps.isEmpty { try repairSlots() }
         let states = Dictionary(groups.map { ($0.group, $0.state) }) { first, _ in first }
         lostObjects = try installation.backupContents.flatMap {
-            try $0.restore(for: states, from: content ?? .backup(path: backup.path), into: data, progress: progress)
+            try $0.restore(for: states, from: content ?? .backup(backup.files), into: data, progress: progress)
         }
         if purpose == .verify, let first = lostObjects.first {
             throw NodeFailure(
@@ -90,14 +89,16 @@ struct RollForward {
     private mutating func survey(until: WallTime?, data: String) throws -> [GroupID: ClosedRange<LogIndex>] {
         var ends = groups.map(\.position.appliedIndex)
         let limit = until ?? .max
-        for number in 1...(try backup.lastChunkNumber()) {
+        let last = try backup.lastChunkNumber()
+        let chunks = backup.chunks(through: last)
+        for number in 1...last {
             let isExtension = number > backup.manifest.chunkCount
             if isExtension, time >= limit { break }
             progress("checking the log, part \(number)")
             let chunk: LogChunk
             do {
-                chunk = try backup.chunk(number)
-            } catch  where isExtension {
+                chunk = try chunks.next()
+            } catch let error as BackupDamage where isExtension {
                 throw NodeFailure("\(error); what comes before it can be restored with --until \(time.text)")
             }
             for run in chunk.runs.dropFirst(groups.count) where isExtension && run.after == Founding.index {
@@ -145,9 +146,10 @@ struct RollForward {
     }
 
     private func visitLog(_ purpose: String, _ body: (RestoredGroup, LogRun) throws -> Void) throws {
+        let chunks = backup.chunks(through: chunkCount)
         for number in stride(from: 1, through: chunkCount, by: 1) {
             progress("\(purpose), part \(number) of \(chunkCount)")
-            for (group, run) in zip(groups, try backup.chunk(number).runs) { try body(group, run) }
+            for (group, run) in zip(groups, try chunks.next().runs) { try body(group, run) }
         }
     }
 

@@ -8,7 +8,7 @@ package protocol BackupContent: Sendable {
     var folderName: String { get }
 
     /// - Parameter services: those that the running node's features have registered.
-    func copier(into backup: String, pace: BackupThrottle, services: Services) -> (any BackupCopier)?
+    func copier(into backup: BackupFiles, pace: BackupThrottle, services: Services) -> (any BackupCopier)?
 
     /// Copies the files that restored states refer to into their new data folder. Blocks.
     ///
@@ -23,14 +23,14 @@ package protocol BackupContent: Sendable {
 
 /// Where a restore finds a feature's files.
 package enum RestoreSource {
-    case backup(path: String)
+    case backup(BackupFiles)
     /// On the survivors of a lost majority, through the services of the one that was opened.
     case survivors(Services)
 }
 
 /// Copies a feature's files into one backup, in as many rounds as its log is archived.
 package protocol BackupCopier: Sendable {
-    /// Copied so far.
+    /// Copied or shared so far.
     var byteCount: Int64 { get }
 
     /// While files are held, none is deleted.
@@ -45,9 +45,9 @@ package protocol BackupCopier: Sendable {
 struct ContentBackup: BackupCopier {
     private var copiers: [any BackupCopier]
 
-    init(_ access: ReplicaAccess, folder: String, pace: BackupThrottle) {
+    init(_ access: ReplicaAccess, files: BackupFiles, pace: BackupThrottle) {
         copiers = access.base.configuration.installation.backupContents.compactMap {
-            $0.copier(into: folder, pace: pace, services: access.services)
+            $0.copier(into: files, pace: pace, services: access.services)
         }
     }
 

@@ -42,6 +42,9 @@ package final class NodeVitals: Sendable {
         backups.withLock { $0 }.map { $0.service.status.backups.map(\.time).min() ?? WallTime(0) }
     }
 
+    /// Why the last trial restore of a backup failed.
+    package var backupTrouble: String? { backups.withLock { $0 }?.service.status.verificationFailure }
+
     /// When the certificates in use stop working, in seconds since 1970.
     package var certificateExpiry: Int64? { expiry.withLock { $0 } }
 

@@ -21,7 +21,10 @@ struct NodeChecks {
         let stall = isDiskStalled ? finding(.diskStalled, .critical, "writes to its disk take more than 2 s") : nil
         let state = facts.stateTrouble.map { finding(.stateMismatch, .critical, $0) }
         let damage = facts.fileDamage.map { finding(.fileDamage, .critical, $0) }
-        return [stall, space, memory, clock, certificate, state, damage].compactMap { $0 }
+        let backup = facts.backupTrouble.map {
+            finding(.backupUnrestorable, .critical, "a trial restore failed: \($0)")
+        }
+        return [stall, space, memory, clock, certificate, state, damage, backup].compactMap { $0 }
     }
 
     private func finding(_ kind: AlarmKind, _ severity: Severity, _ text: String) -> Finding {

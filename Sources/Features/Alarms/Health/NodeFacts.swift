@@ -95,6 +95,8 @@ package struct NodeFacts: Sendable {
     package var timeTrouble: String?
     /// Of the newest backup that this node knows; nil where none is expected.
     package var backupAgeSeconds: Int64?
+    /// Why the last trial restore of its backup failed.
+    package var backupTrouble: String?
     /// Of the groups that this node leads; nil until it has been counted.
     package var backlog: Backlog?
 

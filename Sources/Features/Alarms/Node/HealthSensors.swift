@@ -62,6 +62,7 @@ final class HealthSensors: Sendable {
         }
         facts.groups = listed.lists
         facts.backupAgeSeconds = base.vitals.backupAgeSeconds
+        facts.backupTrouble = base.vitals.backupTrouble
         facts.version = base.configuration.version
         facts.supportedLevel = UInt64(level.rawValue)
         facts.certificateSecondsLeft = certificateExpiry.map { $0 - NodeClock.wall.rawValue / 1_000 }

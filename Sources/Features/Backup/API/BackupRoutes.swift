@@ -10,7 +10,8 @@ enum BackupRoutes {
     static let path = "/thalweg/v1/backups"
     private static let statusShape: Shape = [
         "directory": .text, "requested started finished copiedBytes": .integer,
-        "failure archiveFailure": .text.orNull, "archivedUntil": .date.orNull,
+        "keyId failure archiveFailure verifiedBackup verificationFailure": .text.orNull,
+        "archivedUntil verifiedUntil verifiedAt": .date.orNull, "restoreMilliseconds": .integer.orNull,
         "items": [["name": .text, "time": .date, "bytes": .integer]],
     ]
 
@@ -55,6 +56,7 @@ enum BackupRoutes {
         var writer = JSONWriter()
         writer.beginObject()
         writer.member("directory", status.directory)
+        writer.optionalMember("keyId", status.keyID)
         writer.member("requested", status.requested)
         writer.member("started", status.started)
         writer.member("finished", status.finished)
@@ -62,6 +64,12 @@ enum BackupRoutes {
         writer.optionalMember("failure", status.failure)
         writer.optionalMember("archivedUntil", status.archivedUntil.map { DateTime.text($0.rawValue) })
         writer.optionalMember("archiveFailure", status.archiveFailure)
+        writer.optionalMember("verifiedBackup", status.verification?.backup)
+        writer.optionalMember("verifiedUntil", status.verification.map { DateTime.text($0.until.rawValue) })
+        writer.optionalMember("verifiedAt", status.verification.map { DateTime.text($0.time.rawValue) })
+        writer.key("restoreMilliseconds")
+        if let duration = status.verification?.milliseconds { writer.int(duration) } else { writer.null() }
+        writer.optionalMember("verificationFailure", status.verificationFailure)
         writer.key("items")
         writer.beginArray()
         for backup in status.backups {

@@ -26,10 +26,18 @@ struct ReportOptions: ParsableArguments {
     var output: RecoveryOutput { RecoveryOutput(isJSON: isJSON) }
 }
 
+/// The option of the commands that read backups.
+struct KeyOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("The keys of encrypted backups, one a line.", valueName: "file"), completion: .file())
+    var backupKeyFile: String?
+
+    func keys() throws -> [BackupKey] { try backupKeyFile.map(BackupKey.all(in:)) ?? [] }
+}
+
 struct BackupListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
-        abstract: "List the backups in a folder, with the latest time that each can restore.",
+        abstract: "List the backups in a folder or bucket, with the latest time each can restore.",
         discussion: """
             A backup can restore any moment from the time in its name to the end of its archived log.
 
@@ -38,12 +46,13 @@ struct BackupListCommand: AsyncParsableCommand {
             """
     )
 
-    @Argument(help: "The folder of backups.")
+    @Argument(help: "The folder of backups, or s3://BUCKET/PREFIX.")
     var folder: String
 
+    @OptionGroup var key: KeyOptions
     @OptionGroup var report: ReportOptions
 
-    func run() async throws { try await report.output.perform { try $0.list(Restore.list(folder)) } }
+    func run() async throws { try await report.output.perform { try $0.list(Restore.list(folder, keys: key.keys())) } }
 }
 
 struct BackupVerifyCommand: AsyncParsableCommand {
@@ -58,7 +67,7 @@ struct BackupVerifyCommand: AsyncParsableCommand {
             """
     )
 
-    @Argument(help: "One backup, or a folder of backups to take the newest from.")
+    @Argument(help: "One backup, or a folder or s3://BUCKET/PREFIX to take the newest from.")
     var folder: String
 
     @Option(
@@ -67,13 +76,25 @@ struct BackupVerifyCommand: AsyncParsableCommand {
     )
     var scratch = ProcessInfo.processInfo.environment["TMPDIR"] ?? "/var/tmp"
 
+    /// For a server, whose scheduled verification must not outlive it.
+    @Flag(help: .private)
+    var stopAtEndOfInput = false
+
+    @OptionGroup var key: KeyOptions
     @OptionGroup var report: ReportOptions
 
     func run() async throws {
+        if stopAtEndOfInput {
+            startThread("input") {
+                while readLine() != nil {}
+                _exit(1)
+            }
+        }
         try await report.output.perform {
             try $0.verified(
                 Restore.verify(
                     folder,
+                    keys: key.keys(),
                     scratch: scratch,
                     with: ServerProduct.current.installation(),
                     progress: $0.progress

@@ -38,10 +38,15 @@ final class RecoveryOutput: Sendable {
     /// Prints the backups of a folder; throws if some cannot be read.
     func list(_ report: [UInt8]) throws {
         let list = try show(report) { list in
-            var table = Table([.key("BACKUP"), .key("CLUSTER"), .key("RESTORES UNTIL"), .number("MIB")])
             let items = list["items"].arrayValue ?? []
+            let hasKeys = items.contains { $0["keyId"].stringValue != nil }
+            var table = Table(
+                [.key("BACKUP"), .key("CLUSTER"), .key("RESTORES UNTIL"), .number("MIB")]
+                    + (hasKeys ? [.key("KEY")] : [])
+            )
             for item in items {
-                table.append([item.text("name"), item.text("clusterId"), item.text("until"), item.mebibytes("bytes")])
+                let key = hasKeys ? [item["keyId"].stringValue ?? "-"] : []
+                table.append(["name", "clusterId", "until"].map(item.text) + [item.mebibytes("bytes")] + key)
             }
             return items.isEmpty ? ["no backups"] : table.lines(fitting: terminal.width)
         }

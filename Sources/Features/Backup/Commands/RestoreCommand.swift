@@ -81,11 +81,13 @@ struct RestoreCommand: AsyncParsableCommand {
                 --until 2027-03-01T14:05:00+01:00
               thalweg restore --from /backup/thalweg --data data \\
                 --new-ca ca --certs node1 --address 10.0.0.1:9301
+              thalweg restore --from s3://backups/thalweg --data data \\
+                --backup-key-file backup.key
             """
     )
 
     @Option(
-        help: ArgumentHelp("One backup, or a folder of backups to choose from.", valueName: "folder"),
+        help: ArgumentHelp("One backup, or a folder or s3://BUCKET/PREFIX to choose from.", valueName: "folder"),
         completion: .directory
     )
     var from: String
@@ -101,6 +103,10 @@ struct RestoreCommand: AsyncParsableCommand {
     )
     var until: Int64?
 
+    @Flag(help: "Restore an encrypted backup even if some objects are missing or damaged.")
+    var allowLostObjects = false
+
+    @OptionGroup var key: KeyOptions
     @OptionGroup var founder: FounderOptions
     @OptionGroup var report: ReportOptions
 
@@ -110,6 +116,8 @@ struct RestoreCommand: AsyncParsableCommand {
             try output.restored(
                 Restore.run(
                     from: from,
+                    keys: key.keys(),
+                    allowsLostObjects: allowLostObjects,
                     until: until,
                     into: founder.data,
                     as: settings,

@@ -12,8 +12,8 @@ import Synchronization
 struct ChunkContent: BackupContent {
     let folderName = ChunkFolder.name
 
-    func copier(into backup: String, pace: BackupThrottle, services: Services) -> (any BackupCopier)? {
-        services[ChunkExchange.self].map { ChunkBackup($0, folder: backup, pace: pace) }
+    func copier(into backup: BackupFiles, pace: BackupThrottle, services: Services) -> (any BackupCopier)? {
+        services[ChunkExchange.self].map { ChunkBackup($0, into: backup, pace: pace) }
     }
 
     func restore(
@@ -25,7 +25,7 @@ struct ChunkContent: BackupContent {
         guard let state = states[ObjectUpkeep.home] else { return [] }
         let restore =
             switch source {
-            case .backup(let path): ChunkRestore(backup: path)
+            case .backup(let files): ChunkRestore(backup: files)
             case .survivors(let services): ChunkRestore(from: services.required(ChunkExchange.self))
             }
         let lost = try restore.copy(for: state, into: data, progress: progress)
@@ -35,19 +35,20 @@ struct ChunkContent: BackupContent {
     }
 }
 
-/// Copies the chunks of objects into a backup's folder.
+/// Copies the chunks of objects into a backup.
 struct ChunkBackup: BackupCopier {
     private let exchange: ChunkExchange
-    private let target: ChunkFolder
+    private let target: BackupFiles
     private let pace: BackupThrottle
     /// Blobs get their keys in the order of their commits.
     private var copiedThrough = Key(0)
     private var listed: [BlobRecord] = []
+    private var done: Set<ChunkName> = []
     private(set) var byteCount: Int64 = 0
 
-    init(_ exchange: ChunkExchange, folder: String, pace: BackupThrottle) {
+    init(_ exchange: ChunkExchange, into target: BackupFiles, pace: BackupThrottle) {
         self.exchange = exchange
-        target = ChunkFolder(in: folder)
+        self.target = target
         self.pace = pace
     }
 
@@ -64,16 +65,25 @@ struct ChunkBackup: BackupCopier {
     mutating func copy() async throws {
         let (exchange, target, pace) = (exchange, target, pace)
         for blob in listed {
-            for chunk in blob.localChunks where try await offload({ !target.has(chunk) }) {
+            for chunk in blob.localChunks where !done.contains(chunk) {
                 try Task.checkCancellation()
-                guard let bytes = try await Self.read(chunk, of: blob, exchange) else { continue }
-                try await offload {
-                    try exchange.base.folder.checkReserve(writingTo: "\(target.path)/..")
-                    try target.write(bytes, as: chunk)
-                    try target.settle(chunk)
-                    try pace.copied(bytes.count, into: target.incoming)
+                let isShared = try await offload {
+                    try target.share(chunk.inBackup) { bytes in
+                        try pace.copied(bytes.count)
+                        return ChunkName(of: bytes) == chunk
+                    }
                 }
-                byteCount += Int64(bytes.count)
+                if isShared {
+                    byteCount += try await offload { exchange.store.folder.size(of: chunk) }
+                } else {
+                    guard let bytes = try await Self.read(chunk, of: blob, exchange) else { continue }
+                    try await offload {
+                        try target.writeShared(bytes.withBytes { [UInt8]($0) }, as: chunk.inBackup)
+                        try pace.copied(bytes.count)
+                    }
+                    byteCount += Int64(bytes.count)
+                }
+                done.insert(chunk)
             }
             copiedThrough = blob.key
         }
@@ -93,14 +103,23 @@ struct ChunkBackup: BackupCopier {
     }
 }
 
+extension ChunkName {
+    /// Laid out like a `ChunkFolder`.
+    fileprivate var inBackup: String { "\(ChunkFolder.name)/\(description.prefix(2))/\(self)" }
+}
+
 /// Brings the chunks that a restored state names into its data folder. Blocks.
 struct ChunkRestore {
     /// Returns the verified bytes of a chunk, or nil.
     let source: (ChunkName) throws -> ChunkBuffer?
 
-    init(backup: String) {
-        let folder = ChunkFolder(in: backup)
-        source = { if case .sound(let bytes) = try folder.read($0) { bytes } else { nil } }
+    init(backup: BackupFiles) {
+        source = { chunk in
+            guard let bytes = try backup.readShared(chunk.inBackup), ChunkName(of: bytes) == chunk else { return nil }
+            let buffer = ChunkBufferPool.buffer(for: bytes.count)
+            bytes.withUnsafeBytes(buffer.append)
+            return buffer
+        }
     }
 
     /// For a recovery: from whichever survivor has them.

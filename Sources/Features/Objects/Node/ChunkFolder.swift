@@ -2,7 +2,7 @@ import Glibc
 import Node
 import Objects
 
-/// Chunks as files, in a data folder or a backup. All calls block.
+/// Chunks as files, in a data folder. All calls block.
 ///
 /// ```
 /// objects/3f/3fa9…     a chunk, below the first two digits of its name
@@ -31,6 +31,12 @@ struct ChunkFolder: Sendable {
     private func shelf(of chunk: ChunkName) -> String { "\(path)/\(chunk.description.prefix(2))" }
 
     func has(_ chunk: ChunkName) -> Bool { access(file(of: chunk), F_OK) == 0 }
+
+    /// 0 if it is not here.
+    func size(of chunk: ChunkName) -> Int64 {
+        var facts = stat()
+        return stat(file(of: chunk), &facts) == 0 ? Int64(facts.st_size) : 0
+    }
 
     /// Reads from the device, and leaves nothing in the system's cache: a large object would push the state out of it.
     ///
@@ -83,7 +89,7 @@ struct ChunkFolder: Sendable {
     /// Durably, and in the place of whatever has the name. No file ever has a chunk's name before it is synced.
     func write(_ bytes: ChunkBuffer, as chunk: ChunkName, keepsCached: Bool = false) throws {
         for folder in [incoming, shelf(of: chunk)] where access(folder, F_OK) != 0 {
-            // Not the folders above: a backup's disk that is not mounted should not go unnoticed.
+            // Not the folders above: a disk that is not mounted should not go unnoticed.
             for level in [path, folder] where mkdir(level, 0o750) != 0 && errno != EEXIST {
                 throw Self.failure("make", level)
             }

@@ -1,0 +1,119 @@
+import BackupCore
+import FileStores
+import Glibc
+import Identifiers
+
+/// The backups at one location, and the keys that open them. All calls block.
+struct BackupRepository: Sendable {
+    typealias Listing = (sound: [BackupFolder], faults: [(name: String, error: any Error)])
+
+    let storage: any BackupStorage
+    /// The first encrypts new backups.
+    let keys: [BackupKey]
+    private let location: String
+    /// If the location is that of one backup, its name.
+    private let only: String?
+
+    /// Touches no bucket yet.
+    ///
+    /// - Parameters:
+    ///   - location: a folder or `s3://BUCKET/PREFIX`, with one backup or several.
+    ///   - data: the folder of the node that is to write backups there.
+    init(_ location: String, keys: [BackupKey], writingFor data: DataFolder? = nil) throws {
+        let isBucket = location.hasPrefix("s3://")
+        guard isBucket || !(location.isEmpty || location.contains("://")) else {
+            throw NodeFailure("Backups are in a folder or at s3://BUCKET/PREFIX, not at '\(location)'")
+        }
+        let (parent, name) = Self.split(location)
+        let manifest = "\(location)/\(BackupFolder.manifestName)"
+        let isOne = data == nil && (isBucket ? BackupFolder.isName(name) : access(manifest, F_OK) == 0)
+        let root = isOne ? parent : "\(parent)\(name)/"
+        (self.location, self.keys, only) = (location, keys, isOne ? name : nil)
+        if isBucket {
+            storage = try BucketStorage(root: root, owner: data?.identity.directoryID ?? 0)
+        } else {
+            storage = FolderStorage(root: root, data: data)
+        }
+    }
+
+    /// The last name in a path, and what stands before it.
+    static func split(_ path: String) -> (root: String, name: String) {
+        var path = path[...]
+        while path.hasSuffix("/") { path.removeLast() }
+        let start = path.lastIndex(of: "/").map(path.index(after:)) ?? path.startIndex
+        return (String(path[..<start]), String(path[start...]))
+    }
+
+    func open(_ name: String) throws -> BackupFolder { try BackupFolder(name, in: storage, keys: keys) }
+
+    /// The backups, oldest first, and the errors of unreadable ones.
+    func all() throws -> Listing {
+        if let only { return ([try open(only)], []) }
+        var found: Listing = ([], [])
+        for name in try storage.names() where BackupFolder.isName(name) {
+            do {
+                found.sound.append(try open(name))
+            } catch  where !(error is StoreFailure) {
+                found.faults.append((name, error))
+            }
+        }
+        found.sound.sort { $0.manifest.time < $1.manifest.time }
+        return found
+    }
+
+    /// The backup to restore. Never guesses: the operator has to name one if some are damaged or of other clusters.
+    func choose(until: WallTime?) throws -> BackupFolder {
+        let (backups, faults) = try all()
+        let limit = until ?? .max
+        let advice = "name the folder of one backup (see 'thalweg backup list \(location)')"
+        let earlier = backups.filter { $0.manifest.time <= limit }
+        // The key of an older backup may have been retired.
+        let newestName = earlier.last?.name ?? ""
+        if let fault = faults.first(where: { !($0.error is BackupFolder.Locked && $0.name < newestName) }) {
+            let isAlone = backups.isEmpty && fault.error is BackupFolder.Locked
+            throw NodeFailure(isAlone ? "\(faults.last?.error ?? fault.error)" : "\(fault.error); \(advice)")
+        }
+        guard let oldest = backups.first else { throw NodeFailure("There is no backup in '\(location)'") }
+        let clusters = Set(backups.map(\.manifest.clusterID)).sorted()
+        guard clusters.count == 1 else {
+            throw NodeFailure(
+                "'\(location)' has backups of several clusters, \(clusters.joined(separator: " and ")); " + advice
+            )
+        }
+        guard !earlier.isEmpty else {
+            throw NodeFailure(
+                "The oldest backup was taken at \(oldest.manifest.time.text), so nothing can be restored as of "
+                    + limit.text
+            )
+        }
+        // A site that was cut off goes on taking backups after a takeover, of a history that no longer counts.
+        let epoch = backups.map(\.manifest.epoch).filter { $0 <= limit.rawValue }.max() ?? 0
+        guard let backup = try Self.furthest(of: earlier.filter { $0.manifest.epoch >= epoch }, limit: limit) else {
+            throw NodeFailure(
+                "A standby site took over at \(WallTime(epoch).text), and took its first backup after \(limit.text). "
+                    + "Give an earlier or later time, or \(advice)"
+            )
+        }
+        // Anybody who can write to the storage could have made it.
+        guard keys.isEmpty || backup.files.key != nil else {
+            throw NodeFailure(
+                "'\(backup.path)' is not encrypted, so nothing proves where it came from. If you trust it, name its "
+                    + "folder and leave out --backup-key-file"
+            )
+        }
+        return backup
+    }
+
+    /// Several nodes may write here. Of the newest backup of each, takes the one whose log reaches furthest.
+    private static func furthest(of backups: [BackupFolder], limit: WallTime) throws -> BackupFolder? {
+        var nodes: Set<UInt64> = []
+        let candidates = backups.reversed().filter { nodes.insert($0.manifest.directoryID).inserted }
+        guard candidates.count > 1 else { return candidates.first }
+        let reaches: [WallTime?] = try candidates.map { backup in
+            do { return min(limit, try backup.reach()) } catch  where !(error is StoreFailure) { return nil }
+        }
+        // Damage in the newest is reported by its restore, not passed over.
+        guard reaches[0] != nil else { return candidates[0] }
+        return candidates[reaches.firstIndex(of: reaches.compactMap { $0 }.max()) ?? 0]
+    }
+}

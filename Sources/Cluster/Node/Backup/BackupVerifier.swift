@@ -1,0 +1,135 @@
+import Foundation
+import Gateway
+import Identifiers
+import JSON
+import Logging
+import ProcessKit
+import Synchronization
+
+/// How a node proves that its backups can be restored.
+package struct VerificationSettings: Sendable {
+    var interval: Duration
+    /// Where the trial restore goes; nil for the data folder.
+    var scratch: String?
+    /// `backup verify`, without the backup and the scratch folder. It must end when its input does.
+    var command: [String]
+
+    package init(interval: Duration, scratch: String?, command: [String]) {
+        (self.interval, self.scratch, self.command) = (interval, scratch, command)
+    }
+}
+
+/// Restores the newest backup on a schedule. That runs in a process of its own, as a real restore would: it reads the
+/// key file anew, and neither its memory nor a crash on damaged data can harm the node.
+final class BackupVerifier: Sendable {
+    private struct State {
+        var success: BackupStatus.Verification?
+        var failure: (backup: String, time: WallTime, reason: String)?
+    }
+
+    private static let fileName = "backup-verified"
+    private static let retryMilliseconds: Int64 = 3_600_000
+
+    private let settings: VerificationSettings
+    private let base: NodeBase
+    private let root: String
+    /// A success counts only for the same location and key.
+    private let scope: String
+    private let scratch: String
+    private let signal = StopSignal()
+    private let state = Mutex(State())
+
+    var success: BackupStatus.Verification? { state.withLock { $0.success } }
+    var failure: String? { state.withLock { $0.failure?.reason } }
+
+    init(_ settings: VerificationSettings, of repository: BackupRepository, work: String, base: NodeBase) {
+        (self.settings, self.base, root) = (settings, base, repository.storage.root)
+        scope = "\(repository.storage.root) \(repository.keys.first?.id ?? "")"
+        scratch = "\(settings.scratch ?? work)/verifying-\(String(base.folder.identity.directoryID, radix: 16))"
+    }
+
+    func stop() { signal.stop() }
+
+    /// - Parameter backups: those that can be verified, oldest first.
+    func run(backups: @Sendable () -> [BackupStatus.Backup]) async {
+        try? await offload { self.load() }
+        while (try? await Task.sleep(for: .milliseconds(200))) != nil {
+            guard let backup = backups().last, isDue(backup.name) else { continue }
+            do {
+                let success = try await offload { try self.verify(backup) }
+                state.withLock { $0 = State(success: success) }
+                base.logger.notice("verified a backup", metadata: ["path": "\(root)\(backup.name)"])
+            } catch {
+                // It may have expired meanwhile.
+                guard !signal.isStopping, backups().contains(backup) else { continue }
+                let failure = (backup.name, base.clock.now, "\(error)")
+                state.withLock { $0.failure = failure }
+                base.logger.error("a backup could not be verified", metadata: ["error": "\(error)"])
+            }
+        }
+    }
+
+    private func isDue(_ backup: String) -> Bool {
+        let (state, now, interval) = (state.withLock { $0 }, base.clock.now, settings.interval.milliseconds)
+        if let failure = state.failure {
+            return failure.backup != backup || abs(now - failure.time) >= min(interval, Self.retryMilliseconds)
+        }
+        return state.success.map { abs(now - $0.time) >= interval } ?? true
+    }
+
+    private func verify(_ backup: BackupStatus.Backup) throws -> BackupStatus.Verification {
+        try? FileManager.default.removeItem(atPath: scratch)
+        try DataFolder.makeFolder(scratch)
+        defer { try? FileManager.default.removeItem(atPath: scratch) }
+        let advice = "Give --backup-verify-dir a folder with more space"
+        if let space = DataFolder.space(at: scratch), space.available < backup.byteCount {
+            throw NodeFailure("A trial restore needs \(backup.byteCount >> 20) MiB in '\(scratch)'. \(advice)")
+        }
+        let (output, errors, start) = ("\(scratch)/output", "\(scratch)/errors", ContinuousClock.now)
+        let command = settings.command + ["--json", "--scratch", scratch, root + backup.name]
+        let child = try ChildProcess(command, input: .pipe, output: .file(output), errors: errors)
+        defer { child.kill() }
+        while child.isRunning {
+            guard signal.rest(seconds: 0.05) else { throw CancellationError() }
+            guard (try? base.folder.checkReserve(writingTo: scratch)) != nil else {
+                throw NodeFailure("The trial restore was stopped before it filled the data folder's disk. \(advice)")
+            }
+        }
+        let isRestored = child.ending == .exited(0)
+        let report = Files.contents(isRestored ? output : errors).flatMap { try? JSONParser.parse($0).objectValue }
+        let format = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
+        guard isRestored, let until = report?["until"]?.stringValue.flatMap({ try? format.parse($0) }) else {
+            let ending = child.ending.map { "\($0)" } ?? "no result"
+            throw NodeFailure(report?["error"]?.stringValue ?? "'thalweg backup verify' ended with \(ending)")
+        }
+        let success = BackupStatus.Verification(
+            backup: backup.name,
+            until: WallTime(Int64((until.timeIntervalSince1970 * 1_000).rounded())),
+            time: base.clock.now,
+            milliseconds: start.duration(to: .now).milliseconds
+        )
+        save(success)
+        return success
+    }
+
+    // MARK: Across restarts
+
+    /// If this fails, the next start verifies again.
+    private func save(_ success: BackupStatus.Verification) {
+        let text = "\(success.backup) \(success.until.rawValue) \(success.time.rawValue) \(success.milliseconds)"
+        try? DataFolder.writeDurably("\(text) \(scope)\n", to: Self.fileName, in: base.folder.path)
+    }
+
+    private func load() {
+        let words = DataFolder.readText("\(base.folder.path)/\(Self.fileName)")?.split(separator: " ", maxSplits: 4)
+        let numbers = words?.dropFirst().prefix(3).compactMap { Int64($0) }.filter { (0..<1 << 56).contains($0) } ?? []
+        guard let words, numbers.count == 3, words.last == scope[...] else { return }
+        let success = BackupStatus.Verification(
+            backup: String(words[0]),
+            until: WallTime(numbers[0]),
+            time: WallTime(numbers[1]),
+            milliseconds: numbers[2]
+        )
+        state.withLock { $0.success = success }
+    }
+}
