@@ -3,7 +3,7 @@ import ArgumentParser
 struct RecoveryCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recovery",
-        abstract: "A restore beside a plain copy, and what a backup costs the load beside it.",
+        abstract: "A restore beside a plain copy, and what a backup costs in space and beside a load.",
         discussion: """
             How fast a node rejoins is 'cluster --only restore'; how fast failures are detected, the drills
             chaos/detect-crash.yaml and chaos/detect-silence.yaml.
@@ -38,7 +38,9 @@ struct RecoveryCommand: ParsableCommand {
                 load: self.options.load(seconds: self.seconds),
                 rounds: self.options.quick ? 1 : self.turns
             )
-            try measurement.run(launcher, try Model(path: self.options.model), &report)
+            let model = try Model(path: self.options.model)
+            try measurement.run(launcher, model, &report)
+            try IncrementMeasurement(load: measurement.load).run(launcher, model, &report)
         }
     }
 }

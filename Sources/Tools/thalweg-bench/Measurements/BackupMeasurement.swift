@@ -28,6 +28,24 @@ struct BackupMeasurement {
         try CommandResult.require(Self.backup(launcher, server), seconds: Self.limitSeconds)
         _ = try self.compareRestore("recovery.restore", "at rest", launcher, of: backups, &report)
 
+        let encrypted = (folder: launcher.newPath("encrypted"), key: try Self.keyOptions(launcher))
+        try Files.makeFolder(encrypted.folder)
+        server.stop()
+        let keyed = ["--backup-dir", encrypted.folder, "--backup-every", "never"] + encrypted.key
+        server = try launcher.start(data: data, arguments: keyed)
+        try CommandResult.require(Self.backup(launcher, server), seconds: Self.limitSeconds)
+        server.stop()
+        _ = try self.compareRestore(
+            "recovery.restore.encrypted",
+            "with a key",
+            launcher,
+            of: backups,
+            instead: encrypted,
+            &report
+        )
+        Files.removeTree(encrypted.folder)
+        server = try launcher.start(data: data, arguments: options)
+
         let loadSeconds = try self.compareLoad(launcher, server, model, &report)
         // The log is archived every ten seconds.
         try pause(seconds: 11)
@@ -48,16 +66,26 @@ struct BackupMeasurement {
         report.add(replay)
     }
 
+    /// The option that names a new key.
+    static func keyOptions(_ launcher: ServerLauncher) throws -> [String] {
+        let file = launcher.newPath("key")
+        try CommandResult.require([
+            "sh", "-c", #"umask 077; od -An -N32 -tx1 -v /dev/urandom | tr -d ' \n' >"$0""#, file,
+        ])
+        return ["--backup-key-file", file]
+    }
+
     /// The newest backup, as `backup list` shows it.
-    private static func newest(_ launcher: ServerLauncher, in backups: String) throws -> JSONValue {
-        let list = try CommandResult.require([launcher.executable, "backup", "list", backups, "--json"])
+    private static func newest(_ launcher: ServerLauncher, in backups: String, _ key: [String] = []) throws -> JSONValue
+    {
+        let list = try CommandResult.require([launcher.executable, "backup", "list", backups, "--json"] + key)
         guard let backup = try JSONParser.parse(Array(list.output.utf8))["items"].arrayValue?.last else {
             throw BenchError("Expected a backup in '\(backups)', but got: \(list)")
         }
         return backup
     }
 
-    private static func backup(_ launcher: ServerLauncher, _ server: ServerProcess) -> [String] {
+    static func backup(_ launcher: ServerLauncher, _ server: ServerProcess) -> [String] {
         [launcher.executable, "backup", "--server", "http://127.0.0.1:\(server.port)"]
     }
 
@@ -78,22 +106,29 @@ struct BackupMeasurement {
 
     /// Restores the newest backup to its own time, without the log that was archived after it.
     ///
+    /// - Parameter encrypted: a backup of the same data to restore instead. The copy is still that of the plain files.
     /// - Returns: the seconds of the last restore.
     private func compareRestore(
         _ id: String,
         _ kind: String,
         _ launcher: ServerLauncher,
         of backups: String,
+        instead encrypted: (folder: String, key: [String])? = nil,
         _ report: inout Report
     ) throws -> Double {
-        let backup = try Self.newest(launcher, in: backups)
-        let source = "\(backups)/\(backup.text("name"))"
-        let restore = [launcher.executable, "restore", "--from", source, "--until", backup.text("time"), "--data"]
+        let source = "\(backups)/\(try Self.newest(launcher, in: backups).text("name"))"
+        let (folder, key) = encrypted ?? (backups, [])
+        let backup = try Self.newest(launcher, in: folder, key)
+        let origin = "\(folder)/\(backup.text("name"))"
+        let restore =
+            [launcher.executable, "restore", "--from", origin, "--until", backup.text("time")] + key + ["--data"]
         // Copies only the groups' folders, not the log.
         let copy = #"mkdir "$1" && cp --recursive --reflink=never "$0"/[0-9]* "$1" && find "$1" -exec sync {} +"#
         // Otherwise the first copy would have to read from the disk, and the restore would not.
         let read = #"find "$0" -type f -exec cat {} + >/dev/null"#
-        try CommandResult.require(["sh", "-c", read, source], seconds: Self.limitSeconds)
+        for path in [source, origin] {
+            try CommandResult.require(["sh", "-c", read, path], seconds: Self.limitSeconds)
+        }
         var (copies, restores, bytes) = ([Double](), [Double](), 0)
         for round in 1...self.rounds {
             Progress.line("\(id): round \(round) of \(self.rounds)")

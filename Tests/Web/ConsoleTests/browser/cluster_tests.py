@@ -62,7 +62,7 @@ class ClusterTests(BrowserTest):
         told, alarms = pathlib.Path(folder, "told"), pathlib.Path(folder, "alarms.json")
         channel = {"name": "bell", "type": "command", "command": ["/usr/bin/tee", f"{told}"]}
         alarms.write_text(json.dumps({"channels": [channel]}))
-        first = ["--backup-dir", backups, "--backup-every", "never", "--alarms", alarms]
+        first = ["--backup-dir", backups, "--backup-every", "never", "--backup-verify-every", "1d", "--alarms", alarms]
         cluster = self.enterContext(Cluster("--log-format", "json", first=first))
         page = self.open(cluster.nodes[0], "cluster")
 
@@ -76,8 +76,11 @@ class ClusterTests(BrowserTest):
         choose_file(page, "report.json", "[]")
         expect(page.get_by_role("alert")).to_contain_text("not a drill report")
         self.go(page, "cluster/backups")
+        expect(page.get_by_text("None yet")).to_be_visible()
         press(page, "Back up now")
         expect(page.locator("tbody tr")).to_have_count(1)
+        expect(page.get_by_text("Time to restore it")).to_be_visible()
+        expect(page.get_by_text("None yet")).to_have_count(0)
         self.go(page, "cluster/log")
         page.get_by_label("Contains").fill("backup")
         expect(page.locator(".log li").first).to_contain_text("backup")

@@ -2,7 +2,7 @@
 
 import { allOf, command } from '../api.mjs';
 import { h } from '../element.mjs';
-import { bytes, count, dateTime } from '../figures.mjs';
+import { bytes, count, dateTime, duration } from '../figures.mjs';
 import { formButton } from '../forms.mjs';
 import { actionsColumn, codeColumn, filterBar } from '../lists.mjs';
 import { button, card, choice, columns, facts, field, moment, nothing, table, word } from '../parts.mjs';
@@ -121,8 +121,11 @@ function backupsView(console) {
     if (data.isOff) return nothing(t('backups.off'));
     const isRunning = data.finished < data.requested || data.finished < data.started;
     const take = () => console.act(() => command('POST', '/thalweg/v1/backups', {}), t('backups.begun'));
+    const unrestorable = data.verificationFailure && t('backups.unrestorable', { reason: data.verificationFailure });
     return [
-        [data.failure, data.archiveFailure].map(text => text && h('p', { class: 'problem', key: text }, text)),
+        [data.failure, data.archiveFailure, unrestorable].map(
+            text => text && h('p', { class: 'problem', key: text }, text),
+        ),
         card(
             t('tab.backups'),
             mayInCluster(console, 'BACKUP CREATE') &&
@@ -130,6 +133,9 @@ function backupsView(console) {
             facts([
                 [t('backups.folder'), h('code', null, data.directory)],
                 [t('backups.archived'), data.archivedUntil && moment(data.archivedUntil, now)],
+                [t('backups.key'), data.keyId ? h('code', null, data.keyId) : t('backups.plain')],
+                [t('backups.verified'), data.verifiedUntil ? dateTime(Date.parse(data.verifiedUntil)) : t('backups.unverified')],
+                [t('backups.restore'), data.verifiedUntil && duration(data.restoreMilliseconds)],
                 [t('backups.running'), isRunning && bytes(data.copiedBytes)],
             ]),
             table({
