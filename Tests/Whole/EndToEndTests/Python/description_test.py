@@ -381,6 +381,9 @@ def walk():
     for kind in ["group", "role", "tenant"]:
         step(f"PUT /v2/{kind}s/{{id}}", {"name": "b"})
     step("POST /thalweg/v1/backups")
+    step("GET /thalweg/v1/object-store")
+    step("POST /thalweg/v1/object-store/move", {"toNodes": True})
+    step("POST /thalweg/v1/object-store/verification", {})
     for action in ["flush", "resume", "compaction"]:
         step(f"POST /thalweg/v1/lake/{action}")
     step("POST /thalweg/v1/lake/erasure", {"processInstanceKeys": ["1"]})
