@@ -17,9 +17,7 @@ import Testing
 
     /// The files in whose code a name stands.
     private static func files(naming names: [String]) throws -> Set<String> {
-        let found = try Project.files(in: "Sources").filter { file in
-            file.lines.contains { line in names.contains { line.has($0) } }
-        }
+        let found = try Project.files(in: "Sources").filter { $0.has(any: names) }
         return Set(found.compactMap { $0.path.split(separator: "/").last.map(String.init) })
     }
 
@@ -33,7 +31,7 @@ import Testing
     @Test func `outside its own folder, a kind of job is named only in the list of jobs`() throws {
         let files = try Project.files(in: "Sources")
         let kinds = files.flatMap { file in
-            file.lines.filter { $0.hasSuffix(": BuiltInJob {") }
+            file.lines(with: [": BuiltInJob {"]).map(\.line).filter { $0.hasSuffix(": BuiltInJob {") }
                 .map { (name: $0.prefix { $0 != ":" }.split(separator: " ").last ?? "", path: file.path) }
         }
         #expect(kinds.count >= 9)
@@ -41,7 +39,7 @@ import Testing
             let folder = kind.path.split(separator: "/").prefix(4).joined(separator: "/")
             let others = files.filter { file in
                 file.layer != "TestKits" && !file.path.hasPrefix("\(folder)/")
-                    && file.lines.contains { $0.has(" \(kind.name).self") }
+                    && file.has(any: [" \(kind.name).self"])
             }
             #expect(others.map(\.path) == ["Sources/Runner/Jobs/BuiltInJobs.swift"], "\(kind.name)")
         }

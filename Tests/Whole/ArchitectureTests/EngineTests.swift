@@ -12,7 +12,7 @@ import Testing
     /// The names of the files that have one of these texts outside of comments.
     private static func files(with texts: String...) throws -> Set<Substring> {
         let found = try files().filter { file in
-            file.lines.contains { line in texts.contains(where: line.has) && !line.drop { $0 == " " }.hasPrefix("//") }
+            file.lines(with: texts).contains { !$0.line.drop { $0 == " " }.hasPrefix("//") }
         }
         return Set(found.compactMap { $0.path.split(separator: "/").last })
     }
@@ -21,7 +21,7 @@ import Testing
     private static func lines(of type: String) throws -> [Substring] {
         let heads = ["struct", "extension", "package final class"].flatMap { ["\($0) \(type):", "\($0) \(type) {"] }
         var found: [Substring] = []
-        for file in try files() {
+        for file in try files() where file.has(any: heads) {
             var isInside = false
             for line in file.lines {
                 if heads.contains(where: { line.hasPrefix($0) }) { isInside = true }

@@ -49,7 +49,7 @@ import Testing
         #expect(files[""]?.map(\.path) == nil, "these files are in no target")
         for target in targets {
             guard let own = files[target.name] else { continue }
-            let imported = Set(own.flatMap(Project.imports)).intersection(ours)
+            let imported = Set(own.flatMap(\.imports)).intersection(ours)
             #expect(imported.symmetricDifference(target.uses).isEmpty, "correct 'uses' of \(target.name)")
         }
     }
@@ -86,7 +86,7 @@ import Testing
         let pure = Set(try Self.sourceTargets().filter(Self.isPure).map(\.name))
         #expect(pure.isSuperset(of: Self.pureCores))
         for file in try Project.files(in: "Sources") where pure.contains(file.target) {
-            for module in Project.imports(of: file) {
+            for module in file.imports {
                 #expect(pure.contains(module) || Self.pureLibraries.contains(module), "\(file.path) imports \(module)")
             }
         }
@@ -107,7 +107,7 @@ import Testing
 
     @Test func `only the wrapper sees SQLite's interface, only stores see the wrapper`() throws {
         for file in try Project.files(in: "Sources") {
-            for module in Project.imports(of: file) {
+            for module in file.imports {
                 switch module {
                 case "CSQLite": #expect(["Databases", "SQLite", "SimulatedDisk"].contains(file.target), "\(file.path)")
                 case "SQLite":
@@ -133,7 +133,7 @@ import Testing
 
     @Test func `one function configures every HTTP client`() throws {
         let files = try Project.files(in: "Sources").filter { file in
-            file.lines.contains { $0.has("HTTPClient.Configuration(") || $0.has("HTTPClient.shared") }
+            file.has(any: ["HTTPClient.Configuration(", "HTTPClient.shared"])
         }
         #expect(files.map(\.path) == [], "use HTTPClient.Configuration.outbound")
     }
@@ -148,14 +148,14 @@ import Testing
         for file in try Project.files(in: "Sources") where pure.contains(file.target) {
             // The protocols between edges are asynchronous by nature, and decide nothing.
             if file.target == "Gateway" { continue }
-            for (number, line) in file.lines.enumerated() where banned.contains(where: line.has) {
+            for (number, line) in file.lines(with: banned) {
                 guard let code = line.split(separator: "//", maxSplits: 1, omittingEmptySubsequences: false).first
                 else {
                     continue
                 }
                 // A user task or a service task is not one of Swift's.
                 for word in banned where code.replacing(/[a-z]Task/, with: "").contains(word) {
-                    Issue.record("\(file.path):\(number + 1) uses \(word)")
+                    Issue.record("\(file.path):\(number) uses \(word)")
                 }
             }
         }

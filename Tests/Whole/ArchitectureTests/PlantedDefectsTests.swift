@@ -6,9 +6,9 @@ import Testing
         let allowed: Set<String> = ["NodeSimulation", "RaftCore", "ReplicaCore", "Simulation", "thalweg-simulate"]
         var seen: Set<String> = []
         for file in try Project.files(in: "Sources") {
-            for (number, line) in file.lines.enumerated() where line.has("lantedDefects") {
+            for (number, _) in file.lines(with: ["lantedDefects"]) {
                 seen.insert(file.target)
-                #expect(allowed.contains(file.target), "\(file.path):\(number + 1)")
+                #expect(allowed.contains(file.target), "\(file.path):\(number)")
             }
         }
         #expect(seen.contains("RaftCore"))
@@ -17,7 +17,7 @@ import Testing
     @Test func `no program of the server depends on the simulator`() throws {
         for file in try Project.files(in: "Sources") {
             guard !["NodeSimulation", "Simulation", "thalweg-simulate"].contains(file.target) else { continue }
-            #expect(!Project.imports(of: file).contains("Simulation"), "\(file.path)")
+            #expect(!file.imports.contains("Simulation"), "\(file.path)")
         }
     }
 }

@@ -20,11 +20,26 @@ enum Project {
         var layer: String
         var target: String
         var path: String
+        var text: String
         var lines: [Substring]
+        /// The modules that it imports.
+        var imports: [String]
+
+        func has(any words: [String]) -> Bool { words.contains { strstr(text, $0) != nil } }
+
+        /// The lines that contain one of the words, counted from 1.
+        func lines(with words: [String]) -> [(number: Int, line: Substring)] {
+            guard has(any: words) else { return [] }
+            return zip(1..., lines).filter { words.contains(where: $1.has) }.map { (number: $0, line: $1) }
+        }
     }
 
     /// The targets that Package.swift declares.
-    static func targets() throws -> [Target] {
+    static func targets() throws -> [Target] { try declared.get() }
+
+    private static let declared = Result { try readManifest() }
+
+    private static func readManifest() throws -> [Target] {
         let manifest = try String(contentsOf: root.appending(path: "Package.swift"), encoding: .utf8)
         return manifest.matches(of: /\n    \.(library|program|clang|system|tests)\(\s*"([^"]+)"([^)]*)\)/).map {
             match in
@@ -53,19 +68,21 @@ enum Project {
             let parts = url.resolvingSymlinksInPath().pathComponents.dropFirst(base.pathComponents.count)
             let path = ([folder] + parts).joined(separator: "/")
             let text = try String(contentsOf: url, encoding: .utf8)
+            let lines = text.utf8.split(separator: 10, omittingEmptySubsequences: false).map(Substring.init)
             return File(
                 layer: parts.first ?? "",
                 target: targets.first { path.hasPrefix("\($0.folder)/") }?.name ?? "",
                 path: path,
-                lines: text.split(separator: "\n", omittingEmptySubsequences: false)
+                text: text,
+                lines: lines,
+                imports: imports(in: lines)
             )
         }.sorted { $0.path < $1.path }
     }
 
-    /// The modules a file imports.
-    static func imports(of file: File) -> [String] {
-        file.lines.compactMap { (line) -> String? in
-            guard line.utf8.count < 80 else { return nil }
+    private static func imports(in lines: [Substring]) -> [String] {
+        lines.compactMap { (line) -> String? in
+            guard line.has("import "), line.utf8.count < 80 else { return nil }
             let words = line.split(separator: " ")
             guard let position = words.firstIndex(of: "import"), words.count > position + 1 else { return nil }
             let modifiers: Set<Substring> = [

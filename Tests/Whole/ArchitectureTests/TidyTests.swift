@@ -16,7 +16,8 @@ import Testing
         for file in try Self.files() {
             let limit = file.path.hasPrefix("Sources") ? Self.sourceLineLimit : Self.testLineLimit
             #expect(file.lines.count <= limit + 1, "\(file.path) has \(file.lines.count) lines")
-            for (number, line) in file.lines.enumerated() where line.count > Self.lineLimit {
+            for (number, line) in file.lines.enumerated() where line.utf8.count > Self.lineLimit {
+                guard line.count > Self.lineLimit else { continue }
                 // Documents that a test sends are better left in one piece.
                 if file.path.hasPrefix("Tests"), line.contains("\"") { continue }
                 Issue.record("\(file.path):\(number + 1) has \(line.count) columns")
@@ -27,7 +28,7 @@ import Testing
     @Test func `nothing is left for later, and nothing is hidden`() throws {
         // Written in two parts, so that this file passes.
         let banned = ["TO" + "DO", "FIX" + "ME", "X" + "XX:", "try" + "! ", "as" + "! "]
-        for file in try Self.files() {
+        for file in try Self.files() where file.has(any: banned + [" \n", "\t"]) {
             for (number, line) in file.lines.enumerated() {
                 for word in banned where line.has(word) {
                     Issue.record("\(file.path):\(number + 1) has \(word)")
@@ -47,8 +48,7 @@ import Testing
             guard file.target == "thalweg" || !["Tools", "TestKits"].contains(file.layer) else { continue }
             // Only drills, benchmarks and tests wait for its threads.
             if file.target == "ProcessKit" { continue }
-            let waits = file.lines.filter { line in banned.contains { line.has($0) } }
-            #expect(waits.isEmpty, "\(file.path): use MonotonicCondition or MonotonicSemaphore")
+            #expect(!file.has(any: banned), "\(file.path): use MonotonicCondition or MonotonicSemaphore")
         }
     }
 
@@ -77,12 +77,15 @@ import Testing
         var found: [(String, Int, Int)] = []
         var open: [(name: String, line: Int, indent: Int)] = []
         for (number, line) in file.lines.enumerated() {
-            let code = line.drop { $0 == " " }
-            let indent = line.count - code.count
+            let mayBegin = line.has("func") || line.has("init")
+            guard mayBegin || !open.isEmpty && line.has("}") else { continue }
+            let indent = line.withCString { Int(strspn($0, " ")) }
+            let code = line.dropFirst(indent)
             if code.first == "}", let last = open.last, last.indent == indent {
                 found.append((last.name, last.line, number - last.line + 1))
                 open.removeLast()
             }
+            guard mayBegin else { continue }
             let words = code.prefix { $0 != "{" && $0 != "(" }.split(separator: " ")
             let isFunction = words.contains("func") || words.contains("init") || words.last == "init?"
             if isFunction, !code.hasPrefix("//"), !code.hasSuffix("}"), line.contains("{") || code.hasSuffix("(") {
