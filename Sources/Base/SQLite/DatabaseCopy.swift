@@ -46,4 +46,25 @@ extension Database {
         }
         try target.check(sqlite3_backup_finish(backup), "copying to '\(path)'")
     }
+
+    /// The bytes that the database would have as a file.
+    package func image() throws -> [UInt8] {
+        var size: Int64 = 0
+        guard let bytes = sqlite3_serialize(self.connection.handle, "main", &size, 0) else {
+            throw self.connection.error(SQLITE_NOMEM, "copying '\(self.path)'")
+        }
+        defer { sqlite3_free(bytes) }
+        return Array(UnsafeBufferPointer(start: bytes, count: Int(size)))
+    }
+
+    /// Replaces the content of an in-memory database.
+    package func load(image: [UInt8]) throws {
+        let (size, flags) = (Int64(image.count), SQLITE_DESERIALIZE_FREEONCLOSE | SQLITE_DESERIALIZE_RESIZEABLE)
+        guard let memory = sqlite3_malloc64(UInt64(size)) else {
+            throw self.connection.error(SQLITE_NOMEM, "loading an image")
+        }
+        let bytes = memory.initializeMemory(as: UInt8.self, from: image, count: image.count)
+        let code = sqlite3_deserialize(self.connection.handle, "main", bytes, size, size, UInt32(flags))
+        try self.connection.check(code, "loading an image")
+    }
 }

@@ -137,11 +137,18 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     }
 
     /// An in-memory state, for tests.
-    package static func inMemory(schema: Schema, options: StateOptions = StateOptions()) throws -> SQLiteState {
+    ///
+    /// - Parameter image: `Schema.emptyImage()`. Loading that is much faster than creating the tables.
+    package static func inMemory(
+        schema: Schema,
+        image: [UInt8]? = nil,
+        options: StateOptions = StateOptions()
+    ) throws -> SQLiteState {
         let database = try Database(
             path: ":memory:",
             options: DatabaseOptions(journal: .memory, synchronous: .off, cacheBytes: options.cacheBytes)
         )
+        if let image { try database.load(image: image) } else { try schema.prepare(database) }
         return try SQLiteState(database, schema, file: nil, options: options) { database }
     }
 
@@ -155,7 +162,7 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
     ) throws {
         // Overwriting deleted rows with zeros protects nothing here and costs page writes. Distributions turn it on.
         try database.execute("PRAGMA secure_delete=OFF; PRAGMA trusted_schema=OFF")
-        try schema.prepare(database, progress: options.progress)
+        if file != nil { try schema.prepare(database, progress: options.progress) }
         self.savedLevel = Schema.featureLevel(at: try database.userVersion())
         self.schema = schema
         self.database = database

@@ -24,6 +24,13 @@ extension Schema {
         }
     }
 
+    /// The bytes of a new database.
+    package func emptyImage() throws -> [UInt8] {
+        let database = try Database(path: ":memory:", options: DatabaseOptions(journal: .memory, synchronous: .off))
+        try prepare(database)
+        return try database.image()
+    }
+
     /// Brings a file to a feature level, within the caller's transaction. From then on, releases that do not support
     /// the level refuse the file.
     func raise(

@@ -35,8 +35,10 @@ extension SQLiteState {
         try self.init(folder: folder, schema: .installed, options: options)
     }
 
+    private static let emptyImage = Result { try Schema.installed.emptyImage() }
+
     package static func inMemory(options: StateOptions = StateOptions()) throws -> SQLiteState {
-        try inMemory(schema: .installed, options: options)
+        try inMemory(schema: .installed, image: emptyImage.get(), options: options)
     }
 
     package static func recomputeDigest(_ reader: Database) throws -> StateDigest {

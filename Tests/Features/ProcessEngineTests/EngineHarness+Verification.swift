@@ -21,7 +21,8 @@ extension EngineHarness {
             if leader != follower {
                 faults.append("group \(group.number): a follower differs:\n\(follower.difference(from: leader))")
             }
-            let archiving = try group.replayed(archives: true).state
+            // The cluster group has no instances to archive.
+            let archiving = group === cluster ? replay.state : try group.replayed(archives: true).state
             if archiving.digest != group.state.digest { faults.append("another digest after archiving") }
             if try SQLiteState.recomputeDigest(archiving.database) != archiving.digest {
                 faults.append("a digest that is not that of the rows")
