@@ -4,6 +4,7 @@ import Randomness
 import Records
 import TestCatalogue
 import Testing
+import Tiers
 
 @testable import StateStore
 
@@ -38,7 +39,7 @@ import Testing
         var chance = SplitMix64(seed: seed)
         var rows: [Element.ID: Element] = [:]
         var written: [Element.ID] = []
-        for round in 0..<200 {
+        for round in 0..<(Tier.isLong ? 200 : 40) {
             try state.begin()
             for _ in 0..<3 {
                 let row = try random.make(Element.self)

@@ -15,7 +15,7 @@ import Tiers
 /// Rows in memory over those of SQLite are one state: every answer is that of a plain one, whatever is committed, taken
 /// back or lost in between.
 @Suite struct RowsInMemoryTests {
-    @Test(arguments: Tier.seeds(8, of: 1...24))
+    @Test(arguments: Tier.seeds(4, of: 1...24))
     func `a state says what a plain one says, at every step`(seed: UInt64) throws {
         var world = try World(seed: seed)
         for _ in 0..<40 { try world.step() }

@@ -4,6 +4,7 @@ import Randomness
 import Records
 import StateStore
 import Testing
+import Tiers
 
 /// The slot of these messages is in group 1; who waits for them may be in any group.
 @Suite struct RemoteMessageTests {
@@ -233,7 +234,7 @@ import Testing
     }
 
     /// Whatever is lost, comes twice or out of order, each message ends one instance or is kept for one.
-    @Test(arguments: UInt64(1)...40)
+    @Test(arguments: Tier.seeds(16, of: 1...40))
     func `every message is correlated once or kept`(seed: UInt64) throws {
         var generator = SplitMix64(seed: seed)
         let cluster = try ready()
