@@ -28,7 +28,6 @@ struct BlobBatch {
 
     mutating func move(toBucket: Bool) async throws {
         let blobs = blobs
-        if toBucket { _ = try blobs.store.requireBucket() }
         var opened: (any BlobUpload)?
         defer { opened?.end(isCommitted: true) }
         try await work(onBucket: !toBucket) { blob in

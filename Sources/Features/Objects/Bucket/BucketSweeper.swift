@@ -37,7 +37,8 @@ final class BucketSweeper: Sendable {
 
     private var ownHorizon: WallTime {
         let kept = WallTime(max(0, base.clock.now.rawValue - store.keep.milliseconds))
-        return min(kept, base.vitals.earliestRestorePoint ?? kept)
+        // Peers can ask before the backups are watched.
+        return base.configuration.backups == nil ? kept : min(kept, base.vitals.earliestRestorePoint ?? WallTime(0))
     }
 
     var peerHandler: PeerHandler {

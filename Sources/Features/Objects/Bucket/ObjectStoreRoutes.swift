@@ -36,6 +36,13 @@ enum ObjectStoreRoutes {
             note: note
         ) { call in
             let toNodes = try call.object(isRequired: false).bool("toNodes") ?? false
+            guard try blobs(of: call).store.bucket != nil else {
+                throw Problem(
+                    status: 409,
+                    title: "INVALID_STATE",
+                    detail: "This node has no --object-store. Add it first"
+                )
+            }
             return try await respond(to: call) { try await $0.move(toBucket: !toNodes) }
         },
         Route(

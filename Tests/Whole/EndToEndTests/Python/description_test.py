@@ -382,7 +382,6 @@ def walk():
         step(f"PUT /v2/{kind}s/{{id}}", {"name": "b"})
     step("POST /thalweg/v1/backups")
     step("GET /thalweg/v1/object-store")
-    step("POST /thalweg/v1/object-store/move", {"toNodes": True})
     step("POST /thalweg/v1/object-store/verification", {})
     for action in ["flush", "resume", "compaction"]:
         step(f"POST /thalweg/v1/lake/{action}")
@@ -422,6 +421,8 @@ def walk():
     excused.add("POST /thalweg/v1/webhooks/{name}")
     # It needs a webhook that fails; test_webhook_delivery.py has one.
     excused.add("POST /thalweg/v1/subscriptions/{name}/skip")
+    # It needs a bucket; test_object_store.py has one.
+    excused.add("POST /thalweg/v1/object-store/move")
     # It needs an identity provider; test_sign_on.py has one.
     excused.add("POST /thalweg/v1/session/sign-on")
     for name, operation in OPERATIONS.items():
