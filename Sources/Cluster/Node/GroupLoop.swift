@@ -204,7 +204,7 @@ final class GroupLoop: @unchecked Sendable {
         let givenBefore = given
         giveEnded()
         pace.note(ended: given - givenBefore, groups: connections.placement.visibleCount, now: clock.now)
-        replica.stretchSaves(by: pace.saveStretch)
+        replica.saver.stretch(by: pace.saveStretch)
         publish()
         wakeHistory()
         if replica.isAsleep { releaseMemory() }

@@ -52,9 +52,9 @@ final class GroupStorage {
     /// Connects the replica to this state and to its replacements.
     func serve(_ replica: Replica, _ runner: GroupRunner) {
         attach = { [unowned replica, runner] state in
-            replica.forgetEnded = { try state.forgetEnded($0) }
-            replica.removeArchived = { try state.removeArchived(instances: $0) }
-            replica.showState = { _ in runner.comparison.show(state.file) }
+            replica.saver.forgetEnded = { try state.forgetEnded($0) }
+            replica.saver.removeArchived = { try state.removeArchived(instances: $0) }
+            replica.saver.showState = { _ in runner.comparison.show(state.file) }
         }
         attach(state)
     }

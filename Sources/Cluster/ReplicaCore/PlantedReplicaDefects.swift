@@ -1,7 +1,3 @@
-import Identifiers
-import RaftCore
-import StateMachine
-
 /// Classic bugs in handling diverged states, which can be switched on to prove that the simulator detects them. Only
 /// the simulator sets them (`ReplicaLimits.plantedDefects`); a server cannot.
 package struct PlantedReplicaDefects: OptionSet, Hashable, Sendable {
@@ -21,14 +17,6 @@ package struct PlantedReplicaDefects: OptionSet, Hashable, Sendable {
     package static let checkVotesCountedTwice = Self(rawValue: 1 << 4)
 }
 
-extension Replica {
-    func has(_ defect: PlantedReplicaDefects) -> Bool { limits.plantedDefects.contains(defect) }
-
-    /// The planted bug: trusts the leader's digest without a vote.
-    func believe(_ report: StateReport, from node: NodeID) {
-        guard has(.leaderDigestIsTruth), node == raft.leader, case .digest(let digest) = report.finding,
-            let own = vote.digest(of: raft.id, at: report.index), own != digest
-        else { return }
-        noteDamage("the leader has another state", sources: [node], floor: position.appliedIndex)
-    }
+extension ReplicaLimits {
+    func has(_ defect: PlantedReplicaDefects) -> Bool { plantedDefects.contains(defect) }
 }

@@ -1,305 +1,121 @@
-package import Identifiers
+import Identifiers
 import Outcomes
 import RaftCore
-import Records
-package import StateMachine
+import StateMachine
 
+/// A leader's path: from pending commands to a proposed batch, and from its commit to the responses.
 extension Replica {
-    /// Executes the waiting commands as one batch and proposes its events.
-    ///
-    /// - Returns: whether there is new work.
-    func executeBatch() throws -> Bool {
-        guard mayExecute else { return false }
-        if !hasOpenBatch, proposeChange() || proposeCheck() != nil { return true }
-        if try openCheck() { return true }
-        guard !isSplit else {
-            for request in queue.removeAllClients() { answer(request.request.id, .refused(reason: splitReason)) }
-            return false
-        }
-        let now = groupTime
-        var batch = BatchInProgress(position: reached)
-        batch.position.time = now
-        var hasBegun = false
-        do {
-            try refreshMachine()
-            if upkeep.takeIfDue() { try doUpkeep() }
-            try queuePoisons()
-            guard !queue.isEmpty || isSomethingDue(now: now) else { return false }
-            hasBegun = true
-            if hasOpenBatch { try state.beginNext() } else { try state.begin() }
-            try queueDue(now: now)
-            try execute(into: &batch)
-            return try propose(batch)
-        } catch let failure as any StorageFailure where failure.isOutOfSpace {
-            refuse(batch, reason: failure.refusal)
-            try undoUncommitted()
-            stall(failure)
-            return false
-        } catch let failure as any StorageFailure where failure.isDamage || failure.isMisfit {
-            // Back off, since the reads before any execution would hit the same error at once.
-            if !hasBegun, isAlone { retryTime = time + 1_000 }
-            try giveUp(batch, failure)
-            return true
-        }
-    }
-
-    private func isSomethingDue(now: GroupTime) -> Bool { background.isDue(now: now) && !queue.isHeld }
-
-    private func queueDue(now: GroupTime) throws {
-        guard isSomethingDue(now: now) else { return }
-        // Continuations leave the remaining memory to clients, who would otherwise wait for the save too.
-        if saves.isUnderWay, state.needsSavingSoon { saves.holdContinuations() }
-        try background.queueDue(now: now, in: state, to: &queue, holdsContinuations: saves.holdsContinuations)
-    }
-
     /// Whether commands may be executed now: only by a leader that has applied its whole log.
     var mayExecute: Bool {
-        guard raft.role == .leader, !isExecutionHeld, time >= retryTime, damage == nil, block == nil,
-            !saves.isStuck, !isSaveBehind, applyQueue.isEmpty, reached.appliedTerm == raft.term
+        guard raft.role == .leader, !isExecutionHeld, time >= backOff.until, integrity.isSound,
+            !saver.schedule.isStuck, !isSaveBehind, applier.queued.isEmpty, reached.appliedTerm == raft.term
         else { return false }
         let last = reached.appliedIndex
         return withRaft { !$0.hasReady && last == $0.lastIndex && $0.proposalRejection == nil } && mayOpenBatch
     }
 
-    var hasReady: Bool { withRaft { $0.hasReady } }
-
-    /// Accesses the Raft core in place. Reading its computed properties directly would copy all of it.
-    @inline(__always)
-    func withRaft<Value>(_ look: (inout RaftNode) -> Value) -> Value { look(&raft) }
-
-    /// Discards a batch: clients are refused, and internal commands run again later. A request that was executed
-    /// earlier gets an unknown outcome instead, since "not executed" would be wrong.
-    private func refuse(_ batch: BatchInProgress, reason: String) {
-        for id in batch.taken {
-            let isKnown = batch.outcome.known.contains(id)
-            answer(id, isKnown ? .unknown(reason: reason) : .refused(reason: reason))
-        }
-        for case .scheduled(let command) in batch.items where command.source != .state {
-            queue.appendUrgent(.scheduled(command))
-        }
+    /// Whether the open batches allow another one now.
+    private var mayOpenBatch: Bool {
+        guard let last = pipeline.open.last else { return true }
+        guard mayOpenNext else { return false }
+        return queuedCommands >= limits.commandsPerBatch || time >= last.time + limits.openBatchMilliseconds
     }
 
-    /// A batch while it is being executed.
-    struct BatchInProgress {
-        var position: StatePosition
-        var events = EventSummary()
-        var eventBytes: [UInt8] = []
-        var outcome = BatchOutcome()
-        /// The items dequeued for it.
-        var items: [CommandQueue.Item] = []
-        /// In units of `WorkBudget`, excluding bytes, which have their own limit.
-        var work: Int64 = 0
-        /// The part of `work` that no client requested.
-        var backgroundWork: Int64 = 0
-
-        mutating func note(_ result: ProcessingResult, bytes: Int) {
-            work += Int64(result.work)
-            outcome.allowances += result.allowances
-            guard let payer = result.payer else { return }
-            backgroundWork += Int64(result.work)
-            if result.isFree { return }
-            outcome.charges.append((payer, WorkBudget.cost(work: result.work, bytes: bytes)))
-        }
-
-        /// All client requests in it.
-        var taken: [RequestID] {
-            items.compactMap { if case .client(let request) = $0 { request.request.id } else { nil } }
-        }
+    /// When another batch may be opened; nil if that depends on an input, or is already allowed.
+    var nextBatchTime: WallTime? {
+        guard let last = pipeline.open.last, mayOpenNext else { return nil }
+        let next = last.time + limits.openBatchMilliseconds
+        return next > time ? next : nil
     }
 
-    /// A command's events are too large for any entry.
-    private struct OversizedEvents: Error {
-        var byteCount: Int
-        var description: String {
-            "The command's effects take \(byteCount) bytes, and must take less than \(BatchEntry.byteLimit)"
-        }
+    private var mayOpenNext: Bool { !commands.queue.isEmpty && pipeline.hasSpace(within: limits) && !isPauseDue }
+
+    /// Whether something waits until no batch is open.
+    private var isPauseDue: Bool {
+        isSplit || areQuarantinesDue || isSaveWanted || integrity.checks.isDue(now: time) && !mayCheckBetweenBatches
+            || members.changes.hasNext || executor.hasUnqueuedPoisons
     }
 
-    /// A command's events do not fit into the remainder of this entry.
-    private struct BatchIsFull: Error {}
-
-    private func execute(into batch: inout BatchInProgress) throws {
-        let limit = time < isolatedUntil ? 1 : limits.commandsPerBatch
-        while batch.outcome.commands < limit, batch.eventBytes.count < limits.bytesPerBatch,
-            batch.work < limits.workPerBatch,
-            let item = queue.next(takesBackground: batch.backgroundWork < limits.backgroundWorkPerBatch)
-        {
-            batch.items.append(item)
-            do {
-                switch item {
-                case .client(let request): try execute(request, into: &batch)
-                case .scheduled(let command): try execute(command, into: &batch)
-                }
-                batch.outcome.commands += 1
-            } catch is BatchIsFull {
-                batch.items.removeLast()
-                queue.putBack(item)
-                return
-            }
-        }
+    /// A state to be compared is saved right after the check entry, so no batch may be open there. And the driver
+    /// publishes group 0's state only while no batch is open, which its checks guarantee under load.
+    private var mayCheckBetweenBatches: Bool {
+        !integrity.checks.isShowWanted && !integrity.checks.isRequested && group != GroupMachine.clusterGroup
     }
 
-    private func execute(_ submitted: SubmittedRequest, into batch: inout BatchInProgress) throws {
-        var request = submitted.request
-        request.command.keepHashIfMarked()
-        do {
-            guard try isNew(request, into: &batch) else { return }
-            let result = try process(.client(request), into: &batch)
-            guard let answer = result.answer else {
-                if let instance = result.awaitedInstance { batch.outcome.awaited.append((request.id, instance)) }
-                return
-            }
-            if result.isEmptyHanded, let until = submitted.waitsUntil,
-                GroupTime(by: until) > batch.position.time
-            {
-                batch.outcome.parked.append(ParkedRequests.Entry(submitted, until: until, answer: answer))
-            } else if submitted.waitsUntil != nil, !result.isEmptyHanded,
-                let later = hints.postponement(of: request.command, leader: raft.id, now: time)
-            {
-                batch.outcome.parked.append(
-                    ParkedRequests.Entry(submitted, until: later, answer: answer, isPostponed: true)
-                )
-            } else {
-                batch.outcome.answers.append((request.id, .answered(answer)))
-            }
-        } catch let rejection as Rejection {
-            batch.work += Int64(machine.lastWork)
-            batch.outcome.rejections += 1
-            batch.outcome.answers.append((request.id, .answered(.rejected(rejection))))
-        } catch let rehearsal as Rehearsal {
-            // A dry run leaves nothing behind, but its work counts.
-            batch.work += Int64(rehearsal.work)
-            batch.outcome.answers.append((request.id, .answered(rehearsal.answer)))
-        } catch let failure as OversizedEvents {
-            batch.outcome.rejections += 1
-            let rejection = Rejection(.invalidArgument, "\(failure.description); send less at once")
-            batch.outcome.answers.append((request.id, .answered(.rejected(rejection))))
-        } catch let fault as ExecutionFault {
-            note(fault)
-            batch.outcome.answers.append((request.id, .failed(reason: fault.description)))
+    /// Executes the waiting commands as one batch and proposes its events.
+    ///
+    /// - Returns: whether there is new work.
+    func executeBatch() throws -> Bool {
+        guard mayExecute else { return false }
+        if !hasOpenBatch, members.proposeChange(to: &raft, silence: leadership.silence) || proposeCheck() != nil {
+            return true
         }
-    }
-
-    /// Whether to execute a request. Otherwise it is a duplicate or is refused, and its response is added to the batch.
-    private func isNew(_ request: RequestedCommand, into batch: inout BatchInProgress) throws -> Bool {
-        switch try machine.repetition(of: request, state: state, now: batch.position.time) {
-        case .none: break
-        case .answered(let answer):
-            batch.outcome.repeats.append((request.id, answer))
-            batch.outcome.known.insert(request.id)
-            return false
-        case .pending(let instance):
-            batch.outcome.known.insert(request.id)
-            if let instance { batch.outcome.awaited.append((request.id, instance)) }
-            return false
-        case .closed:
-            batch.outcome.answers.append((request.id, .unknown(reason: "the request was given up before it came")))
+        if try openCheck() { return true }
+        guard !isSplit else {
+            commands.refuseAll(reason: integrity.splitReason)
             return false
         }
-        guard request.id.lane == .client, try state.clientRequestCount() >= limits.rememberedKeys,
-            try state.answeredRequest(request.id) == nil
-        else { return true }
-        let reason = """
-            \(limits.rememberedKeys) idempotency keys are kept, each for a day, and there is room for no more; try \
-            again later, or send the request without a key
-            """
-        batch.outcome.answers.append((request.id, .refused(reason: reason)))
-        return false
-    }
-
-    private func execute(_ command: InternalCommand, into batch: inout BatchInProgress) throws {
+        let now = groupTime
+        var batch = BatchInProgress(state: state, time: time, position: reached)
+        batch.position.time = now
+        var hasBegun = false
         do {
-            let next = try background.throttled(command, now: batch.position.time, in: state)
-            _ = try process(.scheduled(next), into: &batch)
-        } catch let rejection as Rejection {
-            batch.work += Int64(machine.lastWork)
-            if let last = command.content.refused(because: rejection.reason) {
-                return queue.appendUrgent(.scheduled(last))
+            try executor.refreshMachine(from: state)
+            if executor.upkeep.takeIfDue() {
+                try sendToGroups()
+                try executor.queueCleanup(in: state, now: time)
             }
-            // Its instance may not run now. It is retried when that changes.
-            background.suspend(command)
-            if command.content.mayBeRejected { return }
-            note(
-                ExecutionFault(
-                    "Expected a scheduled command to be carried out, but it was rejected: \(rejection.reason)"
-                )
-            )
-        } catch let failure as OversizedEvents {
-            try quarantine(command, ExecutionFault(failure.description + "."))
-        } catch let fault as ExecutionFault {
-            try quarantine(command, fault)
+            try executor.queuePoisons(in: state)
+            guard !commands.queue.isEmpty || isSomethingDue(now: now) else { return false }
+            hasBegun = true
+            if hasOpenBatch { try state.beginNext() } else { try state.begin() }
+            try queueDue(now: now)
+            try executor.execute(into: &batch)
+            return try propose(batch)
+        } catch let failure as any StorageFailure where failure.isOutOfSpace {
+            executor.refuse(batch, reason: failure.refusal)
+            try undoUncommitted()
+            stall(failure)
+            return false
+        } catch let failure as any StorageFailure where failure.isDamage || failure.isMisfit {
+            // Back off, since the reads before any execution would hit the same error at once.
+            if !hasBegun, isAlone { backOff.until = time + 1_000 }
+            try giveUp(batch, failure)
+            return true
         }
     }
 
-    func note(_ fault: ExecutionFault) {
-        countFault()
-        actions.append(.report(.fault(fault.description)))
+    private func isSomethingDue(now: GroupTime) -> Bool {
+        executor.background.isDue(now: now) && !commands.queue.isHeld
     }
 
-    /// Executes one input. Any error leaves the state unchanged.
-    private func process(
-        _ input: MachineInput,
-        into batch: inout BatchInProgress
-    ) throws -> ProcessingResult {
-        try state.setSavepoint()
-        marker.willExecute(ExecutionMark(input))
-        defer { marker.didExecute() }
-        do {
-            var keyCounter = batch.position.keyCounter
-            let result = try machine.process(
-                input,
-                state: state,
-                now: batch.position.time,
-                keyCounter: &keyCounter
-            )
-            var writer = ByteWriter(reserving: 512)
-            for event in result.events { event.write(to: &writer) }
-            let limit = BatchEntry.byteLimit - BatchEntry.overheadLimit
-            guard writer.bytes.count < limit else { throw OversizedEvents(byteCount: writer.bytes.count) }
-            guard batch.eventBytes.count + writer.bytes.count < limit else { throw BatchIsFull() }
-            try state.releaseSavepoint()
-            batch.position.keyCounter = keyCounter
-            for event in result.events { batch.events.note(event.content) }
-            batch.eventBytes += writer.bytes
-            batch.outcome.effects += result.effects
-            batch.note(result, bytes: writer.bytes.count)
-            return result
-        } catch let failure as any StorageFailure {
-            // The whole batch will be rolled back.
-            throw failure
-        } catch {
-            try state.rollBackToSavepoint()
-            try machine.forgetUncommitted(from: state)
-            throw error
-        }
+    private func queueDue(now: GroupTime) throws {
+        guard isSomethingDue(now: now) else { return }
+        // Continuations leave the remaining memory to clients, who would otherwise wait for the save too.
+        if saver.schedule.isInProgress, state.needsSavingSoon { saver.schedule.holdContinuations() }
+        let holds = saver.schedule.holdsContinuations
+        try executor.background.queueDue(now: now, in: state, to: &commands.queue, holdsContinuations: holds)
     }
 
     /// - Returns: whether there is new work.
     private func propose(_ batch: BatchInProgress) throws -> Bool {
         guard batch.events.count > 0 else {
             // There is nothing to replicate, but the responses may depend on open batches.
-            try state.rollback(to: openBatches.count)
-            if let last = openBatches.indices.last {
-                openBatches[last].outcome.add(batch.outcome)
-                openBatches[last].taken += batch.taken
+            try state.rollback(to: pipeline.open.count)
+            if hasOpenBatch {
+                pipeline.hold(batch)
             } else {
-                statistics.rejections += UInt64(batch.outcome.rejections)
+                outbox.statistics.rejections += UInt64(batch.outcome.rejections)
                 try release(batch.outcome)
             }
-            return !queue.isEmpty || hasReady
+            return !commands.queue.isEmpty || hasReady
         }
-        var reached = batch.position
-        reached.chain = BatchEntry.chain(after: reached.chain, batch.eventBytes[...])
-        let payload = BatchEntry.encode(
-            .init(time: reached.time, keyCounter: reached.keyCounter, chain: reached.chain),
-            eventBytes: batch.eventBytes,
-            by: limits.compressesEvents ? compressor : nil
-        )
+        var (payload, reached) = executor.entry(for: batch)
         do {
             let entry = try raft.propose(payload)
             reached.appliedIndex = entry.index
             reached.appliedTerm = entry.term
-            openBatches.append(
+            pipeline.append(
                 OpenBatch(
                     entry: entry,
                     position: reached,
@@ -312,50 +128,145 @@ extension Replica {
             )
             return true
         } catch {
-            refuse(batch, reason: "the log takes no entries now: \(error)")
+            executor.refuse(batch, reason: "the log takes no entries now: \(error)")
             try undoUncommitted()
-            retryTime = time + 10
+            backOff.until = time + 10
             return hasReady
         }
     }
 
-    /// A leader's periodic housekeeping, between batches.
-    private func doUpkeep() throws {
-        try sendToGroups()
-        for command in gateways.closeAll() { queue.appendUrgent(.scheduled(command)) }
-        for lane in [RequestLane.client, .results] { try forgetRequests(lane, after: limits.rememberedMilliseconds) }
-        for lane in [RequestLane.commands, .polls] { try forgetRequests(lane, after: limits.submissionMilliseconds) }
-    }
+    private func proposeCheck() -> EntryID? { integrity.proposeCheck(to: &raft, after: reachedIndex, now: time) }
 
-    private func forgetRequests(_ lane: RequestLane, after milliseconds: Int64) throws {
-        let limit = GroupTime(by: time + -milliseconds)
-        guard let oldest = try state.oldestRequestTime(lane), oldest <= limit else { return }
-        queue.appendUrgent(.scheduled(.forgetRequests(lane, through: limit)))
+    /// Compares the states without stalling the pipeline: the check entry is open like a batch without events. The
+    /// digest is taken now, and reported once the entry is committed.
+    ///
+    /// - Returns: whether something was proposed.
+    private func openCheck() throws -> Bool {
+        guard let last = pipeline.open.last, mayCheckBetweenBatches, let entry = proposeCheck() else { return false }
+        var reached = last.position
+        reached.appliedIndex = entry.index
+        reached.appliedTerm = entry.term
+        try state.beginNext()
+        pipeline.append(
+            OpenBatch(
+                entry: entry,
+                position: reached,
+                events: EventSummary(),
+                byteCount: 0,
+                outcome: BatchOutcome(),
+                taken: [],
+                // Keep the previous batch's time, so that the check does not delay waiting commands.
+                time: last.time,
+                check: StateCheck(index: entry.index, digest: state.digest, members: raft.members)
+            )
+        )
+        return true
     }
 
     /// Resends the transfers that other groups have not acknowledged. If batches are open, the transfers may depend on
     /// them, and are sent once the newest is committed.
-    func sendToGroups() throws {
+    private func sendToGroups() throws {
         // Transfers waiting in an open batch already cover everything committed.
-        guard openBatches.allSatisfy({ $0.outgoing.isEmpty }) else { return }
-        let mark = ExecutionMark.sending(from: group)
+        guard !pipeline.holdsTransfers else { return }
         sleep.hasOutgoing = false
-        guard !machine.isLeftOut(mark) else { return }
-        marker.willExecute(mark)
-        defer { marker.didExecute() }
-        let outgoing = try machine.outgoing(state, limit: 16)
+        let outgoing = try executor.unacknowledgedTransfers(in: state)
         sleep.hasOutgoing = !outgoing.isEmpty
-        if let last = openBatches.indices.last { openBatches[last].outgoing = outgoing } else { forward(outgoing) }
+        if hasOpenBatch { pipeline.hold(transfers: outgoing) } else { forward(outgoing) }
     }
 
-    func forward(_ outgoing: [(command: InternalCommand, to: GroupID)]) {
-        for (command, target) in outgoing { actions.append(.forward(command, to: target)) }
+    private func forward(_ outgoing: [(command: InternalCommand, to: GroupID)]) {
+        for (command, target) in outgoing { outbox.add(.forward(command, to: target)) }
     }
-}
 
-extension ExecutionMark {
-    /// The mark for resending unacknowledged transfers.
-    package static func sending(from group: GroupID) -> ExecutionMark {
-        ExecutionMark(kind: .upkeep, id: Int64(group.rawValue), name: "sending again to other groups")
+    // MARK: Committed batches
+
+    func finish(_ batch: OpenBatch) throws {
+        if batch.check == nil { outbox.statistics.batches += 1 }
+        outbox.statistics.commands += UInt64(batch.outcome.commands)
+        outbox.statistics.rejections += UInt64(batch.outcome.rejections)
+        outbox.statistics.eventBytes += UInt64(batch.byteCount)
+        outbox.statistics.count(batch.events)
+        executor.background.noteDue(batch.events)
+        executor.background.noteCatchingUp(in: state)
+        forward(batch.outgoing)
+        try release(batch.outcome)
+        try executor.background.pay(for: batch.outcome, now: groupTime, in: state, queue: &commands.queue)
+        if !batch.events.notices.isEmpty { try take(batch.events.notices) }
+        releaseReads()
+    }
+
+    /// Releases the responses and effects of a committed batch.
+    private func release(_ outcome: BatchOutcome) throws {
+        for (id, answer) in outcome.answers { outbox.answer(id, answer) }
+        for (id, answer) in outcome.repeats { outbox.add(.answerAgain(id, answer)) }
+        for (id, instance) in outcome.awaited { outbox.add(.awaits(id, instance: instance)) }
+        for entry in outcome.parked { commands.park(entry) }
+        for effect in outcome.effects {
+            switch effect {
+            case .answer(let id, let answer): outbox.answer(id, .answered(answer))
+            case .available(let topic): commands.wake(topic)
+            case .outgoing: try sendToGroups()
+            case .forward(let command, let target): outbox.add(.forward(command, to: target))
+            }
+        }
+    }
+
+    /// Handles committed changes to quarantines and to the feature level: retries suspended commands and clears crash
+    /// marks. Must wait for the commit, since a rollback could not undo these effects.
+    func take(_ notices: [MachineNotice]) throws {
+        var isChanged = false
+        for notice in notices {
+            switch notice {
+            case .quarantined(let record):
+                isChanged = true
+                executor.settle(record.mark)
+                if raft.role == .leader { outbox.report(.quarantined(record)) }
+            case .lifted(let subject):
+                isChanged = true
+                executor.background.noteLifted(subject)
+            case .featureLevel(let level): levels.current = max(featureLevel, level)
+            }
+        }
+        if isChanged { try showQuarantines() }
+    }
+
+    private func showQuarantines() throws {
+        areQuarantinesDue = hasOpenBatch
+        guard !hasOpenBatch else { return }
+        outbox.add(.quarantinesChanged(try state.quarantines(limit: limits.shownQuarantines)))
+    }
+
+    /// Publishes the quarantines that changed while batches were open.
+    func showDeferredQuarantines() throws {
+        if areQuarantinesDue, !hasOpenBatch, damage == nil { try showQuarantines() }
+    }
+
+    // MARK: Rolling back
+
+    /// Rolls back everything executed after the open batches.
+    private func undoUncommitted() throws {
+        try state.rollback(to: pipeline.open.count)
+        executor.invalidateCaches()
+    }
+
+    /// Rolls back the open batches. Their entries may still commit, so clients are answered once that is known.
+    func dropOpenBatches() throws {
+        guard hasOpenBatch else { return }
+        pipeline.detachAll()
+        try undoUncommitted()
+        try showDeferredQuarantines()
+    }
+
+    /// Handles damage found during execution. In a cluster, another member takes over. A single server fails the
+    /// affected commands and continues with the rest.
+    private func giveUp(_ batch: BatchInProgress, _ failure: any StorageFailure) throws {
+        if isAlone {
+            outbox.report(.stateDamaged("\(failure)"))
+            try undoUncommitted()
+            return executor.isolate(batch, failure)
+        }
+        for id in batch.taken { outbox.answer(id, .misdirected(reason: "this node's state is damaged")) }
+        commands.reschedule(batch)
+        noteDamage("\(failure)")
     }
 }

@@ -14,7 +14,7 @@ extension Replica {
         checkState(expect)
         checkBatches(expect)
         checkWaiting(expect)
-        expect(actions.isEmpty, "actions were left behind")
+        expect(outbox.isEmpty, "actions were left behind")
         return violations
     }
 
@@ -25,43 +25,43 @@ extension Replica {
         expect(saved.time <= position.time, "group time went back")
         expect(saved.keyCounter <= position.keyCounter, "keys are given twice")
         expect(applied <= raft.commitIndex, "\(applied) is applied and not committed")
-        expect(saved == position || saves.isPending || damage != nil, "nobody saves what was applied")
-        expect(!saves.isStuck || saves.isPending, "nobody tries again to save")
+        expect(saved == position || saver.schedule.isPending || damage != nil, "nobody saves what was applied")
+        expect(!saver.schedule.isStuck || saver.schedule.isPending, "nobody tries again to save")
         if damage != nil {
             expect(reads.count == 0, "somebody waits to read a damaged state")
             expect(block == nil, "a damaged state waits for an entry to be voided")
         }
-        expect(damage == nil && block == nil || lookahead != nil, "nobody reads on in the log")
+        expect(integrity.isSound || integrity.lookahead != nil, "nobody reads on in the log")
         if let block { expect(block.index > applied, "entry \(block.index) cannot be applied, and was") }
     }
 
     private func checkBatches(_ expect: (Bool, @autoclosure () -> String) -> Void) {
         var previous = position.appliedIndex
-        for batch in openBatches {
+        for batch in pipeline.open {
             expect(batch.entry.index == previous.next, "an open batch is not the next entry")
             expect(batch.position.appliedIndex == batch.entry.index, "an open batch is misplaced")
             previous = batch.entry.index
         }
         if hasOpenBatch {
-            expect(wasLeader, "a batch is open, and nobody leads")
-            expect(damage == nil && block == nil, "a batch is open on a state that cannot go on")
+            expect(was.leader, "a batch is open, and nobody leads")
+            expect(integrity.isSound, "a batch is open on a state that cannot go on")
         } else {
             expect(!areQuarantinesDue || damage != nil, "something waits for batches, and none is open")
         }
-        expect(openBatches.count <= limits.openBatches, "\(openBatches.count) batches are open")
-        expect(orphans.areInOrder, "batches of lost leaderships are out of order")
+        expect(pipeline.open.count <= limits.openBatches, "\(pipeline.open.count) batches are open")
+        expect(pipeline.orphans.areInOrder, "batches of lost leaderships are out of order")
     }
 
     private func checkWaiting(_ expect: (Bool, @autoclosure () -> String) -> Void) {
-        for (earlier, later) in zip(waitingEntries, waitingEntries.dropFirst()) {
+        for (earlier, later) in zip(applier.waiting, applier.waiting.dropFirst()) {
             expect(earlier.entry.index < later.entry.index, "entries that wait for space are out of order")
         }
-        expect(queue.clientCount <= limits.queuedCommands, "\(queue.clientCount) commands wait")
-        expect(parked.count <= limits.parkedRequests, "\(parked.count) requests wait empty-handed")
+        expect(queuedCommands <= limits.queuedCommands, "\(queuedCommands) commands wait")
+        expect(parkedRequests <= limits.parkedRequests, "\(parkedRequests) long polls wait")
         expect(reads.count <= limits.waitingReads, "\(reads.count) reads wait")
-        let changes = memberChanges.waitingCount
+        let changes = members.changes.waitingCount
         expect(changes <= limits.waitingChanges, "\(changes) changes of members wait")
-        expect(wasLeader || parked.count == 0, "requests wait empty-handed at a replica that does not lead")
-        expect(wasLeader || queue.clientCount == 0, "commands wait at a replica that does not lead")
+        expect(was.leader || parkedRequests == 0, "long polls wait at a replica that does not lead")
+        expect(was.leader || queuedCommands == 0, "commands wait at a replica that does not lead")
     }
 }

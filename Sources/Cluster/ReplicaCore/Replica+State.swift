@@ -1,148 +1,88 @@
 package import Identifiers
-import Outcomes
 import RaftCore
 package import StateMachine
 
-/// Why a replica's state is wrong. It serves nothing, but still appends and votes.
-package struct StateDamage: Hashable, Sendable {
-    package var reason: String
-    /// Members whose state is known to be right; empty if any undamaged member will do.
-    package var sources: [NodeID]
-    /// The lowest acceptable index of a replacement, since earlier entries will not be applied again.
-    package var floor: LogIndex
-    /// The term in which it was noticed.
-    package var term: Term
-
-    package init(reason: String, sources: [NodeID], floor: LogIndex, term: Term = .zero) {
-        self.reason = reason
-        self.sources = sources
-        self.floor = floor
-        self.term = term
-    }
-
-    /// The next repair after the state from `node` could not be used.
-    ///
-    /// If it is the only known source, it is asked again: an empty list would allow any member, whose state may be
-    /// wrong.
-    package func repair(except node: NodeID?) -> StateRepair {
-        let others = sources.filter { $0 != node }
-        return StateRepair(atLeast: floor, sources: others.isEmpty ? sources : others, refused: node)
-    }
-}
-
-/// What a damaged replica needs.
-package struct StateRepair: Hashable, Sendable {
-    /// The state must have the effects of this entry.
-    package var atLeast: LogIndex
-    /// The members to ask; empty for all others.
-    package var sources: [NodeID]
-    /// Whose state was fetched and could not be used.
-    package var refused: NodeID?
-
-    package init(atLeast: LogIndex, sources: [NodeID], refused: NodeID? = nil) {
-        self.atLeast = atLeast
-        self.sources = sources
-        self.refused = refused
-    }
-}
-
-/// A committed entry that cannot be applied. Nothing after it is applied.
-package struct EntryBlock: Hashable, Sendable {
-    package var index: LogIndex
-    package var reason: String
-    /// Whether its events come from a newer version. Such an entry is never voided.
-    package var isUnknown: Bool
-}
-
-/// Events that do not fit the state, or cannot be read.
-struct InapplicableEntry: Error, CustomStringConvertible {
-    var index: LogIndex
-    var reason: String
-    var isUnknown: Bool
-
-    var description: String {
-        "Entry \(index) of the log does not fit the state: \(reason). The state or the log is damaged, and no other "
-            + "member has a copy. Restore a backup"
-    }
-}
-
-/// The state's digest after a check entry.
-struct StateCheck {
-    var index: LogIndex
-    var digest: StateDigest
-    var members: ClusterConfiguration
-    /// The member whose state an operator chose there.
-    var chosen: NodeID?
-    /// An entry that was voided there.
-    var voided: LogIndex?
-    /// Whether this replica had skipped that entry.
-    var didVoid = false
-}
-
-/// Keeps a diverged state from corrupting the group: members compare their digests, and those in the minority fetch
-/// another state (`StateVote`).
+/// The life of the stored state: it is saved, may turn out to be wrong, and is then replaced.
 extension Replica {
+    // MARK: Saving
+
+    /// Whether to save now. Never while a batch is open, since its uncommitted effects are in the state.
+    var isSaveDue: Bool { !hasOpenBatch && isSaveWanted }
+
+    /// Whether the state is to be saved as soon as no batch is open.
+    var isSaveWanted: Bool {
+        guard damage == nil, !saver.schedule.isInProgress, time >= backOff.until, let due = saver.schedule.due else {
+            return false
+        }
+        return time >= due || state.needsSaving || hasReadToRelease && time >= saver.schedule.earliestForReaders
+    }
+
+    /// When a save is due by time.
+    var nextSave: WallTime? {
+        guard !hasOpenBatch, damage == nil, !saver.schedule.isInProgress, let due = saver.schedule.due else {
+            return nil
+        }
+        return max(hasReadToRelease ? min(due, saver.schedule.earliestForReaders) : due, backOff.until)
+    }
+
+    private var hasReadToRelease: Bool { reads.waitsOnlyForSave(applied: position.appliedIndex) }
+
+    /// Whether saving cannot keep up with what changes.
+    var isSaveBehind: Bool { saver.schedule.isInProgress && state.needsSaving }
+
+    /// Whether a save has blocked the group for so long that commands are refused.
+    var isHeldUpBySave: Bool { saver.schedule.isHoldingUp(now: time) }
+
+    /// Starts a save, which the driver runs.
+    func beginSave() throws { if try freeze() { outbox.add(.save) } }
+
+    private func freeze() throws -> Bool { try attemptSave { try saver.freeze(state, at: position, now: time) } }
+
+    /// Finishes the save in progress, waiting for it if necessary.
+    func endSave() throws {
+        guard let (leaving, heldContinuations) = saver.schedule.end() else { return }
+        if heldContinuations { executor.background.rescan() }
+        if try attemptSave({ try saver.finish(state, leaving: leaving, now: time) }) { releaseReads() }
+    }
+
+    /// Saves the current state synchronously.
+    func save() throws {
+        try endSave()
+        guard damage == nil, !saver.schedule.isStuck || time >= backOff.until else { return }
+        if try freeze() { try endSave() }
+    }
+
+    /// Saves before the replica stops. This only shortens the next start.
+    package func saveAtTheEnd() throws {
+        guard damage == nil else { return }
+        try dropOpenBatches()
+        if saver.schedule.isPending { try save() }
+    }
+
+    /// - Returns: whether `body` succeeded.
+    private func attemptSave(_ body: () throws -> Void) throws -> Bool {
+        do {
+            try body()
+            return true
+        } catch let failure as any StorageFailure where failure.isOutOfSpace {
+            // The changes stay in memory and in the log. Clients are refused, since the disk may stay full for long.
+            saver.schedule.noteChange(now: time)
+            stall(failure, isNews: !saver.schedule.isStuck)
+            saver.schedule.noteNoSpace(retryAt: backOff.until)
+            commands.refuseAll(reason: backOff.reason)
+        } catch let failure as any StorageFailure where failure.isDamage && !isAlone {
+            noteDamage("\(failure)")
+        }
+        return false
+    }
+
     // MARK: Comparing
 
-    /// Whether the states are to be compared before the next batch.
-    var isCheckDue: Bool { checks.isDue(now: time) }
-
-    /// Periodically proposes a check entry, if anything was applied since the last one or that one is unsettled.
-    ///
-    /// - Returns: the entry, if one was proposed.
-    func proposeCheck() -> EntryID? {
-        guard isCheckDue, damage == nil else { return nil }
-        let isWanted = checks.takeRequest()
-        checks.beginPeriod(now: time)
-        guard raft.members.allMembers.count > 1 else { return nil }
-        guard isWanted || reachedIndex > checks.lastIndex || vote.isOpen || isSplit else { return nil }
-        return try? raft.propose(MarkerEntry.check(digestVersion: StateDigest.currentVersion).encoded())
-    }
-
-    /// Evaluates a marker entry after it was applied.
-    func check(after committed: CommittedEntry) throws -> StateCheck? {
-        let entry = committed.entry
-        guard entry.kind == .normal, MarkerEntry.isMarker(entry.payload) else { return nil }
-        let marker: MarkerEntry
-        do {
-            marker = try MarkerEntry(decoding: entry.payload)
-        } catch {
-            throw InapplicableEntry(index: entry.index, reason: "\(error)", isUnknown: true)
-        }
-        var check = StateCheck(index: entry.index, digest: state.digest, members: raft.members)
-        switch marker {
-        case .check(let version):
-            // Digests of another version cannot be compared; the next leader asks by a version that all know.
-            return version == StateDigest.currentVersion ? check : nil
-        case .void(let index):
-            check.voided = index
-            check.didVoid = isVoided(index)
-        case .choose(let node): check.chosen = node
-        }
-        return check
-    }
-
-    /// Whether this replica has skipped an entry as void, saved or not.
-    private func isVoided(_ index: LogIndex) -> Bool {
-        position.voidedIndex >= index || voids.hasSkipped(index)
-    }
-
+    /// Handles a marker entry that this replica has reached.
     func note(_ check: StateCheck) {
-        if let chosen = check.chosen { return noteChoice(chosen, check) }
-        if let index = check.voided {
-            vote.voided(index)
-            voids.noteMarker(for: index)
-            if check.didVoid { return }
-            let others = check.members.allVoters.filter { $0 != raft.id }
-            return noteDamage(
-                "a majority of the members could not apply entry \(index), which this replica has applied",
-                sources: others,
-                floor: check.index
-            )
-        }
-        checks.note(check)
-        actions.append(.announce(StateReport(index: check.index, finding: .digest(check.digest))))
-        follow(vote.reached(check.index, members: check.members, digest: check.digest))
+        if let chosen = check.chosen { return noteDamage(integrity.noteChoice(of: chosen, at: check.index)) }
+        if let index = check.voided { return noteDamage(integrity.noteVoid(of: index, check)) }
+        follow(integrity.announce(check))
     }
 
     /// Handles another member's report on its state.
@@ -150,133 +90,50 @@ extension Replica {
         let latest = latestMembership.configuration
         guard raft.members.allMembers.contains(node) || latest.allMembers.contains(node) else { return }
         if case .supports(let level) = report.finding { return levels.note(level, of: node) }
-        let applied = position.appliedIndex
-        follow(vote.received(report, from: node, members: raft.members, latest: latest, applied: applied))
-        believe(report, from: node)
+        follow(integrity.count(report, from: node, members: raft.members, latest: latest, applied: appliedIndex))
+        if node == raft.leader { noteDamage(integrity.believe(report, fromLeader: node, applied: appliedIndex)) }
     }
 
-    private func follow(_ verdicts: [StateVote.Verdict]) {
-        for verdict in verdicts {
-            switch verdict {
-            case .confirmed(let index):
-                confirmedIndex = max(confirmedIndex, index)
-                isSplit = false
-            case .outvoted where raft.role == .leader && has(.leaderDigestIsTruth): break
-            case .outvoted(let index, let others):
-                statistics.divergences += 1
-                noteDamage(
-                    "at entry \(index) a majority of the members (\(others.map { "\($0)" }.joined(separator: ", "))) "
-                        + "has another state",
-                    sources: others.filter { $0 != raft.id },
-                    floor: max(index, position.appliedIndex)
-                )
-            case .mustVoid(let index): proposeVoid(index)
-            case .doubted(let index):
-                statistics.divergences += 1
-                actions.append(
-                    .report(.stateDoubted("at entry \(index) the members' states differ, and not enough have answered"))
-                )
-            case .split(let index):
-                statistics.divergences += 1
-                isSplit = true
-                actions.append(
-                    .report(
-                        .stateDoubted(
-                            "at entry \(index) the members' states differ, and none has a majority: commands are "
-                                + "refused until you say whose is right with 'thalweg cluster choose-state NODE'; "
-                                + "'thalweg cluster compare' lists the rows that differ"
-                        )
-                    )
-                )
-            }
-        }
+    func follow(_ verdicts: [StateVote.Verdict]) {
+        for verdict in verdicts { noteDamage(integrity.follow(verdict, raft: &raft, applied: appliedIndex)) }
     }
 
-    // MARK: An entry that cannot be applied
-
-    /// Stops before an entry; those before it are applied.
-    func stop(at failure: InapplicableEntry) {
-        block = EntryBlock(index: failure.index, reason: failure.reason, isUnknown: failure.isUnknown)
-        lookahead = Lookahead(membership: membership, scanned: failure.index)
-    }
-
-    /// Reports the failure to the operator and the other members.
+    /// Reports an entry that cannot be applied to the operator and the other members.
     func report(_ failure: InapplicableEntry) {
-        actions.append(
-            .report(.stateDoubted("entry \(failure.index) cannot be applied to this state: \(failure.reason)"))
-        )
-        guard !failure.isUnknown else { return settleRightToLead() }
-        actions.append(.announce(StateReport(index: failure.index, finding: .inapplicable)))
-        follow(vote.blocked(at: failure.index, members: raft.members, latest: raft.members))
+        outbox.report(.stateDoubted("entry \(failure.index) cannot be applied to this state: \(failure.reason)"))
+        guard !failure.isUnknown else { return reviewLeadership() }
+        follow(integrity.announceBlock(at: failure.index, members: raft.members, latest: raft.members))
     }
 
-    /// Repeats the report of a blocking entry, which may have been lost. Called with every tick.
-    func repeatReport() {
-        guard let block, !block.isUnknown, damage == nil, voids.tickWhileBlocked() else { return }
-        actions.append(.announce(StateReport(index: block.index, finding: .inapplicable)))
-        follow(vote.blocked(at: block.index, members: raft.members, latest: latestMembership.configuration))
+    func skipVoided(_ index: LogIndex) {
+        applier.markVoid(index)
+        backOff.until = min(backOff.until, time)
+        outbox.report(.entryVoided(index))
+        reviewLeadership()
     }
 
-    /// A blocked leader executes nothing, so it would propose no checks. This proposes them anyway: if only the leader
-    /// is blocked, the others outvote it and elect another. Called with every tick.
-    func askWhileStuck() {
-        guard raft.role == .leader, let block, !block.isUnknown, damage == nil, checks.isPeriodOver(now: time),
-            raft.members.allMembers.count > 1
-        else { return }
-        checks.beginPeriod(now: time)
-        _ = try? raft.propose(MarkerEntry.check(digestVersion: StateDigest.currentVersion).encoded())
-    }
+    // MARK: Replacing
 
-    /// Proposes that all members skip an entry that a majority cannot apply.
-    private func proposeVoid(_ index: LogIndex) {
-        guard raft.role == .leader, let block, block.index == index else { return }
-        if voids.hasProposed(index, in: raft.term) { return }
-        guard (try? raft.propose(MarkerEntry.void(index).encoded())) != nil else { return }
-        voids.noteProposed(index, in: raft.term)
-    }
+    /// Marks the state as damaged on disk, so that any other member's may replace it.
+    func noteDamage(_ reason: String) { noteDamage(StateDamage(reason: reason, sources: [], floor: appliedIndex)) }
 
-    func leaveOut(_ index: LogIndex) {
-        block = nil
-        lookahead = nil
-        voids.noteSkipped(index)
-        for position in waitingEntries.indices where waitingEntries[position].entry.index == index {
-            waitingEntries[position].isVoid = true
-        }
-        retryTime = min(retryTime, time)
-        actions.append(.report(.entryVoided(index)))
-        settleRightToLead()
-    }
-
-    // MARK: Damage
-
-    /// Marks the state as wrong. The replica serves nothing until it is replaced.
-    func noteDamage(_ reason: String, sources: [NodeID], floor: LogIndex) {
-        guard damage == nil else { return }
+    /// Marks the state as wrong, if something was found. The replica serves nothing until it is replaced.
+    func noteDamage(_ found: StateDamage?) {
+        guard var found, damage == nil else { return }
         // Raft considers these entries applied, so the replacement must include them.
-        let needed = max(floor, position.appliedIndex, waitingEntries.last?.entry.index ?? .zero)
-        damage = StateDamage(reason: reason, sources: sources, floor: needed, term: raft.term)
-        block = nil
-        if lookahead == nil { lookahead = Lookahead(membership: membership, scanned: position.appliedIndex) }
-        actions.append(.report(.stateDamaged(reason)))
-        actions += reads.failAll()
-        settleRightToLead()
-        detachOpenBatches()
+        found.floor = max(found.floor, appliedIndex, applier.waiting.last?.entry.index ?? .zero)
+        found.term = raft.term
+        integrity.begin(found, membership: membership, applied: appliedIndex)
+        reads.failAll()
+        reviewLeadership()
+        pipeline.detachAll()
         // These are committed but will not be applied here. Resolve their orphans now, or later entries would decide
         // them wrongly.
-        for work in applyQueue { for entry in work.entries { resolveOrphans(by: entry.id) } }
+        for work in applier.queued { pipeline.resolveOrphans(by: work) }
         // The replacement includes the unsaved changes.
         try? state.rollback()
-        saves = SaveSchedule(limits)
-        actions.append(.repair(StateRepair(atLeast: needed, sources: sources)))
-    }
-
-    func endDamage() {
-        damage = nil
-        block = nil
-        lookahead = nil
-        voids.forgetSkipped()
-        vote.replaced(at: has(.repairedStateNotCompared) ? .max : state.position.appliedIndex)
-        settleRightToLead()
+        saver.cancelSaves()
+        outbox.add(.repair(StateRepair(atLeast: found.floor, sources: found.sources)))
     }
 
     /// Whether a state at this index may replace the damaged one now.
@@ -296,91 +153,36 @@ extension Replica {
             "Expected a state from \(damage?.floor ?? .zero) to \(raft.commitIndex), but got one of "
                 + "\(installed.position.appliedIndex)"
         )
-        waitingEntries.removeAll { $0.entry.index <= installed.position.appliedIndex }
+        applier.waiting.removeAll { $0.entry.index <= installed.position.appliedIndex }
         try adopt(installed)
-        actions.append(.report(.stateRepaired(position.appliedIndex)))
+        outbox.report(.stateRepaired(position.appliedIndex))
     }
 
-    /// Handles damage found during execution. In a cluster, another member takes over. A single server fails the
-    /// affected commands and continues with the rest.
-    func giveUp(_ batch: BatchInProgress, _ failure: any StorageFailure) throws {
-        if isAlone { return try isolate(batch, failure) }
-        for id in batch.taken { answer(id, .misdirected(reason: "this node's state is damaged")) }
-        for case .scheduled(let command) in batch.items where command.source != .state {
-            queue.appendUrgent(.scheduled(command))
-        }
-        noteDamage("\(failure)", sources: [], floor: position.appliedIndex)
+    /// Replaces the state with that of a snapshot. The host closes the old files.
+    ///
+    /// - Throws: `UnsupportedFeatureLevel` if this binary does not support its level, and storage errors.
+    package func install(_ installed: any TransactionalState) throws {
+        pipeline.abandonAll()
+        applier.waiting = []
+        // The snapshot holds what these would have changed.
+        for work in applier.queued { raft.applied(work.acknowledgement) }
+        applier.queued = []
+        try adopt(installed)
+        members.membership = try Membership(decoding: installed.membership)
+        outbox.add(.membersChanged(membership))
+        releaseReads()
     }
 
-    /// Finds the command that hits the damage, by executing each alone.
-    private func isolate(_ batch: BatchInProgress, _ failure: any StorageFailure) throws {
-        actions.append(.report(.stateDamaged("\(failure)")))
-        try undoUncommitted()
-        guard batch.items.count == 1, let item = batch.items.first else {
-            isolatedUntil = time + 1_000
-            // The scan for due items hit the damage. Postpone it, so that clients are still served.
-            if batch.items.isEmpty { background.postpone(until: GroupTime(by: time + 1_000)) }
-            for item in batch.items.reversed() { queue.putBack(item) }
-            return
-        }
-        switch item {
-        case .client(let request):
-            answer(
-                request.request.id,
-                .failed(reason: "what this command needs is damaged on disk; restore a backup: \(failure)")
-            )
-        case .scheduled(let command): background.suspend(command)
-        }
-    }
-
-    /// Whether this replica, if it leads, was elected with a wrong state, because nobody else could win.
-    var leadsAsLastResort: Bool { damage.map { $0.term < raft.term } ?? false }
-
-    /// Makes a leader with a wrong state step down if it could not transfer leadership. One elected as a last resort
-    /// gets more time, to replicate the entries that the others lack. Called with every tick.
-    func insistOnSteppingDown() {
-        guard damage != nil, raft.role == .leader, !isAlone else {
-            ticksOfDamagedLeader = 0
-            return
-        }
-        ticksOfDamagedLeader += 1
-        if ticksOfDamagedLeader > (leadsAsLastResort ? 40 : 5) { return raft.stepDown() }
-        if leadsAsLastResort, ticksOfDamagedLeader % 4 == 1 { transferLeadership(to: nil) }
-    }
-
-    // MARK: An operator's choice
-
-    var splitReason: String {
-        "the members of group \(group) differ, and no state has a majority; an operator must say whose is right "
-            + "('thalweg cluster choose-state NODE')"
-    }
-
-    func chooseState(of node: NodeID, _ id: RequestID) {
-        guard raft.role == .leader else {
-            return answer(id, .misdirected(reason: "this node does not lead group \(group)"))
-        }
-        guard raft.members.allVoters.contains(node) else {
-            return answer(id, .impossible(reason: "node \(node) has no vote in group \(group)"))
-        }
-        guard isSplit else {
-            return answer(
-                id,
-                .impossible(
-                    reason: "the members of group \(group) agree, or settle it by themselves; nothing was changed"
-                )
-            )
-        }
-        do {
-            _ = try raft.propose(MarkerEntry.choose(node).encoded())
-            answer(id, .done)
-        } catch {
-            answer(id, .refused(reason: "the log takes no entries now: \(error)"))
-        }
-    }
-
-    private func noteChoice(_ chosen: NodeID, _ check: StateCheck) {
-        isSplit = false
-        guard chosen != raft.id else { return }
-        noteDamage("an operator chose the state of node \(chosen)", sources: [chosen], floor: check.index)
+    /// Switches to another state, and publishes its feature level and quarantines.
+    ///
+    /// - Throws: `UnsupportedFeatureLevel` if this binary does not support its level.
+    private func adopt(_ installed: any TransactionalState) throws {
+        levels.current = try machine.featureLevel(of: installed)
+        (state, position, areQuarantinesDue) = (installed, installed.position, false)
+        saver.noteNewState()
+        executor.invalidateCaches()
+        integrity.noteNewState(at: appliedIndex)
+        reviewLeadership()
+        outbox.add(.quarantinesChanged(try installed.quarantines(limit: limits.shownQuarantines)))
     }
 }

@@ -62,7 +62,7 @@ package enum ReplicaInput: Sendable {
     case damageFound(String)
     /// An operator chooses the right state, when the members have no majority.
     case chooseState(RequestID, NodeID)
-    /// Pass the state right after the next check entry to `Replica.showState`.
+    /// Pass the state right after the next check entry to `StateSaver.showState`.
     case showState
     /// A leader should propose a check entry now.
     case checkStates

@@ -114,8 +114,8 @@ final class HostedGroup {
             marker: self.marker,
             limits: limits
         )
-        replica.forgetEnded = { try state.forgetEnded($0) }
-        replica.removeArchived = { try state.removeArchived(instances: $0) }
+        replica.saver.forgetEnded = { try state.forgetEnded($0) }
+        replica.saver.removeArchived = { try state.removeArchived(instances: $0) }
         var timing = HostTiming()
         // Tick clocks differ by up to a tenth.
         timing.tick = Int64(host.options.tickTime) * Int64(90 + seed % 21) / 100
@@ -211,8 +211,8 @@ final class HostedGroup {
         self.outgoing = [:]
         self.generation = generation
         self.state = state
-        self.replica.forgetEnded = { try state.forgetEnded($0) }
-        self.replica.removeArchived = { try state.removeArchived(instances: $0) }
+        self.replica.saver.forgetEnded = { try state.forgetEnded($0) }
+        self.replica.saver.removeArchived = { try state.removeArchived(instances: $0) }
         self.host.isReplaced(self.number)
     }
 

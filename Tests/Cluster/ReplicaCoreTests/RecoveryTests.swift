@@ -251,7 +251,7 @@ import Testing
         try harness.define()
         try harness.save()
         var removed: [Key] = []
-        harness.replica.removeArchived = { keys in
+        harness.replica.saver.removeArchived = { keys in
             if harness.state.writesLeft == 0 { throw FailingState.NoSpace() }
             removed += keys
         }

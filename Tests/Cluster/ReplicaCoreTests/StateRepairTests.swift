@@ -244,7 +244,7 @@ import Testing
         let (trio, leader, others) = try started()
         var seen: [NodeID: (index: LogIndex, digest: StateDigest)] = [:]
         for member in trio.members {
-            member.replica.showState = { [unowned member] _ in
+            member.replica.saver.showState = { [unowned member] _ in
                 seen[member.id] = (member.state.position.appliedIndex, member.state.digest)
             }
             try member.step([.showState])
@@ -339,7 +339,7 @@ import Testing
 
         try settle(trio)
         try rotten.replica.replaceState(sound)
-        rotten.replica.removeArchived = { try sound.removeArchived(instances: $0) }
+        rotten.replica.saver.removeArchived = { try sound.removeArchived(instances: $0) }
         for _ in 0..<3 { try settle(trio, milliseconds: 1_000) }
 
         #expect(rotten.replica.archivedPending == 0)

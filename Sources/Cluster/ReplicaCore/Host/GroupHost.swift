@@ -212,7 +212,7 @@ package final class GroupHost {
     /// ticks.
     private func planTick() {
         if let end = replica.sleep.end, !hasWorkLeft, log.isEmpty, checkpoint == .none, !hasLostLeadership,
-            !replica.saves.isPending
+            !replica.saver.schedule.isPending
         {
             nextTick = end
         } else {

@@ -176,7 +176,7 @@ struct BackgroundWork {
 
     /// Charges a committed batch's work, and stops payers that have exhausted their budget.
     mutating func pay(
-        for outcome: Replica.BatchOutcome,
+        for outcome: BatchOutcome,
         now: GroupTime,
         in state: any TransactionalState,
         queue: inout CommandQueue

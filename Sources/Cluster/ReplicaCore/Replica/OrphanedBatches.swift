@@ -6,13 +6,13 @@ import StateMachine
 /// Batches that were proposed here before leadership was lost, and may still be committed. Its functions return the
 /// responses that have become possible.
 struct OrphanedBatches {
-    private var batches: [Replica.OpenBatch] = []
+    private var batches: [OpenBatch] = []
 
     var isEmpty: Bool { batches.isEmpty }
     var areInOrder: Bool { zip(batches, batches.dropFirst()).allSatisfy { $0.entry.index <= $1.entry.index } }
 
     /// Parked requests changed nothing, so they are redirected at once.
-    mutating func add(_ open: Replica.OpenBatch, group: GroupID) -> [ReplicaAction] {
+    mutating func add(_ open: OpenBatch, group: GroupID) -> [ReplicaAction] {
         let parked = Set(open.outcome.parked.map(\.id))
         var batch = open
         batch.taken.removeAll { parked.contains($0) }
@@ -26,7 +26,7 @@ struct OrphanedBatches {
     /// A batch is decided once an entry at its index is committed: either its own, or another leader's, in which case
     /// it never commits. Nor does a later batch of an earlier term.
     mutating func resolve(by entry: EntryID, group: GroupID) -> [ReplicaAction] {
-        func isDecided(_ batch: Replica.OpenBatch) -> Bool {
+        func isDecided(_ batch: OpenBatch) -> Bool {
             batch.entry.index <= entry.index || batch.entry.term < entry.term
         }
         var actions: [ReplicaAction] = []
@@ -48,7 +48,7 @@ struct OrphanedBatches {
         return exchange(&batches, with: []).flatMap(\.taken).map { .answer($0, .unknown(reason: reason)) }
     }
 
-    private static func responses(ofCommitted batch: Replica.OpenBatch) -> [ReplicaAction] {
+    private static func responses(ofCommitted batch: OpenBatch) -> [ReplicaAction] {
         var actions: [ReplicaAction] = []
         var waiting = Set(batch.taken)
         for (id, answer) in batch.outcome.answers {

@@ -23,9 +23,9 @@ struct SaveSchedule {
 
     init(_ limits: ReplicaLimits) { self.limits = limits }
 
-    var isUnderWay: Bool { leaving != nil }
+    var isInProgress: Bool { leaving != nil }
     /// Whether a save is scheduled or in progress.
-    var isPending: Bool { due != nil || isUnderWay }
+    var isPending: Bool { due != nil || isInProgress }
     /// Readers share a save, because instances that end before it need not be saved at all.
     var earliestForReaders: WallTime { lastSave + limits.readMilliseconds }
 
