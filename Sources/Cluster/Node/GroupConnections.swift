@@ -26,7 +26,7 @@ struct GroupConnections: Sendable {
     /// Records in the data folder that a replica has reached this level. Blocks.
     var noteLevel: @Sendable (FeatureLevel) throws -> Void
     /// Reports that a replica's leader or members have changed.
-    var sightChanged: @Sendable () -> Void
+    var topologyChanged: @Sendable () -> Void
     /// Releases a new leader once it has its transfers from group 0; nil for a single server.
     var briefing: LeaderCatchUp?
     /// Receives the placement table from group 0.

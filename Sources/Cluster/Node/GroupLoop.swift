@@ -18,9 +18,9 @@ final class GroupLoop: @unchecked Sendable {
     /// Where a step has stopped.
     enum Progress {
         /// The turn is over.
-        case rests(until: WallTime)
+        case idle(until: WallTime)
         /// The next step is due at once.
-        case goesOn
+        case continues
         /// The step continues with `wrote`.
         case writes(LogWrite)
         /// The step continues with `finishSlowStep`, on a thread of its own.
@@ -28,64 +28,25 @@ final class GroupLoop: @unchecked Sendable {
         case failed
     }
 
-    /// The values whose change wakes the history.
-    private struct HistoryMark: Equatable {
-        var applied = LogIndex.zero
-        var saved = LogIndex.zero
-        var archivedPending = 0
-        var archivedStep: Int64 = 0
-        var given = 0
-    }
-
-    /// Ended instances go to the history in batches of this size, or after `endedMilliseconds`. Each batch has a fixed
-    /// cost, and the history does not run more often anyway.
-    private static let endedTogether = 256
-    private static let endedMilliseconds: Int64 = 200
-
     private let runner: GroupRunner
     private let host: GroupHost
     private let files: GroupStorage
     private let connections: GroupConnections
     private let clock: NodeClock
     private let logger: Logger
-    /// The feature level that the data folder is known to have.
-    private var notedLevel = FeatureLevel.first
-    /// The leader and members that were last published.
-    private var known: (leader: NodeID?, members: ClusterConfiguration) = (nil, ClusterConfiguration())
-    /// How often the state was found damaged, and how often it was replaced.
-    private var damages: UInt64 = 0
-    private var repairs: UInt64 = 0
-    /// History steps whose instances are still leaving the state, each with the running total of instances that had to
-    /// wait for a save.
-    private var leavingSteps: [(step: Int64, end: Int)] = []
-    /// The last history step whose instances have all left.
-    private var archivedStep: Int64 = 0
-    private var archivedGeneration: UInt64 = 0
-    /// When ended instances were last queued for the history.
-    private var lastGiven: WallTime = 0
-    /// The applied index at which the placement table was last read.
-    private var placementIndex = LogIndex.zero
-    private var nextPlacement = WallTime.min
-    private var lastLeader: NodeID?
-    /// The sleep status that was last published to the dispatcher; nil before the first time.
-    private var wasAsleep: Bool?
-    private let observers: [any StateObserver]
+    private var history: HistoryHandover
+    private var publisher: GroupPublisher
+    private var reports: GroupReports
 
     /// The current step's remaining actions, and the results of those performed.
     private var actions: ArraySlice<HostAction> = []
     private var results: [HostInput] = []
     private var isInTurn = false
-    /// The step of the history whose instances leave in this turn.
-    private var leavingStep: Int64?
     private var hasFailed = false
     private let tickPhase: Int64
-    private var pace: WriteSchedule
-    /// The total number of ended instances queued for the history.
-    private var given = 0
     /// The saved index at which the state last released its caches.
     private var releasedAt: LogIndex?
     private var unloading = UnloadSchedule()
-    private var historyMark = HistoryMark()
 
     private var replica: Replica { host.replica }
     var group: GroupID { runner.group }
@@ -106,9 +67,23 @@ final class GroupLoop: @unchecked Sendable {
         self.clock = clock
         self.logger = logger
         self.tickPhase = tickPhase
-        observers = connections.observers(runner.group)
-        pace = WriteSchedule(now: clock.now)
         host = GroupHost(replica: replica, timing: HostTiming(), time: clock.now)
+        history = HistoryHandover(
+            runner: runner,
+            replica: replica,
+            files: files,
+            connections: connections,
+            clock: clock
+        )
+        publisher = GroupPublisher(
+            runner: runner,
+            host: host,
+            files: files,
+            connections: connections,
+            clock: clock,
+            logger: logger
+        )
+        reports = GroupReports(group: runner.group, logger: logger)
         files.serve(replica, runner)
     }
 
@@ -173,7 +148,8 @@ final class GroupLoop: @unchecked Sendable {
         let arrived = mailbox.takeArrived(beginsTurn: !isInTurn)
         var inputs = wanted(arrived)
         guard !isInTurn else { return inputs }
-        leavingStep = try addPendingInputs(to: &inputs)
+        history.beginTurn(adding: &inputs)
+        try addPendingInputs(to: &inputs)
         isInTurn = true
         return inputs
     }
@@ -196,20 +172,20 @@ final class GroupLoop: @unchecked Sendable {
     }
 
     private func endStep() -> Progress {
-        let goesOn = finishStep()
-        runner.glances.answer(from: replica.damage == nil ? files.state : nil, endsTurn: !goesOn)
-        guard !goesOn, isInTurn else { return .goesOn }
+        let continues = finishStep()
+        runner.unsavedRows.answer(from: replica.damage == nil ? files.state : nil, endsTurn: !continues)
+        guard !continues, isInTurn else { return .continues }
         isInTurn = false
-        if let step = leavingStep.take() { leavingSteps.append((step, replica.archivedInAll)) }
-        let givenBefore = given
-        giveEnded()
-        pace.note(ended: given - givenBefore, groups: connections.placement.visibleCount, now: clock.now)
-        replica.saver.stretch(by: pace.saveStretch)
+        history.endTurn()
         publish()
-        wakeHistory()
+        history.wakeHistory()
         if replica.isAsleep { releaseMemory() }
-        guard !mailbox.hasNews else { return .goesOn }
-        return .rests(until: hasEnded ? min(host.wakeTime, nextGiving) : host.wakeTime)
+        guard !mailbox.hasNews else { return .continues }
+        return .idle(until: min(host.wakeTime, history.wakeTime))
+    }
+
+    private func publish() {
+        publisher.publish(archivedStep: history.completedStep, damages: reports.damages, repairs: reports.repairs)
     }
 
     private func releaseMemory() {
@@ -217,42 +193,6 @@ final class GroupLoop: @unchecked Sendable {
         if saved != releasedAt, files.state.releaseMemory() { releasedAt = saved }
         guard connections.placement.hasManyGroups, unloading.isDue(saved: saved, now: now) else { return }
         if files.state.unload() { unloading.noteUnloaded(saved: saved, now: now) }
-    }
-
-    /// Wakes the history only when there may be work for it.
-    private func wakeHistory() {
-        let mark = HistoryMark(
-            applied: replica.appliedIndex,
-            saved: files.state.position.appliedIndex,
-            archivedPending: replica.archivedPending,
-            archivedStep: archivedStep,
-            given: given
-        )
-        guard mark != historyMark else { return }
-        historyMark = mark
-        runner.history?.wake(stretch: pace.stretch)
-    }
-
-    private var hasEnded: Bool { !files.state.ended.isEmpty && replica.damage == nil }
-    private var nextGiving: WallTime { lastGiven + GroupLoop.endedMilliseconds * pace.stretch }
-
-    /// Queues recently ended instances for the history.
-    private func giveEnded() {
-        let gone = replica.archivedInAll - replica.archivedPending
-        while let first = leavingSteps.first, first.end <= gone { archivedStep = leavingSteps.removeFirst().step }
-        guard hasEnded else { return }
-        let now = clock.now
-        guard files.state.ended.count >= GroupLoop.endedTogether || now >= nextGiving else { return }
-        lastGiven = now
-        do {
-            let applied = replica.position.appliedIndex
-            guard let ended = try files.state.takeEnded(limit: runner.ended.room, at: applied) else { return }
-            runner.ended.post(ended, generation: files.generation)
-            given += ended.keys.count
-        } catch {
-            // Some of their rows cannot be read. They leave with a save instead.
-            connections.damages.note(error, group: runner.group)
-        }
     }
 
     /// Drops a late `saved` notification that arrives after the next save has started, which would block on that save.
@@ -264,18 +204,7 @@ final class GroupLoop: @unchecked Sendable {
     }
 
     /// Adds the inputs that other threads have left outside the mailbox.
-    ///
-    /// - Returns: the history step whose instances are to leave the state.
-    private func addPendingInputs(to inputs: inout [HostInput]) throws -> Int64? {
-        if archivedGeneration != files.generation {
-            archivedGeneration = files.generation
-            (leavingSteps, archivedStep) = ([], 0)
-        }
-        let archived = runner.takeArchived(generation: files.generation)
-        if !archived.keys.isEmpty {
-            files.state.historyStep = max(files.state.historyStep, archived.step)
-            inputs.append(.replica(.archived(archived.keys)))
-        }
+    private func addPendingInputs(to inputs: inout [HostInput]) throws {
         if let checkpoint = try files.endCheckpoint(isAlone: replica.isAlone) { inputs.append(checkpoint) }
         if runner.wasSavedRead.exchange(false, ordering: .relaxed) { inputs.append(.replica(.savedWasRead)) }
         if let fetched = runner.takeFetchedState() {
@@ -285,14 +214,12 @@ final class GroupLoop: @unchecked Sendable {
         if host.isSnapshotOut, let time = connections.installer?.lastUse(group: runner.group) {
             inputs.append(.snapshotRead(time))
         }
-        let step = archived.keys.isEmpty ? nil : archived.step
-        guard clock.now >= host.nextTick else { return step }
+        guard clock.now >= host.nextTick else { return }
         updateLeaderCatchUp()
         host.timing.sleep = connections.placement.letsGroupsSleep ? SleepTiming() : nil
         if !host.isSnapshotWaiting { connections.installer?.turned(group: runner.group) }
         let level = runner.group == GroupMachine.clusterGroup ? nil : connections.clusterLevel()
         if let level, level > replica.featureLevel { inputs.append(.replica(.clusterLevel(level))) }
-        return step
     }
 
     /// Only one of several groups in a cluster can be passed over, and a cluster may get more groups at any time.
@@ -347,7 +274,7 @@ final class GroupLoop: @unchecked Sendable {
         case .installState: results.append(try files.installFetched())
         case .dropState: files.fetched = nil
         case .stateChanged: try files.finishInstalling()
-        case .report(let report): note(report)
+        case .report(let report): reports.note(report)
         }
     }
 
@@ -366,10 +293,7 @@ final class GroupLoop: @unchecked Sendable {
             Task { [runner] in await briefing.brief(runner, term: term) }
         case .lostLeadership: logger.notice("lost leadership of the group", metadata: ["group": "\(runner.group)"])
         case .readReady(let id):
-            if runner.group == .cluster || !observers.isEmpty {
-                runner.vitals.lastReadIndex.withLock { [applied = replica.appliedIndex] in $0 = applied }
-                notifyObservers()
-            }
+            publisher.prepareRead()
             runner.requests.notify(.readAnswered(id, isReady: true))
         case .readFailed(let id): runner.requests.notify(.readAnswered(id, isReady: false))
         case .membersChanged(let membership): connections.membersChanged(runner.group, membership)
@@ -381,10 +305,10 @@ final class GroupLoop: @unchecked Sendable {
             files.fetched = nil
             runner.dropFetchedState()
             // The repair ends when the view shows no damage, so the view cannot wait for the end of the turn.
-            let (reason, count) = (replica.damage?.reason, damages)
+            let (reason, count) = (replica.damage?.reason, reports.damages)
             runner.view.withLock { ($0.damage, $0.damages) = (reason, count) }
             connections.repair(runner, repair)
-        case .report(let report): note(report)
+        case .report(let report): reports.note(report)
         }
     }
 
@@ -402,154 +326,5 @@ final class GroupLoop: @unchecked Sendable {
     private func isPaused(_ work: LogWork) -> Bool {
         runner.vitals.isReplicationPaused.load(ordering: .relaxed) && replica.role != .leader
             && !work.append.entries.isEmpty
-    }
-
-    private func notifyObservers() {
-        guard !observers.isEmpty, replica.damage == nil else { return }
-        let observed = ObservedReplica(
-            state: files.state,
-            appliedIndex: replica.appliedIndex,
-            generation: files.generation,
-            hasOpenBatch: replica.hasOpenBatch,
-            ledTerm: replica.isReady ? replica.term : nil
-        )
-        for observer in observers { observer.observe(observed) }
-    }
-
-    /// After a failure, such as a full disk, the next round tries again. The state refuses older releases meanwhile.
-    private func noteFeatureLevel() {
-        let level = replica.featureLevel
-        if level > notedLevel, (try? connections.noteLevel(level)) != nil { notedLevel = level }
-    }
-
-    private func publish() {
-        noteFeatureLevel()
-        notifyObservers()
-        let (leader, members) = (replica.leader, replica.latestMembership.configuration)
-        let isNews = leader != known.leader || members != known.members
-        if isNews {
-            known = (leader, members)
-            if let leader, let lastLeader, leader != lastLeader {
-                runner.vitals.leaderChanges.wrappingAdd(1, ordering: .relaxed)
-            }
-            lastLeader = leader ?? lastLeader
-            runner.update(own: GroupTopology(leader: leader, members: members))
-        }
-        if wasAsleep != replica.isGroupAsleep {
-            wasAsleep = replica.isGroupAsleep
-            runner.requests.notify(.asleep(replica.isGroupAsleep))
-        }
-        let phase = slotMovePhase
-        runner.view.withLock { snapshot in
-            snapshot.slotMovePhase = phase
-            if snapshot.isAsleep, !replica.isAsleep { snapshot.wakingTime = clock.now }
-            snapshot.isAsleep = replica.isAsleep
-            snapshot.isReady = replica.isReady && !host.isLogFull
-            snapshot.holdUp = replica.holdUpReason
-            snapshot.isLeader = replica.role == .leader
-            snapshot.term = replica.term
-            snapshot.commitIndex = replica.commitIndex
-            snapshot.appliedIndex = replica.appliedIndex
-            snapshot.readableIndex = replica.readableIndex
-            snapshot.durableAppliedIndex = files.state.durableAppliedIndex
-            snapshot.queuedCommands = replica.queuedCommands
-            snapshot.parkedActivations = replica.parkedRequests
-            snapshot.archivedPending = replica.archivedPending
-            snapshot.archivedStep = archivedGeneration == files.generation ? archivedStep : 0
-            snapshot.generation = files.generation
-            snapshot.walBytes = files.state.walBytes
-            snapshot.statistics = replica.statistics
-            snapshot.groupTime = replica.position.time
-            snapshot.leader = leader
-            snapshot.role = replica.role
-            snapshot.membership = replica.latestMembership
-            snapshot.peers = host.peers
-            (snapshot.digestIndex, snapshot.digest) = replica.knownDigest
-            snapshot.damage = replica.damage?.reason
-            snapshot.block = replica.block.map { "entry \($0.index) cannot be applied: \($0.reason)" }
-            snapshot.isSplit = replica.isSplit
-            snapshot.confirmedIndex = replica.confirmedIndex
-            snapshot.damages = damages
-            snapshot.repairs = repairs
-            snapshot.featureLevel = replica.featureLevel
-            snapshot.supportedLevel = replica.supportedLevel
-            snapshot.levelHolders = replica.levelHolders
-        }
-        if runner.group == .cluster { publishPlacement() }
-        if isNews { connections.sightChanged() }
-    }
-
-    /// Only the source group of a slot move reads its state for this.
-    private var slotMovePhase: UInt64 {
-        let placement = connections.placement
-        guard placement.visibleCount > 1, placement.slotMoveSource == runner.group, replica.damage == nil,
-            let record = try? files.state.slotMove(), let table = try? files.state.slotTable()
-        else { return 0 }
-        return table.slots.holds(record.move.run) ? 1 : 2
-    }
-
-    /// The state shows only committed changes while no batch is open.
-    private func publishPlacement() {
-        guard replica.appliedIndex != placementIndex, !replica.hasOpenBatch, replica.damage == nil else { return }
-        // Rate-limited with many groups: reading all links is slow, and every group acknowledges each deployment.
-        guard !connections.placement.hasManyGroups || clock.now >= nextPlacement else { return }
-        (placementIndex, nextPlacement) = (replica.appliedIndex, clock.now + 250)
-        do {
-            // First, so that no table is seen with slots that are older than it.
-            if let slots = try files.state.slotTable()?.slots { connections.placement.adopt(slots: slots) }
-            if let layout = try files.state.clusterLayout() { try connections.placement.adopt(layout) }
-            let open = try connections.placement.isInUse ? connections.coordinator.openLinks(in: files.state) : []
-            connections.placement.adopt(open, at: placementIndex)
-        } catch {
-            logger.error("the placement table cannot be read", metadata: ["error": "\(error)"])
-            connections.damages.note(error, group: runner.group)
-        }
-    }
-
-    // MARK: Reports
-
-    private func note(_ report: HostReport) {
-        switch report {
-        case .paused(let milliseconds):
-            logger.warning(
-                "did not run for a while; the process was stopped or the disk hung",
-                metadata: ["group": "\(runner.group)", "milliseconds": "\(milliseconds)"]
-            )
-        case .logFull(let error):
-            logger.critical("the disk is full; free some space", metadata: ["error": "\(error)"])
-        case .logHasSpace: logger.notice("disk space is available again")
-        }
-    }
-
-    private func note(_ report: ReplicaReport) {
-        let group = "\(runner.group)"
-        switch report {
-        case .fault(let text): logger.error("executing a command failed", metadata: ["fault": "\(text)"])
-        case .quarantined(let record):
-            let text = "quarantined: it is not executed any more until an operator looks at it"
-            logger.critical("\(text)", metadata: ["subject": "\(record.subject)", "reason": "\(record.reason)"])
-        case .raftAlarm(let text): logger.critical("consensus alarm", metadata: ["alarm": "\(text)"])
-        case .outOfSpace(let text):
-            logger.critical("the disk is full; free some space", metadata: ["error": "\(text)"])
-        case .stateDamaged(let reason):
-            damages += 1
-            logger.critical(
-                "the state has diverged; it is not served until it is replaced from another member",
-                metadata: ["group": "\(group)", "reason": "\(reason)"]
-            )
-        case .stateDoubted(let reason):
-            logger.critical("the state is in doubt", metadata: ["group": "\(group)", "reason": "\(reason)"])
-        case .entryVoided(let index):
-            logger.critical(
-                "an entry was left out that a majority could not apply: what it acknowledged is undone",
-                metadata: ["group": "\(group)", "raft.index": "\(index)"]
-            )
-        case .stateRepaired(let index):
-            repairs += 1
-            logger.notice(
-                "replaced the damaged state from another member",
-                metadata: ["group": "\(group)", "raft.index": "\(index)"]
-            )
-        }
     }
 }

@@ -66,15 +66,15 @@ final class GroupRounds {
         let end = clock.now + Self.gatherMilliseconds
         for _ in 0..<Self.stepLimit {
             let progress = loop.step(send: send)
-            guard case .goesOn = progress, clock.now < end else { return progress }
+            guard case .continues = progress, clock.now < end else { return progress }
         }
-        return .goesOn
+        return .continues
     }
 
     private func follow(_ progress: GroupLoop.Progress, of loop: GroupLoop) {
         switch progress {
-        case .goesOn: schedule.wake(loop.group)
-        case .rests(let time): schedule.rest(loop.group, until: time)
+        case .continues: schedule.wake(loop.group)
+        case .idle(let time): schedule.rest(loop.group, until: time)
         case .writes(let write): writes.append((loop, write))
         case .takesLong:
             remove(loop.group)

@@ -33,7 +33,7 @@ package final class GroupRunner: Sendable {
     /// Recently ended instances, queued for the history.
     let ended = EndedQueue()
     /// Searches' requests for unsaved rows.
-    let glances: UnsavedRowsQueue
+    let unsavedRows: UnsavedRowsQueue
     /// Archived instances, with the generation and step of the history that has them.
     private let archived = Mutex<[(generation: UInt64, keys: [Key], step: Int64)]>([])
     /// Whether a stale read has used the saved state.
@@ -51,7 +51,7 @@ package final class GroupRunner: Sendable {
         self.clock = clock
         self.logger = logger
         mailbox = GroupMailbox(group: group)
-        glances = UnsavedRowsQueue(mailbox: mailbox, clock: clock)
+        unsavedRows = UnsavedRowsQueue(mailbox: mailbox, clock: clock)
         requests = RequestDispatcher(node: node, group: group, mailbox: mailbox, link: link, clock: clock)
     }
 
@@ -93,7 +93,7 @@ package final class GroupRunner: Sendable {
         }
         requests.notify(.tick)
         comparison.expire(now: clock.now)
-        glances.expire()
+        unsavedRows.expire()
     }
 
     /// - Returns: false if the input was dropped because the mailbox is full or closed.
@@ -209,7 +209,7 @@ package final class GroupRunner: Sendable {
     /// Stops the replica after its current step. Blocks.
     func stop() {
         endLoop()
-        glances.close()
+        unsavedRows.close()
         requests.notify(.stopped)
     }
 }

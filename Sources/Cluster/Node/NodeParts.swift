@@ -181,7 +181,7 @@ struct NodeParts: Sendable {
             repair: { cluster?.repairer.begin($1, for: $0) },
             clusterLevel: { base.groups.clusterLevel },
             noteLevel: { try FolderLevel($0, version: base.configuration.version).note(in: base.folder.path) },
-            sightChanged: { base.reports.hurry() },
+            topologyChanged: { base.reports.hurry() },
             briefing: base.briefing,
             placement: base.groups.placement,
             coordinator: base.groups.coordinator,

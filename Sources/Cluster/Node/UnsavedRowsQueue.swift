@@ -16,7 +16,7 @@ final class UnsavedRowsQueue: Sendable {
         let answer: @Sendable (UnsavedRows?) -> Void
     }
 
-    private let glances = Mutex<(open: [RowsRequest], isClosed: Bool)>(([], false))
+    private let requests = Mutex<(open: [RowsRequest], isClosed: Bool)>(([], false))
     /// The number of pages selected in the current turn.
     private let picks = Atomic(0)
     private let mailbox: GroupMailbox
@@ -40,10 +40,10 @@ final class UnsavedRowsQueue: Sendable {
 
     /// - Parameter answer: called once, on any thread.
     func ask(_ wanted: Wanted, answer: @escaping @Sendable (UnsavedRows?) -> Void) {
-        let glance = RowsRequest(wanted: wanted, deadline: clock.now + Self.patience, answer: answer)
-        let isClosed = glances.withLock { glances in
-            if !glances.isClosed { glances.open.append(glance) }
-            return glances.isClosed
+        let request = RowsRequest(wanted: wanted, deadline: clock.now + Self.patience, answer: answer)
+        let isClosed = requests.withLock { requests in
+            if !requests.isClosed { requests.open.append(request) }
+            return requests.isClosed
         }
         if isClosed { answer(nil) } else { mailbox.wake() }
     }
@@ -52,29 +52,29 @@ final class UnsavedRowsQueue: Sendable {
     ///
     /// - Parameter state: nil if it must not be read.
     func answer(from state: SQLiteState?, endsTurn: Bool) {
-        let open = glances.withLock { exchange(&$0.open, with: []) }
+        let open = requests.withLock { exchange(&$0.open, with: []) }
         var waiting: [RowsRequest] = []
         var shared: [View: UnsavedRows?] = [:]
-        for glance in open {
-            switch glance.wanted {
-            case .row(let view, let key): glance.answer(state?.unsavedRows(of: view, key: key))
+        for request in open {
+            switch request.wanted {
+            case .row(let view, let key): request.answer(state?.unsavedRows(of: view, key: key))
             case .page(let selection) where mayPick(selection, from: state):
                 picks.add(1, ordering: .relaxed)
-                glance.answer(state?.unsavedRows(for: selection))
+                request.answer(state?.unsavedRows(for: selection))
             case .page(let selection) where endsTurn:
                 let rows = shared[selection.view] ?? state?.unsavedRows(of: selection.view)
                 shared.updateValue(rows, forKey: selection.view)
-                glance.answer(rows)
-            case .page: waiting.append(glance)
+                request.answer(rows)
+            case .page: waiting.append(request)
             }
         }
         if endsTurn { picks.store(0, ordering: .relaxed) }
         guard !waiting.isEmpty else { return }
-        let isClosed = glances.withLock { glances in
-            if !glances.isClosed { glances.open.insert(contentsOf: waiting, at: 0) }
-            return glances.isClosed
+        let isClosed = requests.withLock { requests in
+            if !requests.isClosed { requests.open.insert(contentsOf: waiting, at: 0) }
+            return requests.isClosed
         }
-        if isClosed { for glance in waiting { glance.answer(nil) } }
+        if isClosed { for request in waiting { request.answer(nil) } }
     }
 
     private func mayPick(_ selection: UnsavedSelection, from state: SQLiteState?) -> Bool {
@@ -84,20 +84,20 @@ final class UnsavedRowsQueue: Sendable {
     /// Fails the requests that have timed out.
     func expire() {
         let now = clock.now
-        let late = glances.withLock { glances in
-            guard glances.open.contains(where: { $0.deadline <= now }) else { return [] as [RowsRequest] }
-            defer { glances.open.removeAll { $0.deadline <= now } }
-            return glances.open.filter { $0.deadline <= now }
+        let late = requests.withLock { requests in
+            guard requests.open.contains(where: { $0.deadline <= now }) else { return [] as [RowsRequest] }
+            defer { requests.open.removeAll { $0.deadline <= now } }
+            return requests.open.filter { $0.deadline <= now }
         }
-        for glance in late { glance.answer(nil) }
+        for request in late { request.answer(nil) }
     }
 
     /// Fails all current and future requests.
     func close() {
-        let left = glances.withLock { glances in
-            defer { glances = ([], true) }
-            return glances.open
+        let left = requests.withLock { requests in
+            defer { requests = ([], true) }
+            return requests.open
         }
-        for glance in left { glance.answer(nil) }
+        for request in left { request.answer(nil) }
     }
 }

@@ -68,7 +68,7 @@ struct GroupQueries: Sendable {
         try await passReadBarrier(.current)
         // A save in between invalidates the rows. Forcing another save would invalidate those of other queries.
         for _ in 0..<Self.attemptsInMemory {
-            guard let rows = await runner.glances.ask(wanted()) else { return nil }
+            guard let rows = await runner.unsavedRows.ask(wanted()) else { return nil }
             if let value = try await read({ try body($0, rows, $1) }) { return value }
         }
         return nil
