@@ -1,6 +1,6 @@
 /// Runs a compiled regular expression by backtracking on a stack of its own, within a number of steps.
 struct RegularExpressionMatcher {
-    /// How far the evaluation may be taken back.
+    /// How far the evaluation may be rolled back.
     private enum Choice {
         case alternative(instruction: Int, position: Int)
         case group(Int, lower: Int, upper: Int)
@@ -47,7 +47,7 @@ struct RegularExpressionMatcher {
         return lower < 0 || upper < lower ? nil : lower..<upper
     }
 
-    /// Where a match that starts at a position ends. A failure takes back all that was stored.
+    /// Where a match that starts at a position ends. A failure undoes all that was stored.
     private mutating func run(from start: Int) -> Int? {
         var instruction = 0
         var position = start

@@ -168,6 +168,60 @@ package struct JSONWriter {
         self.value(value)
     }
 
+    package mutating func member(_ key: String, double value: Double) {
+        self.key(key)
+        self.double(value)
+    }
+
+    /// A member whose value is valid JSON already.
+    package mutating func member(_ key: String, raw value: some Collection<UInt8>) {
+        self.key(key)
+        self.raw(value)
+    }
+
+    /// A string, or null.
+    package mutating func optionalMember(_ key: String, _ value: String?) {
+        self.key(key)
+        if let value { self.string(value) } else { self.null() }
+    }
+
+    package mutating func stringsMember(_ key: String, _ values: some Sequence<String>) {
+        self.array(key, values) { $0.string($1) }
+    }
+
+    /// A member that is an object.
+    package mutating func object(_ key: String, _ members: (inout JSONWriter) throws -> Void) rethrows {
+        self.key(key)
+        self.beginObject()
+        try members(&self)
+        self.endObject()
+    }
+
+    /// A member that is an array, with what `element` writes for each item.
+    package mutating func array<Items: Sequence>(
+        _ key: String,
+        _ items: Items,
+        _ element: (inout JSONWriter, Items.Element) throws -> Void
+    ) rethrows {
+        self.key(key)
+        self.beginArray()
+        for item in items { try element(&self, item) }
+        self.endArray()
+    }
+
+    /// A member that is an array, with one object for each item.
+    package mutating func objects<Items: Sequence>(
+        _ key: String,
+        _ items: Items,
+        _ members: (inout JSONWriter, Items.Element) throws -> Void
+    ) rethrows {
+        try self.array(key, items) { writer, item in
+            writer.beginObject()
+            try members(&writer, item)
+            writer.endObject()
+        }
+    }
+
     // MARK: Bytes
 
     private mutating func prepareValue() {

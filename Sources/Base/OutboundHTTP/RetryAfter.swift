@@ -1,10 +1,10 @@
 import Foundation
-import NIOHTTP1
+package import NIOHTTP1
 
 extension HTTPHeaders {
     /// The wait that `Retry-After` asks for, in seconds or as a date. A date counts from the response's own `Date`,
     /// since the two clocks may differ.
-    var retryAfter: Duration? {
+    package var retryAfter: Duration? {
         guard let text = first(name: "Retry-After") else { return nil }
         if let seconds = UInt32(text) { return .seconds(seconds) }
         let now = first(name: "Date").flatMap(Self.date) ?? Date()

@@ -3,12 +3,10 @@ import CSQLite
 /// Must run before any other SQLite call: the first call initialises the library, after which it cannot be configured.
 let configuration: Void = { _ = csqlite_configure() }()
 
-/// Owns one `sqlite3` handle, shared by the database, its statements and its interrupters, and closes it after the
-/// last.
+/// Owns one `sqlite3` handle, shared by the database and its statements, and closes it after the last.
 ///
 /// `@unchecked Sendable`: the handle has no SQLite mutex and is used by one thread at a time, which is why `Database`
-/// is not `Sendable`. Only `Interrupter` uses it from other threads, with the one call that SQLite allows from any
-/// thread while the handle is open, which its reference guarantees.
+/// is not `Sendable`.
 final class Connection: @unchecked Sendable {
     let handle: OpaquePointer
     /// The checksumming VFS, which stays registered while it is referenced.
@@ -74,14 +72,4 @@ final class Connection: @unchecked Sendable {
     func check(_ code: Int32, _ operation: @autoclosure () -> String) throws {
         if code != SQLITE_OK { throw self.error(code, operation()) }
     }
-}
-
-/// Interrupts a connection's running query from any thread.
-package struct Interrupter: Sendable {
-    private let connection: Connection
-
-    init(_ connection: Connection) { self.connection = connection }
-
-    /// The running statement, if any, fails with an error whose `isInterrupted` is true.
-    package func interrupt() { sqlite3_interrupt(self.connection.handle) }
 }

@@ -104,9 +104,6 @@ package final class Database {
     /// Rows changed by the last statement that finished.
     package var changes: Int64 { sqlite3_changes64(self.connection.handle) }
 
-    /// Rows changed since the connection was opened.
-    package var totalChanges: Int64 { sqlite3_total_changes64(self.connection.handle) }
-
     package var lastInsertRowID: Int64 { sqlite3_last_insert_rowid(self.connection.handle) }
 
     /// `PRAGMA user_version`, by convention the schema version.
@@ -118,8 +115,6 @@ package final class Database {
         let code = sqlite3_file_control(self.connection.handle, "main", SQLITE_FCNTL_PERSIST_WAL, &isKept)
         try self.connection.check(code, "keeping the write-ahead file of '\(self.path)'")
     }
-
-    package func setUserVersion(_ version: Int32) throws { try self.execute("PRAGMA user_version=\(version)") }
 
     package func setSynchronous(_ synchronous: DatabaseOptions.Synchronous) throws {
         try self.execute("PRAGMA synchronous=\(synchronous.rawValue)")
@@ -209,21 +204,10 @@ package final class Database {
     /// themselves. Files, locks and settings are unaffected. Must not be called while a statement runs.
     package func unloadSchema() throws { try self.execute("PRAGMA writable_schema=RESET") }
 
-    /// Lets other threads interrupt this connection's statements.
-    package var interrupter: Interrupter { Interrupter(self.connection) }
-
     /// Calls `shouldContinue` about every `instructions` virtual machine instructions (a row takes a few). Returning
     /// false fails the running statement with an error whose `isInterrupted` is true.
     package func setProgressHandler(every instructions: Int32, _ shouldContinue: (() -> Bool)?) {
         self.observer.setProgressHandler(every: instructions, shouldContinue)
-    }
-
-    /// Runs `body`; a statement that is still running after `limit` fails with an error whose `isInterrupted` is true.
-    package func withTimeLimit<Result>(_ limit: Duration, _ body: () throws -> Result) rethrows -> Result {
-        let deadline = ContinuousClock.now + limit
-        self.setProgressHandler(every: 1000) { ContinuousClock.now < deadline }
-        defer { self.setProgressHandler(every: 0, nil) }
-        return try body()
     }
 }
 

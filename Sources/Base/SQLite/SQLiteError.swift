@@ -63,7 +63,7 @@ package struct SQLiteError: Error, Sendable, Hashable, CustomStringConvertible {
     /// The database or the file system can only be read.
     package var isReadOnly: Bool { self.primaryCode == SQLITE_READONLY }
 
-    /// Ended by `Interrupter.interrupt()` or by a time limit.
+    /// Ended by the progress handler.
     package var isInterrupted: Bool { self.primaryCode == SQLITE_INTERRUPT }
 
     /// A UNIQUE, NOT NULL, CHECK or foreign key rule was violated.

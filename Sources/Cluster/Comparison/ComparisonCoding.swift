@@ -44,7 +44,7 @@ extension ComparisonQuestion: BinaryCodable {
             )
         case 5: self = .values(table: try reader.string(), keys: try reader.list { try RowKey(from: &$0) })
         case 6: self = .finish
-        case let other: throw DecodingFailure("Expected a question of kind 0 to 6, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of question: \(other)")
         }
     }
 }
@@ -86,7 +86,7 @@ extension ComparisonAnswer: BinaryCodable {
         case 5: self = .rows(try reader.list { try RowChecksum(from: &$0) }, isComplete: try reader.bool())
         case 6: self = .values(try RowValues(from: &reader))
         case 7: self = .failed(try reader.string())
-        case let other: throw DecodingFailure("Expected an answer of kind 0 to 7, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of answer: \(other)")
         }
     }
 }

@@ -77,7 +77,7 @@ extension StoredValue: BinaryCodable {
         case 2: self = .real(Double(bitPattern: try reader.unsigned()))
         case 3: self = .text(try reader.string())
         case 4: self = .bytes(try reader.byteArray())
-        case let other: throw DecodingFailure("Expected a value of kind 0 to 4, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of value: \(other)")
         }
     }
 }

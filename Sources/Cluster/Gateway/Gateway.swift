@@ -256,7 +256,7 @@ package protocol ClusterAdministration: Sendable {
     /// For tests: advances a single server's clock to this time, in milliseconds since 1970.
     func moveClock(to time: Int64) async -> RequestOutcome
     /// Starts comparing the members' states, one comparison at a time. `done` means that it is running.
-    func beginComparison(_ wish: ComparisonRequest) async -> RequestOutcome
+    func beginComparison(_ request: ComparisonRequest) async -> RequestOutcome
     /// This node's latest comparison; nil before the first.
     func comparison() async -> ComparisonView?
     /// Requests a backup as soon as possible, if this node has a backup folder.

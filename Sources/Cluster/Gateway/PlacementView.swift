@@ -41,7 +41,7 @@ package struct PlacementView: Hashable, Sendable {
         package var group: GroupID
         package var from: [NodeID]
         package var to: [NodeID]
-        package var isUnderWay: Bool
+        package var isInProgress: Bool
         /// How many entries the new replica lacks; nil before it is a member.
         package var behind: Int?
         /// How much of its snapshot is made, or has arrived; nil while nothing is being copied.
@@ -49,11 +49,11 @@ package struct PlacementView: Hashable, Sendable {
         /// Of the snapshot; nil until it is made.
         package var totalBytes: Int64?
 
-        package init(_ group: GroupID, from: [NodeID], to: [NodeID], isUnderWay: Bool) {
+        package init(_ group: GroupID, from: [NodeID], to: [NodeID], isInProgress: Bool) {
             self.group = group
             self.from = from
             self.to = to
-            self.isUnderWay = isUnderWay
+            self.isInProgress = isInProgress
         }
     }
 
@@ -61,13 +61,13 @@ package struct PlacementView: Hashable, Sendable {
         package var slots: Range<Int>
         package var from: GroupID
         package var to: GroupID
-        package var isUnderWay: Bool
+        package var isInProgress: Bool
 
-        package init(_ slots: Range<Int>, from: GroupID, to: GroupID, isUnderWay: Bool) {
+        package init(_ slots: Range<Int>, from: GroupID, to: GroupID, isInProgress: Bool) {
             self.slots = slots
             self.from = from
             self.to = to
-            self.isUnderWay = isUnderWay
+            self.isInProgress = isInProgress
         }
     }
 

@@ -47,7 +47,7 @@ package struct BatchOperationRecord: Hashable, Sendable {
     package var state: BatchOperationState
     package var startedAt: GroupTime?
     package var endedAt: GroupTime?
-    /// Who asked for it, where that is known.
+    /// The requester, if known.
     package var actorID: String?
     package var itemCount: Int32
     package var failedCount: Int32

@@ -71,7 +71,7 @@ extension Step: BinaryCodable {
         case 6: self = .calledInstanceEnded(instance: try reader.key())
         case 7: self = .terminateChildren(scope: try reader.key())
         case 8: self = .terminateFurther(scope: try reader.key(), after: try reader.key())
-        case let other: throw DecodingFailure("Expected a step of kind 0 to 8, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of step: \(other)")
         }
     }
 }

@@ -118,15 +118,10 @@ extension ClusterSettings {
         writer.member("certificates", certificates)
         writer.member("address", address.description)
         writer.member("listen", listen.description)
-        writer.key("members")
-        writer.beginArray()
-        for member in members {
-            writer.beginObject()
+        writer.objects("members", members) { writer, member in
             writer.member("nodeId", member.node)
             writer.member("address", member.address.description)
-            writer.endObject()
         }
-        writer.endArray()
         // Omitted for one group, so that releases without groups can still read the settings.
         if groups > 1 { writer.member("groups", groups) }
         if epoch > 0 { writer.member("epoch", epoch) }

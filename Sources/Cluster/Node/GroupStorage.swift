@@ -92,7 +92,7 @@ final class GroupStorage {
     /// Puts the files of a received snapshot in place, then makes the log and the state switch together.
     private func install(_ snapshot: Snapshot, _ write: inout LogWrite) throws -> HostInput {
         guard let installer else {
-            throw NodeFailure("Expected no snapshot for a node that is alone, but got one")
+            throw NodeFailure("A single server cannot install a snapshot")
         }
         let installed = try installer.prepare(snapshot, group: group)
         write.snapshot = snapshot.metadata

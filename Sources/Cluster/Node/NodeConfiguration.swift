@@ -38,7 +38,7 @@ package struct NodeConfiguration: Sendable {
     package var recentLog = RecentLog()
     /// How fast snapshots are made and fetched for replicas that move.
     package var moveBytesPerSecond = 16 << 20
-    /// Called when the node cannot go on; it must end the process.
+    /// Called when the node cannot continue; it must exit the process.
     package var onFailure: @Sendable (String) -> Void
 
     var catalogue: Catalogue { installation.catalogue }

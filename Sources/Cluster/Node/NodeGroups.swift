@@ -64,7 +64,7 @@ package struct NodeGroups: Sendable {
     /// The cluster's feature level, as far as this node knows.
     var clusterLevel: FeatureLevel { cluster.view.withLock { $0.featureLevel } }
 
-    /// Who leads a group, as far as this node knows.
+    /// A group's leader, as far as this node knows.
     func leader(of group: GroupID) -> NodeID? { self[group]?.topology.leader }
 
     /// Gives a replica of this node an input.

@@ -102,9 +102,9 @@ package enum NodeMetrics {
     static func text(placement survey: PlacementSurvey, leadersToMove: Int) -> String {
         let shares = survey.slots.shares
         let slots = survey.table.groups.map { (labels: "{group=\"\($0)\"}", value: "\(shares[$0] ?? 0)") }
-        let moves = survey.movesUnderWay.count + survey.plannedMoves.count
+        let moves = survey.movesInProgress.count + survey.plannedMoves.count
         let gauges: [(name: String, help: String, value: Int)] = [
-            ("replicas", "Moves of replicas that are under way or planned.", moves),
+            ("replicas", "Moves of replicas that are in progress or planned.", moves),
             ("slots", "Slots that are moving or will.", survey.slotsToMove),
             ("leaders", "Groups that are to be handed to another leader.", leadersToMove),
         ]

@@ -21,7 +21,7 @@ package final class RequestDispatcher: Sendable {
     private enum Delivery {
         case answer(Waiter, RequestOutcome)
         case letRead(CheckedContinuation<Bool, Never>, Bool)
-        case forward(Caller, journey: UInt64, to: NodeID, ForwardedLeaderRequest, RequestTicket)
+        case forward(Caller, forwardID: UInt64, to: NodeID, ForwardedLeaderRequest, RequestTicket)
         case withdraw(RequestTicket)
         /// Sent without waiting for a response.
         case notify(ForwardedRequest, to: NodeID)
@@ -30,7 +30,7 @@ package final class RequestDispatcher: Sendable {
     private struct State {
         var requests: Requests
         var waiters: [Caller: Waiter] = [:]
-        var journeys: [Caller: RequestTicket] = [:]
+        var forwards: [Caller: RequestTicket] = [:]
     }
 
     private let state: Mutex<State>
@@ -69,7 +69,7 @@ package final class RequestDispatcher: Sendable {
 
     /// Sends a request to the group's leader, wherever it is. Returns early if the task is cancelled.
     package func ask(
-        _ errand: LeaderRequest,
+        _ operation: LeaderRequest,
         key: String? = nil,
         waits: Duration? = nil,
         timeout: Duration
@@ -79,7 +79,7 @@ package final class RequestDispatcher: Sendable {
             await withCheckedContinuation { continuation in
                 let input = RequestsInput.asked(
                     caller,
-                    errand,
+                    operation,
                     key: key,
                     waits: waits?.milliseconds,
                     timeout: timeout.milliseconds
@@ -105,9 +105,9 @@ package final class RequestDispatcher: Sendable {
     }
 
     /// Accepts a request that another node has forwarded.
-    func receive(_ errand: ForwardedLeaderRequest, from incoming: IncomingRequest) {
+    func receive(_ operation: ForwardedLeaderRequest, from incoming: IncomingRequest) {
         let caller = newCaller()
-        take(.forwarded(caller, errand), from: (caller, .peer(incoming)))
+        take(.forwarded(caller, operation), from: (caller, .peer(incoming)))
         incoming.onCancel { [self] in take(.left(caller)) }
     }
 
@@ -142,14 +142,14 @@ package final class RequestDispatcher: Sendable {
             case .wake(let node) where node == link?.node: mailbox.post(.wake)
             case .wake(let node): deliveries.append(.notify(.wake(group: group), to: node))
             case .ask(let id): mailbox.post(.read(id))
-            case .forward(let caller, let journey, let node, let errand):
+            case .forward(let caller, let forwardID, let node, let operation):
                 let ticket = RequestTicket()
-                state.journeys[caller] = ticket
-                deliveries.append(.forward(caller, journey: journey, to: node, errand, ticket))
+                state.forwards[caller] = ticket
+                deliveries.append(.forward(caller, forwardID: forwardID, to: node, operation, ticket))
             case .withdraw(let caller):
-                if let ticket = state.journeys[caller] { deliveries.append(.withdraw(ticket)) }
+                if let ticket = state.forwards[caller] { deliveries.append(.withdraw(ticket)) }
             case .answer(let caller, let outcome):
-                if !state.journeys.isEmpty { state.journeys[caller] = nil }
+                if !state.forwards.isEmpty { state.forwards[caller] = nil }
                 guard let waiter = state.waiters.removeValue(forKey: caller) else { continue }
                 deliveries.append(.answer(waiter, outcome))
             case .letRead(let caller, let may):
@@ -165,8 +165,8 @@ package final class RequestDispatcher: Sendable {
         case .answer(.peer(let incoming), let outcome): incoming.reply(ForwardedAnswer.encode(outcome))
         case .answer(.reader(let reader), _): reader.resume(returning: false)
         case .letRead(let reader, let may): reader.resume(returning: may)
-        case .forward(let caller, let journey, let node, let errand, let ticket):
-            forward(errand, to: node, as: ticket) { [self] in take(.returned(caller, journey: journey, $0)) }
+        case .forward(let caller, let forwardID, let node, let operation, let ticket):
+            forward(operation, to: node, as: ticket) { [self] in take(.returned(caller, forwardID: forwardID, $0)) }
         case .withdraw(let ticket): link?.cancel(ticket)
         case .notify(let request, let node):
             link?.ask(request.encoded(), of: node, timeout: .seconds(5), as: RequestTicket()) { _ in }
@@ -179,15 +179,15 @@ package final class RequestDispatcher: Sendable {
     private static let largeAnswer = 64 << 10
 
     private func forward(
-        _ errand: ForwardedLeaderRequest,
+        _ operation: ForwardedLeaderRequest,
         to node: NodeID,
         as ticket: RequestTicket,
         _ finish: @escaping @Sendable (RequestOutcome) -> Void
     ) {
         guard let link else { preconditionFailure("a node that is alone has nobody to ask") }
         // `Requests` enforces the deadline. This time-out only cleans up requests that it has dropped.
-        let timeout = Duration.milliseconds(errand.timeout) + .seconds(1)
-        let payload = ForwardedRequest.errand(group: group, errand).encoded()
+        let timeout = Duration.milliseconds(operation.timeout) + .seconds(1)
+        let payload = ForwardedRequest.toLeader(group: group, operation).encoded()
         link.ask(payload, of: node, timeout: timeout, as: ticket) { result in
             guard case .success(let bytes) = result, bytes.count > Self.largeAnswer else {
                 return finish(ForwardedAnswer.outcome(result, of: node, by: link.schema.catalogue))

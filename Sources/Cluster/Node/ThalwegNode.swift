@@ -166,10 +166,10 @@ package final class ThalwegNode: Sendable {
     package func handOver() async {
         let leading = parts.base.groups.hosted.filter { $0.view.withLock { $0.isLeader } }
         // Unstructured tasks, so that they survive the cancellation with which a failed service stops the server.
-        let wishes = leading.map { runner in
+        let transfers = leading.map { runner in
             Task { await runner.requests.ask(.transferLeadership(to: nil), timeout: .seconds(2)) }
         }
-        for wish in wishes { _ = await wish.value }
+        for wish in transfers { _ = await wish.value }
     }
 
     /// Shuts down gracefully.

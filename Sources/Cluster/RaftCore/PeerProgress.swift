@@ -27,7 +27,7 @@ struct PeerProgress: Sendable {
     /// The highest commit index sent, capped where the log there may not match yet.
     var sentCommit: LogIndex = .zero
     private(set) var state = ReplicationState.probe
-    /// The index of the snapshot under way.
+    /// The index of the snapshot being sent.
     private(set) var pendingSnapshot: LogIndex = .zero
     /// Whether it has responded since the last quorum check.
     var isRecentlyActive = false
@@ -100,7 +100,7 @@ struct PeerProgress: Sendable {
         case .probe:
             if count > 0 { self.isFlowPaused = true }
         case .snapshot:
-            preconditionFailure("Expected no append request while a snapshot is under way")
+            preconditionFailure("Expected no append request while a snapshot is being sent")
         }
     }
 

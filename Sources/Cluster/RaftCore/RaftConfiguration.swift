@@ -92,21 +92,21 @@ package struct RaftConfiguration: Sendable {
 
     /// The first validation error, if any.
     func problem() -> String? {
-        if self.id.rawValue == 0 { return "Expected a node id other than 0, but got 0" }
-        if self.heartbeatTicks < 1 { return "Expected heartbeatTicks of at least 1, but got \(self.heartbeatTicks)" }
+        if self.id.rawValue == 0 { return "A node id must be at least 1" }
+        if self.heartbeatTicks < 1 { return "heartbeatTicks must be at least 1, not \(self.heartbeatTicks)" }
         if self.electionTicks <= self.heartbeatTicks || self.electionTicks > 1 << 20 {
-            return "Expected electionTicks above heartbeatTicks and at most 1048576, but got \(self.electionTicks)"
+            return "electionTicks must be above heartbeatTicks and at most 1048576, not \(self.electionTicks)"
         }
         if !self.preVote, self.electionPriority.turns > 0 {
             // A member that may campaign early would keep raising the term, so the higher ranks would never get their
             // chance.
-            return "Expected pre-votes with an election rank above 0, but got none"
+            return "An election rank above 0 needs pre-votes"
         }
         let limits = [
             self.maxMessageBytes, self.maxApplyingBytes, self.maxUncommittedBytes, self.maxInflightMessages,
             self.maxInflightBytes, self.maxPendingReads,
         ]
-        if let wrong = limits.first(where: { $0 < 1 }) { return "Expected a limit of at least 1, but got \(wrong)" }
+        if let wrong = limits.first(where: { $0 < 1 }) { return "A limit must be at least 1, not \(wrong)" }
         return nil
     }
 }

@@ -111,7 +111,7 @@ extension RaftNode {
         self.electionElapsed = max(self.electionElapsed, self.randomizedElectionTimeout - ticks)
     }
 
-    /// What this node tells others to be committed.
+    /// The commit position that this node reports to others.
     private mutating func sharedCommit() -> EntryID {
         guard self.configuration.sharesCommitInVotes else { return EntryID() }
         return EntryID(term: self.log.term(of: self.log.committed) ?? .zero, index: self.log.committed)

@@ -90,7 +90,7 @@ extension RaftNode {
         switch message.body {
         case .heartbeatResponse(let response) where response.isAsleep: break
         case .heartbeat, .appendRequest, .snapshot:
-            // Its leader is awake, or offers sleep again; nobody else needs to be told.
+            // Its leader is awake, or offers sleep again; no other node needs to be notified.
             if message.from == self.leader, message.term == self.term { self.stopSleeping() } else { self.wake() }
         default: self.wake()
         }

@@ -69,10 +69,10 @@ package struct RaftNode {
         do throws(RaftStorageError) {
             initial = try storage.initialState()
         } catch {
-            throw .invalidStorage("Expected an initial state, but got: \(error)")
+            throw .invalidStorage("The stored Raft state cannot be read: \(error)")
         }
         guard initial.configuration.isWellFormed else {
-            throw .invalidStorage("Expected sorted, unique members, but got: \(initial.configuration)")
+            throw .invalidStorage("The stored members are not sorted and unique: \(initial.configuration)")
         }
         self.configuration = configuration
         self.electionPriority = configuration.electionPriority
@@ -99,7 +99,7 @@ package struct RaftNode {
         // The commit index is not synced by itself, so it may lie before a snapshot that was made since.
         if commit > lowest {
             guard commit <= self.log.lastIndex else {
-                throw .invalidStorage("Expected a commit index up to \(self.log.lastIndex), but got \(commit)")
+                throw .invalidStorage("The commit index \(commit) is beyond the last entry, \(self.log.lastIndex)")
             }
             self.log.commit(to: commit)
         }
@@ -107,7 +107,7 @@ package struct RaftNode {
         if applied > .zero {
             guard applied >= lowest, applied <= self.log.lastIndex else {
                 throw .invalidStorage(
-                    "Expected an applied index from \(lowest) to \(self.log.lastIndex), but got \(applied)"
+                    "The state is at entry \(applied), but the log covers \(lowest) to \(self.log.lastIndex)"
                 )
             }
             // What was applied was committed, even if the commit index was not synced since.
@@ -117,7 +117,7 @@ package struct RaftNode {
         let lastTerm = self.log.lastEntry().term
         // A storage made from a snapshot alone has no hard state yet.
         guard lastTerm <= self.term || hardState == HardState() else {
-            throw .invalidStorage("Expected a term of at least \(lastTerm), but got \(self.term)")
+            throw .invalidStorage("The stored term \(self.term) is older than the log's, \(lastTerm)")
         }
         self.membersIndex = self.log.applied
         if let fault = self.log.fault { throw .invalidStorage("\(fault)") }

@@ -63,7 +63,7 @@ package struct Ready: Sendable {
     /// Reads that failed; the caller must retry.
     package var failedReads: [ReadRequestID] = []
     package var alarms: [RaftAlarm] = []
-    /// Whether entries, term or vote changed, so that the host must sync before it goes on. A new commit index alone
+    /// Whether entries, term or vote changed, so that the host must sync before it continues. A new commit index alone
     /// need not be synced; a snapshot is always made durable by its installation.
     package var mustSync = false
     /// With asynchronous storage writes: the work for the append queue.

@@ -43,7 +43,7 @@ struct LogTransaction {
 
     private func knownHead(of group: GroupID) throws(RaftLogError) -> GroupHead {
         if let head = self.head(of: group) { return head }
-        throw RaftLogError(.unknownGroup, group: group, "Expected a group of this log, but got another one")
+        throw RaftLogError(.unknownGroup, group: group, "The log does not have this group")
     }
 
     private mutating func append(_ writes: [LogWrite], _ store: SegmentStore) throws(RaftLogError) {
@@ -78,7 +78,7 @@ struct LogTransaction {
     private mutating func create(_ head: GroupHead, _ store: SegmentStore) throws(RaftLogError) {
         let group = head.status.group
         guard self.head(of: group) == nil else {
-            throw RaftLogError(.groupExists, group: group, "Expected a new group, but got one that exists")
+            throw RaftLogError(.groupExists, group: group, "The log has this group already")
         }
         store.save(head.status)
         self.changed[group] = head

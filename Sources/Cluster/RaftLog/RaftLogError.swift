@@ -71,7 +71,7 @@ package struct RaftLogError: Error, Sendable, Hashable, CustomStringConvertible 
         switch error {
         case let error as RaftLogError: self = error
         case let error as StorageError: self.init(error, group: group, index: index)
-        default: self.init(.failed, group: group, index: index, "Expected no other error, but got \(error)")
+        default: self.init(.failed, group: group, index: index, "The log failed: \(error)")
         }
     }
 }

@@ -104,7 +104,7 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
         }
         if let cached { return cached }
         guard let entry = try self.entries(of: group, from: index, through: index, maxBytes: 0).first else {
-            throw RaftLogError(.unavailable, group: group, index: index, "Expected an entry, but got none")
+            throw RaftLogError(.unavailable, group: group, index: index, "The log does not have this entry")
         }
         return entry.term
     }
@@ -140,7 +140,7 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
                     .compacted,
                     group: group,
                     index: first,
-                    "Expected an index of at least \(oldest), but got \(first)"
+                    "The log starts at entry \(oldest), after \(first)"
                 )
             }
             return (first, status.hardState.commit)
@@ -185,7 +185,7 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
             guard let last = entries.last else { return }
             for entry in entries {
                 guard entry.term >= term else {
-                    let message = "Expected a term of at least \(term), but got \(entry.term)"
+                    let message = "The log is damaged: term \(entry.term) follows term \(term)"
                     throw RaftLogError(.corrupted, group: group, index: entry.index, message)
                 }
                 term = entry.term
@@ -219,7 +219,7 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
                 .compacted,
                 group: status.group,
                 index: first,
-                "Expected an index of at least \(status.firstIndex), but got \(first)"
+                "The log starts at entry \(status.firstIndex), after \(first)"
             )
         }
         guard last <= status.lastIndex else {
@@ -227,7 +227,7 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
                 .unavailable,
                 group: status.group,
                 index: last,
-                "Expected an index of at most \(status.lastIndex), but got \(last)"
+                "The log ends at entry \(status.lastIndex), before \(last)"
             )
         }
     }
@@ -249,6 +249,6 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
 
     func head(of group: GroupID) throws(RaftLogError) -> GroupHead {
         if let head = self.heads[group] { return head }
-        throw RaftLogError(.unknownGroup, group: group, "Expected a group of this log, but got another one")
+        throw RaftLogError(.unknownGroup, group: group, "The log does not have this group")
     }
 }

@@ -1,6 +1,6 @@
 /// Why stored bytes could not be read back.
 public struct DecodingFailure: Error, Hashable, Sendable, CustomStringConvertible {
-    /// "Expected X, but got Y at byte N".
+    /// What is wrong, and at which byte if that is known.
     public let description: String
 
     public init(_ description: String) { self.description = description }

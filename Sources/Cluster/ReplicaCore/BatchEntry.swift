@@ -112,7 +112,7 @@ package enum BatchEntry {
             throw DecodingFailure("Expected less than \(byteLimit) bytes of events, but got \(count)")
         }
         guard let bytes = decompressor.decompress(payload[reader.position...], count: Int(count)) else {
-            throw DecodingFailure("Expected \(count) compressed bytes of events, but got something else")
+            throw DecodingFailure("The events cannot be decompressed to \(count) bytes")
         }
         return Content(header: header, reader: ByteReader(bytes), bytes: bytes)
     }
@@ -182,7 +182,7 @@ package enum MarkerEntry: Hashable, Sendable {
         guard try reader.byte() == MarkerEntry.mark else { throw DecodingFailure("Expected a marker, but got a batch") }
         let found = try reader.byte()
         guard found == MarkerEntry.version else {
-            throw DecodingFailure("Expected a marker of version \(MarkerEntry.version), but got \(found)")
+            throw DecodingFailure("The marker has format \(found), but this release reads \(MarkerEntry.version)")
         }
         let kind = try reader.byte()
         let number = try reader.unsigned()
@@ -194,8 +194,8 @@ package enum MarkerEntry: Hashable, Sendable {
             self = .check(digestVersion: version)
         case 1: self = .void(LogIndex(number))
         case 2: self = .choose(NodeID(number))
-        default: throw DecodingFailure("Expected a marker of kind 0 to 2, but got \(kind)")
+        default: throw DecodingFailure("Unknown kind of marker: \(kind)")
         }
-        guard reader.isAtEnd else { throw DecodingFailure("Expected the end of the marker, but got more bytes") }
+        guard reader.isAtEnd else { throw DecodingFailure("There are extra bytes after the marker") }
     }
 }

@@ -32,7 +32,7 @@ package struct EntryReplay {
         at position: inout StatePosition
     ) throws {
         guard entry.index == position.appliedIndex.next else {
-            throw DecodingFailure("Expected entry \(position.appliedIndex.next), but got entry \(entry.index)")
+            throw DecodingFailure("Entry \(position.appliedIndex.next) is missing before entry \(entry.index)")
         }
         (position.appliedIndex, position.appliedTerm) = (entry.index, entry.term)
         if isVoid {

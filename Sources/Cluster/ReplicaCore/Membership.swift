@@ -74,7 +74,7 @@ package struct Membership: Hashable, Sendable {
         var reader = ByteReader(bytes)
         let found = try reader.byte()
         guard found == Membership.version else {
-            throw DecodingFailure("Expected members of version \(Membership.version), but got \(found)")
+            throw DecodingFailure("The members have format \(found), but this release reads \(Membership.version)")
         }
         let autoLeave = try reader.bool()
         configuration = ClusterConfiguration(
@@ -88,7 +88,7 @@ package struct Membership: Hashable, Sendable {
             let node = NodeID(try reader.unsigned())
             addresses.append(Address(node: node, text: try reader.string()))
         }
-        guard reader.isAtEnd else { throw DecodingFailure("Expected the end of the members, but got more bytes") }
+        guard reader.isAtEnd else { throw DecodingFailure("There are extra bytes after the members") }
     }
 
     package static func nodes(_ reader: inout ByteReader) throws -> [NodeID] {
@@ -101,7 +101,7 @@ package struct Membership: Hashable, Sendable {
     private static func count(_ reader: inout ByteReader) throws -> Int {
         let count = try reader.unsigned()
         guard count <= memberLimit else {
-            throw DecodingFailure("Expected at most \(memberLimit) members, but got \(count)")
+            throw DecodingFailure("There are \(count) members; the limit is \(memberLimit)")
         }
         return Int(count)
     }

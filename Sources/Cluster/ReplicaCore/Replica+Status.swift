@@ -86,13 +86,3 @@ extension Replica {
             + "try again a little later"
     }
 }
-
-extension StateDigest {
-    /// 32 hexadecimal digits.
-    package var text: String {
-        [high, low].map { number in
-            let digits = String(number, radix: 16)
-            return String(repeating: "0", count: 16 - digits.utf8.count) + digits
-        }.joined()
-    }
-}

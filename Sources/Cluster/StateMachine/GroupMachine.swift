@@ -124,7 +124,7 @@ package final class GroupMachine {
         keyCounter = transaction.keyCounter
         track(transaction.notices)
         var result = ProcessingResult(events: transaction.events, effects: transaction.effects, answer: answer)
-        result.isEmptyHanded = transaction.isEmptyHanded
+        result.foundNoWork = transaction.foundNoWork
         result.work = transaction.work
         result.payer = transaction.payer
         result.isFree = transaction.isFree

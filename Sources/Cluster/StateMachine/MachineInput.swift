@@ -49,7 +49,7 @@ package struct ProcessingResult: Hashable, Sendable {
     /// Nil when there is nobody to answer or the answer comes later.
     package var answer: Answer?
     /// Whether the command found nothing, so that the request may wait for its topics.
-    package var isEmptyHanded = false
+    package var foundNoWork = false
     /// Units of work that were done, at least one.
     package var work = 1
     /// Whose budget pays for it; nil for a client's command.

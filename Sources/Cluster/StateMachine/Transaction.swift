@@ -28,7 +28,7 @@ package final class Transaction {
     package var isFree = false
     /// Budget allowances for work that has started.
     package var allowances: [WorkAllowance] = []
-    /// Who asked for it, where that is known.
+    /// The requester, if known.
     package var subject: String?
     /// What they may do; nil where nothing is checked. For commands whose effect depends on it.
     package var access: Access?
@@ -41,7 +41,7 @@ package final class Transaction {
     /// The instance whose end the request waits for.
     package var awaitedInstance: Key?
     /// Whether the command found nothing for its topics.
-    package var isEmptyHanded = false
+    package var foundNoWork = false
 
     init(
         state: any GroupState,
@@ -98,6 +98,6 @@ package final class Transaction {
         for runtime in runtimes {
             if let found = runtime as? Runtime { return found }
         }
-        throw ExecutionFault("Expected \(type) to be at work in group \(group), but it is not")
+        throw ExecutionFault("\(type) is not installed in group \(group)")
     }
 }

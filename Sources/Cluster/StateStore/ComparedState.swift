@@ -62,7 +62,7 @@ package final class ComparedState {
         self.stored = stored
         tables = try file.schema.tableNames(at: Schema.featureLevel(at: database.userVersion())).map { name in
             guard let layout = layouts[name] else {
-                throw StateStoreError(.invalidRow, "Expected a table \(name), but there is none")
+                throw StateStoreError(.invalidRow, "The state has no table \(name)")
             }
             let belongs = layout.columns.contains("processInstanceKey")
             return Table(name: name, layout: layout, belongsToInstance: belongs)

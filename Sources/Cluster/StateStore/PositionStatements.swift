@@ -60,7 +60,7 @@ struct PositionStatements {
     }
 
     private static var missing: StateStoreError {
-        StateStoreError(.invalidRow, "Expected the position of the state, but got no row")
+        StateStoreError(.invalidRow, "The state is damaged: its position is missing")
     }
 
     func store(_ position: StatePosition, _ content: ContentTracker.Content) throws {

@@ -128,6 +128,6 @@ struct RowReader {
     }
 
     func invalid(_ expected: String, _ found: some CustomStringConvertible) -> StateStoreError {
-        StateStoreError(.invalidRow, "Expected \(expected), but got \(found) in column \(column) of: \(statement.sql)")
+        StateStoreError(.invalidRow, "Column \(column) has \(found) instead of \(expected) in: \(statement.sql)")
     }
 }

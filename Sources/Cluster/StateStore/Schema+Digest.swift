@@ -73,7 +73,7 @@ package final class DigestScan {
             let statement = try self.statement ?? self.database.prepare("SELECT * FROM \(name)")
             self.statement = statement
             guard let layout = self.layouts[name] else {
-                throw StateStoreError(.invalidRow, "Expected a table \(name), but there is none")
+                throw StateStoreError(.invalidRow, "The state has no table \(name)")
             }
             while left > 0 {
                 guard try statement.step() else {

@@ -166,6 +166,6 @@ package enum SnapshotInstaller {
     }
 
     private static func invalid(_ expected: String, _ found: String) -> StateStoreError {
-        StateStoreError(.invalidSnapshot, "Expected \(expected), but got \(found)")
+        StateStoreError(.invalidSnapshot, "The snapshot cannot be used: it must have \(expected), but has \(found)")
     }
 }

@@ -223,6 +223,6 @@ package struct SnapshotManifest: Hashable, Sendable {
     }
 
     private static func invalid(_ expected: String, _ found: String) -> StateStoreError {
-        StateStoreError(.invalidSnapshot, "Expected \(expected), but got \(found)")
+        StateStoreError(.invalidSnapshot, "The snapshot cannot be used: it must have \(expected), but has \(found)")
     }
 }

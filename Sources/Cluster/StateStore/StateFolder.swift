@@ -4,7 +4,7 @@ import SQLite
 /// The generations of a group's state: `state/<group>/<generation>/state.db`, and the history that belongs to each,
 /// `history/<group>/<generation>/`. A group begins with generation 0; a received snapshot becomes the next one.
 ///
-/// Which generation is in use is not told here: the group's log knows, and changes it together with the snapshot it
+/// Which generation is in use is not stored here: the group's log knows, and changes it together with the snapshot it
 /// belongs to. So the folders of a new generation are put in place before, whole and durable, and the old one stays as
 /// it is; whatever the log does not name is garbage, which `removeAll(except:)` deletes at the next start.
 ///

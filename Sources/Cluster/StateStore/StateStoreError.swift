@@ -29,7 +29,7 @@ package struct StateStoreError: Error, Hashable, Sendable, CustomStringConvertib
     }
 
     package let code: Code
-    /// "Expected X, but got Y", with the path or the column.
+    /// What is wrong, with the path or the column.
     package let description: String
 
     package init(_ code: Code, _ description: String) {

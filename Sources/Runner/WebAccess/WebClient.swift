@@ -232,25 +232,8 @@ extension HTTPClientResponse {
         headers[canonicalForm: "Content-Encoding"].map { $0.lowercased() }.last { $0 != "identity" }
     }
 
-    /// What `Retry-After` asks for, in seconds or as a date; at most a day.
-    package var retryAfter: Duration? {
-        guard let text = headers.first(name: "Retry-After") else { return nil }
-        var seconds = Int(text)
-        if seconds == nil {
-            let format = Date.ParseStrategy(
-                format: """
-                    \(day: .twoDigits) \(month: .abbreviated) \(year: .defaultDigits) \
-                    \(hour: .twoDigits(clock: .twentyFourHour, hourCycle: .zeroBased)):\(minute: .twoDigits):\
-                    \(second: .twoDigits)
-                    """,
-                locale: Locale(identifier: "en_US_POSIX"),
-                timeZone: .gmt
-            )
-            // Without "Sun, " and " GMT".
-            seconds = (try? format.parse(String(text.dropFirst(5).prefix(20)))).map { Int($0.timeIntervalSinceNow) + 1 }
-        }
-        return seconds.map { .seconds(min(max($0, 0), 86_400)) }
-    }
+    /// What `Retry-After` asks for; at most a day.
+    package var retryAfter: Duration? { headers.retryAfter.map { min($0, .seconds(86_400)) } }
 
     /// The failure that this status is.
     package func failure(_ code: String, _ text: String) -> JobFailure {

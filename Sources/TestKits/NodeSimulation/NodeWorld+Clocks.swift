@@ -19,7 +19,7 @@ extension NodeWorld {
 
     private func compareClocks(_ host: SimulatedHost) {
         guard host.isUp else { return }
-        let reached = self.gateway.journeys.reach(of: host)
+        let reached = self.gateway.forwarding.reach(of: host)
         let own = host.localTime(self.now)
         let offsets = self.hosts.filter { reached.contains($0.id) }.map { $0.localTime(self.now) - own }
         if let verdict = host.right.compareClocks(offsets) { self.object(.clock, isRaised: !verdict.agrees, to: host) }

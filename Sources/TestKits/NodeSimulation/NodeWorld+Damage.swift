@@ -171,7 +171,7 @@ extension NodeWorld {
         let action = body(&replacement, time)
         group.replacement = replacement
         switch action {
-        case .ask(let node, let timeout): self.ask(node, for: replacement.wish, timeout: Int(timeout), group)
+        case .ask(let node, let timeout): self.ask(node, for: replacement.stateRequest, timeout: Int(timeout), group)
         case .fetch(let offer, let node): self.fetch(offer, from: node, group)
         case .wait(let end):
             self.planReplacement(of: group, after: Int(end - time)) { [unowned self] group in
@@ -201,7 +201,7 @@ extension NodeWorld {
     }
 
     /// Asks another node. One that has crashed refuses the connection; one that is paused or out of reach is silent.
-    private func ask(_ node: NodeID, for wish: StateRequest, timeout: Int, _ group: HostedGroup) {
+    private func ask(_ node: NodeID, for stateRequest: StateRequest, timeout: Int, _ group: HostedGroup) {
         let (host, other) = (group.host, self.host(node))
         self.planReplacement(of: group, after: 2 * self.draw(self.options.latency)) { [unowned self] group in
             let isCut = self.isCut(host.id, node) || self.isCut(node, host.id) || self.chance(self.lossChance)
@@ -210,17 +210,17 @@ extension NodeWorld {
                     self.decide(group) { $0.answered(nil, now: $1) }
                 }
             }
-            let answer = other.group(group.number).map { self.answer(wish, of: $0) }
+            let answer = other.group(group.number).map { self.answer(stateRequest, of: $0) }
             self.decide(group) { $0.answered(answer, now: $1) }
         }
     }
 
-    private func answer(_ wish: StateRequest, of group: HostedGroup) -> StateResponse {
-        wish.answer(
+    private func answer(_ stateRequest: StateRequest, of group: HostedGroup) -> StateResponse {
+        stateRequest.answer(
             isLeader: group.isLeader,
             isDamaged: group.replica.damage != nil,
             applied: group.replica.appliedIndex,
-            snapshot: { self.snapshot(of: group, atLeast: wish.atLeast) }
+            snapshot: { self.snapshot(of: group, atLeast: stateRequest.atLeast) }
         )
     }
 

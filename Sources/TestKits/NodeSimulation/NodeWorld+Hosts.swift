@@ -288,7 +288,7 @@ extension NodeWorld {
         case .answer(let id, let answer): self.gateway.answered(id, answer, host, group)
         case .answerAgain(let id, let answer): self.gateway.answeredAgain(id, answer, host, group)
         case .awaits(let id, let instance): self.gateway.take(.awaits(id, instance: instance), at: host, group)
-        case .forward(let command, let target): self.gateway.journeys.route(command, to: target, from: host)
+        case .forward(let command, let target): self.gateway.forwarding.route(command, to: target, from: host)
         case .readReady(let id): self.gateway.take(.readAnswered(id, isReady: true), at: host, group)
         case .readFailed(let id): self.gateway.take(.readAnswered(id, isReady: false), at: host, group)
         case .announce(let report): self.notify(report, group, of: host)

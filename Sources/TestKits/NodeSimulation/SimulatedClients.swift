@@ -190,7 +190,7 @@ final class SimulatedClients {
             definition.deployedAt = GroupTime(by: NodeWorld.epoch)
         }
         let transfer = Transfer.definitions([definition], resources: [resource])
-        self.world.gateway.journeys.route(
+        self.world.gateway.forwarding.route(
             .receive(transfer, sourceGroup: 0, sequence: sequence),
             to: EngineGroups.instances,
             from: self.someHost()

@@ -18,21 +18,21 @@ enum CallOutcome {
 }
 
 /// The entry points of the nodes. As on a real node, `Requests` decides what happens to a request; this class tracks
-/// the callers and performs the driver's actions. Forwarding is in `SimulatedJourneys`.
+/// the callers and performs the driver's actions. Forwarding is in `SimulatedForwarding`.
 final class SimulatedGateway {
     /// A caller that waits for a node's response.
     private enum Waiter {
         case client(Client)
         case reader(SimulatedHost, (Bool) -> Void)
-        case peer(Journey)
-        case wish(SimulatedHost, deadline: Int)
+        case peer(ForwardedCall)
+        case leaderTransfer(SimulatedHost, deadline: Int)
 
         var host: SimulatedHost {
             switch self {
             case .client(let client): client.host
             case .reader(let host, _): host
-            case .peer(let journey): journey.target
-            case .wish(let host, _): host
+            case .peer(let forwardedCall): forwardedCall.target
+            case .leaderTransfer(let host, _): host
             }
         }
     }
@@ -70,7 +70,7 @@ final class SimulatedGateway {
     /// The routers of nodes with several instance groups.
     private var routers: [NodeID: GroupRouter] = [:]
     private(set) var plants = GatewayPlants()
-    private(set) lazy var journeys = SimulatedJourneys(self)
+    private(set) lazy var forwarding = SimulatedForwarding(self)
 
     init(_ world: NodeWorld) { self.world = world }
 
@@ -177,10 +177,10 @@ final class SimulatedGateway {
     /// An operator requests a leadership transfer; nil means to any other node.
     func transferLeadership(_ group: HostedGroup, to target: NodeID?) {
         let deadline = self.world.now + Self.operatorPatience
-        let caller = self.enter(.wish(group.host, deadline: deadline))
-        let errand = LeaderRequest.transferLeadership(to: target)
+        let caller = self.enter(.leaderTransfer(group.host, deadline: deadline))
+        let operation = LeaderRequest.transferLeadership(to: target)
         let timeout = Int64(Self.operatorPatience)
-        self.take(.asked(caller, errand, key: nil, waits: nil, timeout: timeout), at: group.host, group)
+        self.take(.asked(caller, operation, key: nil, waits: nil, timeout: timeout), at: group.host, group)
     }
 
     private func enter(_ waiter: Waiter) -> Requests.Caller {
@@ -192,9 +192,11 @@ final class SimulatedGateway {
     /// Receives a request that another node has forwarded.
     ///
     /// - Returns: its caller number on this node.
-    func receive(_ errand: ForwardedLeaderRequest, _ journey: Journey, _ group: HostedGroup) -> Requests.Caller {
-        let caller = self.enter(.peer(journey))
-        self.take(.forwarded(caller, errand), at: journey.target, group)
+    func receive(_ operation: ForwardedLeaderRequest, _ forwardedCall: ForwardedCall, _ group: HostedGroup)
+        -> Requests.Caller
+    {
+        let caller = self.enter(.peer(forwardedCall))
+        self.take(.forwarded(caller, operation), at: forwardedCall.target, group)
         return caller
     }
 
@@ -204,22 +206,22 @@ final class SimulatedGateway {
             switch self.waiters.removeValue(forKey: caller) {
             case .client(let client): self.world.plan(after: 1) { client.done(.unknown(instance: nil)) }
             case .reader(_, let body): body(false)
-            case .peer, .wish, nil: break
+            case .peer, .leaderTransfer, nil: break
             }
         }
-        self.journeys.hostEnded(host)
+        self.forwarding.hostEnded(host)
     }
 
     func clear() {
         self.waiters = [:]
-        self.journeys.clear()
+        self.forwarding.clear()
     }
 
     /// Deadlines keep running while the disk hangs, unless the injected bug stops them.
     func planTicks(_ host: SimulatedHost) {
         self.world.plan(on: host, after: Self.tickTime) { [unowned self] in
             if !self.world.options.has(.deadlinesWaitForDisk) || !self.world.isHung(host) {
-                let connected = self.journeys.reach(of: host)
+                let connected = self.forwarding.reach(of: host)
                 for group in host.groups {
                     self.take(.connected(connected), at: host, group)
                     self.take(.tick, at: host, group)
@@ -244,21 +246,24 @@ final class SimulatedGateway {
         case .changeMembers(let id, let change): self.give(.changeMembers(id, change), host, group)
         case .chooseState(let id, let node): self.give(.chooseState(id, node), host, group)
         case .transferLeadership(let node): self.give(.transferLeadership(to: node), host, group)
-        case .schedule(let command): self.journeys.pass(command, to: host.id, group.number, from: host)
-        case .pass(let command, let node): self.journeys.pass(command, to: node, group.number, from: host)
+        case .schedule(let command): self.forwarding.pass(command, to: host.id, group.number, from: host)
+        case .pass(let command, let node): self.forwarding.pass(command, to: node, group.number, from: host)
         case .wake(let node): self.world.wake(group.number, at: node, from: host)
         case .abandon(let id): self.give(.abandoned(id), host, group)
         case .takeBack(let command): self.give(.scheduled(command), host, group)
         case .ask(let id): self.give(.read(id), host, group)
-        case .forward(let caller, let number, let node, let errand):
-            self.journeys.begin(Journey(caller, number, from: host, group.number, to: self.world.host(node)), errand)
-        case .dismiss(let id, let node): self.journeys.dismiss(id, at: node, group.number, from: host)
-        case .withdraw(let caller): self.journeys.withdraw(caller)
+        case .forward(let caller, let number, let node, let operation):
+            self.forwarding.begin(
+                ForwardedCall(caller, number, from: host, group.number, to: self.world.host(node)),
+                operation
+            )
+        case .dismiss(let id, let node): self.forwarding.dismiss(id, at: node, group.number, from: host)
+        case .withdraw(let caller): self.forwarding.withdraw(caller)
         case .answer(let caller, let outcome):
             switch self.waiters.removeValue(forKey: caller) {
             case .client(let client): self.notify(client, outcome)
-            case .peer(let journey): self.journeys.bringBack(journey, outcome)
-            case .wish(let host, let deadline): self.notifyOperator(of: host, deadline, outcome)
+            case .peer(let forwardedCall): self.forwarding.bringBack(forwardedCall, outcome)
+            case .leaderTransfer(let host, let deadline): self.notifyOperator(of: host, deadline, outcome)
             case .reader, nil: break
             }
         case .letRead(let caller, let may):

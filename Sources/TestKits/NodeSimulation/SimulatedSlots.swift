@@ -111,7 +111,7 @@ final class SimulatedSlots {
         if let next = self.world.growth.nextTable(survey) ?? self.afterOperator(survey) ?? survey.afterNextSlotMove() {
             self.store(next, at: host)
         }
-        if let move = survey.slotMoveUnderWay { self.ask(.moveSlots(move), as: .move, at: host) {} }
+        if let move = survey.slotMoveInProgress { self.ask(.moveSlots(move), as: .move, at: host) {} }
         for group in survey.retiringGroups {
             self.ask(.retireGroup(group), as: .retirement(group), at: host) { [unowned self] in
                 var next = self.table
@@ -129,7 +129,7 @@ final class SimulatedSlots {
         {
             return next
         }
-        guard survey.slotMoveUnderWay == nil, self.world.chance(300) else { return nil }
+        guard survey.slotMoveInProgress == nil, self.world.chance(300) else { return nil }
         // Pick slots that are in use.
         let slot = Slot(of: self.world.messages.someKey(), tenantID: defaultTenantID)
         var run = survey.slots.run(of: slot)
@@ -209,7 +209,7 @@ final class SimulatedSlots {
 
     var restlessness: String {
         let survey = self.survey
-        return "\(survey.slotsToMove) slots to move, under way \(String(describing: survey.slotMoveUnderWay)), "
+        return "\(survey.slotsToMove) slots to move, in progress \(String(describing: survey.slotMoveInProgress)), "
             + "\(self.counts), drained \(self.table.drainedGroups.sorted()), retired \(self.retired.sorted())"
     }
 

@@ -123,6 +123,8 @@ private struct NamedColumns: FieldVisitor, ColumnReader {
     }
 
     func failure(expected: String, found: String) -> any Error {
-        DecodingFailure("Expected \(expected), but got \(found) in column \(column) of: \(statement.sql)")
+        DecodingFailure(
+            "The old database is damaged: column \(column) has \(found) instead of \(expected) in: \(statement.sql)"
+        )
     }
 }

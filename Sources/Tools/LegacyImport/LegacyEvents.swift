@@ -13,7 +13,7 @@ struct LegacyEvents {
     /// Applies the payload of one log entry, and advances the position's time and key counter.
     mutating func apply(batch payload: [UInt8], at position: inout StatePosition) throws {
         var reader = ByteReader(payload)
-        guard try reader.byte() == 1 else { throw DecodingFailure("Expected a batch of version 1, but got another") }
+        guard try reader.byte() == 1 else { throw DecodingFailure("The old log has a batch whose version is not 1") }
         position.time = max(position.time, try reader.groupTime())
         position.keyCounter = try reader.int64()
         _ = (try reader.byte(), try reader.unsigned(), try reader.unsigned())  // The leader's digest.
@@ -90,7 +90,7 @@ struct LegacyEvents {
         case 230:
             try addQuarantine(try reader.string(), incident: try reader.optionalKey(), at: try reader.groupTime())
         case 231: try state.rows(QuarantineRecord.self).remove(TextID(try reader.string()))
-        default: throw DecodingFailure("Expected an event of format 1, but got number \(number)")
+        default: throw DecodingFailure("The old log has the unknown event \(number)")
         }
     }
 
@@ -124,7 +124,9 @@ struct LegacyEvents {
     }
 
     static func outboxRecord(to group: GroupID, sequence: Int64, content: inout ByteReader) throws -> OutboxRecord {
-        guard try content.byte() == 0 else { throw DecodingFailure("Expected definitions, but got another transfer") }
+        guard try content.byte() == 0 else {
+            throw DecodingFailure("The old log has a transfer that is not a deployment")
+        }
         var record = OutboxRecord.blank
         (record.targetGroup, record.sequence) = (group, sequence)
         record.content = .definitions(

@@ -64,7 +64,7 @@ struct LegacyReceipts {
         case 6:
             _ = (try reader.byte(), try reader.string())
             return nil
-        case let other: throw DecodingFailure("Expected a response of kind 0 to 6, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of response: \(other)")
         }
     }
 

@@ -214,30 +214,13 @@ struct DatabaseTests {
 
     @Test func `a query that takes too long is ended, and the connection stays usable`() throws {
         let database = try self.open()
+        database.setProgressHandler(every: 1000) { false }
 
-        let error = #expect(throws: SQLiteError.self) {
-            try database.withTimeLimit(.milliseconds(5)) { try database.int64(Self.endlessQuery) }
-        }
+        let error = #expect(throws: SQLiteError.self) { try database.int64(Self.endlessQuery) }
+        database.setProgressHandler(every: 0, nil)
 
         #expect(error?.isInterrupted == true)
         #expect(try database.int64("SELECT 1") == 1)
-    }
-
-    @Test func `another thread can end a query`() throws {
-        let database = try self.open()
-        let interrupter = database.interrupter
-        var hasBegun = false
-        database.setProgressHandler(every: 1000) {
-            if !hasBegun {
-                hasBegun = true
-                Thread.detachNewThread { interrupter.interrupt() }
-            }
-            return true
-        }
-
-        let error = #expect(throws: SQLiteError.self) { try database.int64(Self.endlessQuery) }
-
-        #expect(error?.isInterrupted == true)
     }
 
     @Test func `statements may outlive the database object`() throws {
@@ -254,7 +237,7 @@ struct DatabaseTests {
     }
 
     @Test func `the schema version is kept in the file`() throws {
-        try self.open().setUserVersion(42)
+        try self.open().execute("PRAGMA user_version=42")
 
         #expect(try self.open().userVersion() == 42)
     }

@@ -19,7 +19,7 @@ func blocking<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) a
 /// `@unchecked Sendable`: a test waits for each call before it makes the next.
 final class RawPeer: @unchecked Sendable {
     private let socket: Int32
-    private var tls: TLSSession?
+    private var tls: PeerTLSEngine?
     private var reader = FrameReader(limit: 8 << 20)
 
     /// Connects to the node; TLS comes with `secure`.
@@ -64,7 +64,7 @@ final class RawPeer: @unchecked Sendable {
 
     private func handshake(_ folder: String, _ node: UInt64, _ authority: TestAuthority) throws {
         let context = try TLSContext(folder: folder, node: NodeID(node), clusterID: authority.clusterID)
-        let tls = try TLSSession(context, isServer: false)
+        let tls = try PeerTLSEngine(context, isServer: false)
         self.tls = tls
         while try !tls.handshake() {
             self.flush()
@@ -101,7 +101,7 @@ final class RawPeer: @unchecked Sendable {
             if let frame = try self.reader.next() {
                 return try WireEnvelope(serializedBytes: frame.header).body
             }
-            var result = TLSSession.ReadResult.starved
+            var result = PeerTLSEngine.ReadResult.starved
             _ = self.reader.fill { space in
                 result = (try? tls.read(into: space)) ?? .ended
                 if case .bytes(let count) = result { return count }

@@ -14,46 +14,50 @@ import Testing
         let command = Command.cancelInstance(Key(5))
         let gateway = GatewayID(.results, incarnation: .max)
         let requests: [ForwardedRequest] = [
-            .errand(
+            .toLeader(
                 group: 1,
                 ForwardedLeaderRequest(
                     id: .gateway(gateway, sequence: 9),
-                    errand: .command(command),
+                    operation: .command(command),
                     lowestOpen: 8,
                     waits: 5,
                     timeout: 6
                 )
             ),
-            .errand(
+            .toLeader(
                 group: 0,
-                ForwardedLeaderRequest(id: .client(tenantID: "t", key: "k"), errand: .command(command), timeout: 1)
+                ForwardedLeaderRequest(id: .client(tenantID: "t", key: "k"), operation: .command(command), timeout: 1)
             ),
             .schedule(group: 1, .returnJob(Key(4), activation: 3)),
-            .errand(
+            .toLeader(
                 group: 1,
                 ForwardedLeaderRequest(
                     id: .gateway(gateway, sequence: 1),
-                    errand: .changeMembers(.leaveJoint),
+                    operation: .changeMembers(.leaveJoint),
                     timeout: 7
                 )
             ),
-            .errand(
+            .toLeader(
                 group: 1,
-                ForwardedLeaderRequest(id: .gateway(gateway, sequence: 2), errand: .chooseState(NodeID(3)), timeout: 7)
+                ForwardedLeaderRequest(
+                    id: .gateway(gateway, sequence: 2),
+                    operation: .chooseState(NodeID(3)),
+                    timeout: 7
+                )
             ),
-            .errand(
+            .toLeader(
                 group: 1,
                 ForwardedLeaderRequest(
                     id: .gateway(gateway, sequence: 3),
-                    errand: .transferLeadership(to: NodeID(2)),
+                    operation: .transferLeadership(to: NodeID(2)),
                     timeout: 7
                 )
             ),
-            .errand(
+            .toLeader(
                 group: 0,
                 ForwardedLeaderRequest(
                     id: .gateway(gateway, sequence: 4),
-                    errand: .transferLeadership(to: nil),
+                    operation: .transferLeadership(to: nil),
                     timeout: 7
                 )
             ),
@@ -74,12 +78,12 @@ import Testing
             let command = Command.publishMessage(
                 .init(name: "go", correlationKey: "c", timeToLiveMilliseconds: 0, variables: variables)
             )
-            let errand = ForwardedLeaderRequest(
+            let operation = ForwardedLeaderRequest(
                 id: .client(tenantID: "t", key: "k"),
-                errand: .command(command),
+                operation: .command(command),
                 timeout: 1
             )
-            return ForwardedRequest.errand(group: 1, errand).encoded()
+            return ForwardedRequest.toLeader(group: 1, operation).encoded()
         }
         let other = ForwardedRequest.snapshotAnnounced(group: 1, draft: Array(repeating: 7, count: 5_000)).encoded()
 

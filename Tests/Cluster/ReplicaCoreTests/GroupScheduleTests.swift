@@ -23,7 +23,7 @@ import Testing
         #expect(schedule.wakeTime == WallTime(21))
     }
 
-    @Test func `a group that was stepped or removed is not stepped for an earlier wish`() {
+    @Test func `a group that was stepped or removed is not stepped for an earlier stateRequest`() {
         var schedule = GroupSchedule()
         for group: UInt32 in [1, 2] {
             schedule.rest(GroupID(group), until: 10)

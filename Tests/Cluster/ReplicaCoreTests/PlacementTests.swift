@@ -128,12 +128,12 @@ private struct PlacedCluster {
     @Test func `a move to a node that dies is given up`() {
         var cluster = PlacedCluster(nodes: 4, founders: 3, groups: 4)
         cluster.run(1)
-        #expect(cluster.survey.movesUnderWay.map(\.to) == [[NodeID(4)]])
+        #expect(cluster.survey.movesInProgress.map(\.to) == [[NodeID(4)]])
 
         cluster.down = [NodeID(4)]
         cluster.run(40)
 
-        #expect(cluster.loads == [4, 4, 4, 0] && cluster.survey.movesUnderWay.isEmpty)
+        #expect(cluster.loads == [4, 4, 4, 0] && cluster.survey.movesInProgress.isEmpty)
     }
 
     @Test(arguments: 0...4 as ClosedRange<Int>, [1, 2, 4] as [UInt64])
@@ -200,7 +200,7 @@ private struct PlacedCluster {
     @Test func `the progress of a move is the leader's until the new node fetches`() throws {
         var cluster = PlacedCluster(nodes: 4, founders: 3, groups: 1)
         try cluster.survey.move(1, from: NodeID(3), to: NodeID(4))
-        let move = try #require(cluster.survey.movesUnderWay.first)
+        let move = try #require(cluster.survey.movesInProgress.first)
         #expect(cluster.survey.progress(of: move) == nil)
 
         for (node, total) in [(1, nil), (4, 9)] as [(UInt64, Int64?)] {
@@ -335,6 +335,6 @@ private struct PlacedCluster {
         cluster.run(40)
 
         #expect(cluster.loads.allSatisfy { $0 == 2 }, "\(cluster.loads)")
-        #expect(cluster.survey.movesUnderWay.isEmpty && cluster.survey.obstacles.isEmpty)
+        #expect(cluster.survey.movesInProgress.isEmpty && cluster.survey.obstacles.isEmpty)
     }
 }

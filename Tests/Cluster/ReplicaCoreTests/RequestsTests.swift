@@ -51,10 +51,10 @@ private struct Conversation {
         switch first {
         case "ask":
             let caller = try words.number()
-            let errand = try Self.errand(&words)
+            let operation = try Self.operation(&words)
             let timeout = Int64(try words.number(after: "for") ?? 10_000)
             let waits = try words.number(after: "polling").map { Int64($0) }
-            return .asked(caller, errand, key: words.isAtEnd ? nil : words.text(), waits: waits, timeout: timeout)
+            return .asked(caller, operation, key: words.isAtEnd ? nil : words.text(), waits: waits, timeout: timeout)
         case "read": return .read(try words.number(), timeout: Int64(try words.number(after: "for") ?? 5_000))
         case "leave": return .left(try words.number())
         case "forwarded":
@@ -62,7 +62,7 @@ private struct Conversation {
             return .forwarded(caller, try Self.other(try words.number(), &words))
         case "dismissed": return .dismissed(try Self.id(&words))
         case "brought": return .brought(.returnJob(Key(Int64(try words.number())), activation: 1))
-        case "back": return .returned(try words.number(), journey: try words.number(), try Self.outcome(&words))
+        case "back": return .returned(try words.number(), forwardID: try words.number(), try Self.outcome(&words))
         case "answered": return .answered(try Self.id(&words), try Self.outcome(&words))
         case "again": return .answeredAgain(try Self.id(&words), .done)
         case "awaits": return .awaits(try Self.id(&words), instance: Key(Int64(try words.number())))
@@ -88,7 +88,7 @@ private struct Conversation {
 
 // How things are written.
 extension Conversation {
-    private static func errand(_ words: inout Words) throws -> LeaderRequest {
+    private static func operation(_ words: inout Words) throws -> LeaderRequest {
         switch try words.word() {
         case "cancel": .command(.cancelInstance(Key(1)))
         case "activate": .command(.activateJobs(.init(type: "t", worker: "w", timeoutMilliseconds: 1, limit: 1)))
@@ -104,13 +104,13 @@ extension Conversation {
         }
     }
 
-    /// An errand of node 2.
+    /// A request of node 2.
     private static func other(_ number: UInt64, _ words: inout Words) throws -> ForwardedLeaderRequest {
-        let errand = try Self.errand(&words)
-        let lane = if case .command(let command) = errand { command.lane } else { RequestLane.local }
+        let operation = try Self.operation(&words)
+        let lane = if case .command(let command) = operation { command.lane } else { RequestLane.local }
         return ForwardedLeaderRequest(
             id: .gateway(GatewayID(lane, incarnation: 2), sequence: number),
-            errand: errand,
+            operation: operation,
             lowestOpen: 1,
             waits: lane == .polls ? 1_000 : nil,
             timeout: 2_000
@@ -202,9 +202,10 @@ extension Conversation {
         case .abandon(let id): "abandon \(text(id))"
         case .takeBack(let command): "take back \(command.content.mark.id)"
         case .ask(let id): "ask for read \(id.rawValue)"
-        case .forward(let caller, let journey, let node, let errand):
-            "forward \(text(errand.id)) for \(caller) to \(node), journey \(journey), \(errand.timeout) ms left, "
-                + "open from \(errand.lowestOpen)"
+        case .forward(let caller, let forwardID, let node, let operation):
+            "forward \(text(operation.id)) for \(caller) to \(node), journey \(forwardID), "
+                + "\(operation.timeout) ms left, "
+                + "open from \(operation.lowestOpen)"
         case .dismiss(let id, let node): "dismiss \(text(id)) at \(node)"
         case .withdraw(let caller): "withdraw \(caller)"
         case .answer(let caller, let outcome): "answer \(caller): \(text(outcome))"

@@ -78,7 +78,7 @@ import Testing
         for _ in 1...2 {
             survey.table = try #require(survey.afterNextSlotMove())
             #expect(survey.afterNextSlotMove() == nil && survey.retiringGroups.isEmpty)
-            let move = try #require(survey.slotMoveUnderWay)
+            let move = try #require(survey.slotMoveInProgress)
             survey.slots.learn(move.result)
         }
 

@@ -100,7 +100,7 @@ struct Take: CommandKind, FieldCoded {
     func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         let isThere = try transaction.state.rows(Article.self).get(TextID(article)) != nil
         if isThere { try transaction.emit(ArticleGone(name: article)) }
-        transaction.isEmptyHanded = !isThere
+        transaction.foundNoWork = !isThere
         return .content(Taken(isThere: isThere))
     }
 }

@@ -26,7 +26,7 @@ import Tiers
         try state.begin()
         try state.insert(Sample.instance(100))
         try state.commit(Sample.position(1))
-        let before = state.database.totalChanges
+        let before = try #require(try state.database.int64("SELECT total_changes()"))
 
         try state.begin()
         for counter in 200...300 as ClosedRange<Int64> {
@@ -37,7 +37,7 @@ import Tiers
         try state.insert(Sample.job(400))
         try state.commit(Sample.position(2))
 
-        #expect(state.database.totalChanges - before == 2, "a job, and the position")
+        #expect(try state.database.int64("SELECT total_changes()") == before + 2, "a job, and the position")
     }
 
     @Test func `whoever takes the first rows again and again does not pass over those that are taken`() throws {

@@ -271,7 +271,7 @@ import Testing
                 try state.commit(Sample.position(1))
             }
             let path = "\(folder)/\(StateFile.name)"
-            try Database(path: path).setUserVersion(Int32(Schema.installed.level) + 1)
+            try Database(path: path).execute("PRAGMA user_version=\(Schema.installed.level + 1)")
 
             let error = try #require(throws: StateStoreError.self) { try SQLiteState(folder: folder) }
             let readerError = try #require(throws: StateStoreError.self) { try StateFile(path: path).openReader() }

@@ -78,7 +78,7 @@ struct FrameReader {
                 guard length <= self.limit, header <= length else {
                     throw Refusal(
                         .malformed,
-                        "Expected a frame of up to \(self.limit) bytes, but got one of \(length), header \(header)"
+                        "A frame has \(length) bytes and a header of \(header); the limit is \(self.limit)"
                     )
                 }
                 self.remaining = length - header

@@ -25,12 +25,12 @@ struct OutgoingFrame: Sendable {
         do {
             header = try envelope.serializedBytes()
         } catch {
-            throw TransportError(.invalid, "Expected a header that can be written, but got \(error)")
+            throw TransportError(.invalid, "The frame header cannot be written: \(error)")
         }
         var length = header.count
         for attachment in attachments { length += 4 + attachment.count }
         guard length <= Int(Int32.max) else {
-            throw TransportError(.invalid, "Expected a frame of less than 2 GiB, but got \(length) bytes")
+            throw TransportError(.invalid, "A frame must be smaller than 2 GiB, but has \(length) bytes")
         }
         self.byteCount = Self.prefixBytes + length
         self.first = []

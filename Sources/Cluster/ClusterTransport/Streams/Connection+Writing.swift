@@ -20,7 +20,7 @@ extension Connection {
         if self.phase == .closing { self.shutDown(tls) } else { self.core.drained(self) }
     }
 
-    private func encrypt(_ tls: TLSSession) -> Bool {
+    private func encrypt(_ tls: PeerTLSEngine) -> Bool {
         let isDone = self.outbox.drain(limit: Self.chunkBytes - tls.outputBytes, gatheringIn: self.core.recordSpace) {
             tls.write($0)
         }
@@ -32,7 +32,7 @@ extension Connection {
     }
 
     /// Moves encrypted bytes to a buffer that stays valid until they are written.
-    private func takeOutput(_ tls: TLSSession) -> Int {
+    private func takeOutput(_ tls: PeerTLSEngine) -> Int {
         let waiting = tls.outputBytes
         guard waiting > 0 else { return 0 }
         if self.output.count < waiting {
@@ -87,7 +87,7 @@ extension Connection {
 
     /// Half-closes the stream once everything is sent, and waits for the peer's end. Closing a socket with unread bytes
     /// could lose data in transit.
-    private func shutDown(_ tls: TLSSession) {
+    private func shutDown(_ tls: PeerTLSEngine) {
         guard self.outbox.isEmpty, !self.isWriting else { return }
         guard !self.hasShutDown else { return }
         self.hasShutDown = true

@@ -68,7 +68,7 @@ final class Connection {
     /// Encrypted bytes on their way to the socket.
     var output = UnsafeMutableRawBufferPointer(start: nil, count: 0)
     var outbox = Outbox()
-    var tls: TLSSession?
+    var tls: PeerTLSEngine?
     private var reader: FrameReader
     private let timer: LoopTimer
     private var lastReceived: UInt64
@@ -152,7 +152,7 @@ final class Connection {
         uv_tcp_nodelay(self.tcp, 1)
         self.remoteAddress = Self.remoteAddress(of: self.tcp)
         do {
-            self.tls = try TLSSession(self.core.context, isServer: self.role == .accepted)
+            self.tls = try PeerTLSEngine(self.core.context, isServer: self.role == .accepted)
         } catch {
             return self.close(.failed(error.text))
         }
@@ -228,7 +228,7 @@ final class Connection {
         self.flush()
     }
 
-    private func handshakeEnded(_ tls: TLSSession) throws(Refusal) {
+    private func handshakeEnded(_ tls: PeerTLSEngine) throws(Refusal) {
         let name = try tls.peerName()
         guard name.clusterID == self.core.identity.clusterID else {
             throw Refusal(
@@ -250,14 +250,14 @@ final class Connection {
         }
     }
 
-    private func readFrames(_ tls: TLSSession) throws(Refusal) {
+    private func readFrames(_ tls: PeerTLSEngine) throws(Refusal) {
         while true {
             // What was read before a connection was held is still there.
             while self.phase == .waitingForHello || self.phase == .ready, let frame = try self.reader.next() {
                 try self.handle(frame)
             }
             guard self.phase == .waitingForHello || self.phase == .ready else { return }
-            var result = Result<TLSSession.ReadResult, Refusal>.success(.starved)
+            var result = Result<PeerTLSEngine.ReadResult, Refusal>.success(.starved)
             _ = self.reader.fill { space in
                 do throws(Refusal) {
                     let read = try tls.read(into: space)

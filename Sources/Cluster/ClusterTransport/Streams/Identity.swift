@@ -91,7 +91,7 @@ struct Identity: Hashable, Sendable {
         guard !hello.directoryID.isEmpty, hello.directoryID.utf8.count <= Self.longestName else {
             throw Refusal(
                 .malformed,
-                "Expected the identifier of a data folder, but got \(hello.directoryID.utf8.count) bytes"
+                "The peer's data folder has an invalid identifier of \(hello.directoryID.utf8.count) bytes"
             )
         }
         switch hello.stream {
@@ -99,7 +99,7 @@ struct Identity: Hashable, Sendable {
         case .requests: return .requests
         case .bulk: return .bulk
         case .unspecified, .UNRECOGNIZED:
-            throw Refusal(.malformed, "Expected a kind of stream, but got \(hello.stream.rawValue)")
+            throw Refusal(.malformed, "Unknown kind of stream: \(hello.stream.rawValue)")
         }
     }
 

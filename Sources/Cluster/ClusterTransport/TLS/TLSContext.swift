@@ -17,12 +17,12 @@ final class TLSContext: @unchecked Sendable {
     init(folder: String, node: NodeID, clusterID: String) throws(TransportError) {
         ERR_clear_error()
         guard let context = SSL_CTX_new(TLS_method()) else {
-            throw TransportError(.invalid, "Cannot create a TLS context: \(TLSSession.errorText())")
+            throw TransportError(.invalid, "Cannot create a TLS context: \(PeerTLSEngine.errorText())")
         }
         var isKept = false
         defer { if !isKept { SSL_CTX_free(context) } }
         guard copenssl_configure(context) == 1, SSL_CTX_set_ciphersuites(context, Self.ciphers) == 1 else {
-            throw TransportError(.invalid, "OpenSSL does not offer TLS 1.3: \(TLSSession.errorText())")
+            throw TransportError(.invalid, "OpenSSL does not offer TLS 1.3: \(PeerTLSEngine.errorText())")
         }
         guard SSL_CTX_use_certificate_chain_file(context, folder + "/node.pem") == 1 else {
             throw Self.unusable("a certificate in \(folder)/node.pem")
@@ -33,7 +33,7 @@ final class TLSContext: @unchecked Sendable {
         guard SSL_CTX_load_verify_locations(context, folder + "/ca.pem", nil) == 1 else {
             throw Self.unusable("the cluster's CA in \(folder)/ca.pem")
         }
-        guard let own = SSL_CTX_get0_certificate(context), let name = TLSSession.name(in: own) else {
+        guard let own = SSL_CTX_get0_certificate(context), let name = PeerTLSEngine.name(in: own) else {
             throw TransportError(
                 .invalid,
                 "\(folder)/node.pem must have exactly one name thalweg://CLUSTER/node/N. Create the certificate with "
@@ -58,6 +58,6 @@ final class TLSContext: @unchecked Sendable {
     private static let ciphers = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"
 
     private static func unusable(_ what: String) -> TransportError {
-        TransportError(.invalid, "Cannot load \(what): \(TLSSession.errorText())")
+        TransportError(.invalid, "Cannot load \(what): \(PeerTLSEngine.errorText())")
     }
 }

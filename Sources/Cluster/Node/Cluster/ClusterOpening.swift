@@ -8,7 +8,7 @@ import Outcomes
 /// The request is the file `opening` in the data folder. The next process to lock the folder marks the identity and
 /// renames that file to `cluster`. After a crash between the two steps, the next start finishes.
 package enum ClusterOpening {
-    private static let wishName = "opening"
+    private static let planName = "opening"
     /// The file that says why the last request was refused.
     private static let refusalName = "opening-refused"
 
@@ -16,28 +16,28 @@ package enum ClusterOpening {
     ///
     /// - Throws: `DataFolderError` with the reason. The server is then unchanged.
     package static func request(_ settings: ClusterSettings, folder: String) async throws {
-        var wish = settings
-        wish.origin = .single
+        var plan = settings
+        plan.origin = .single
         let count = DataFolder.readText("\(folder)/\(GroupCount.fileName)").flatMap { Int($0) }
-        wish.groups = GroupCount.founded(in: folder) ?? count ?? 1
+        plan.groups = GroupCount.founded(in: folder) ?? count ?? 1
         try checkOwner(of: folder)
-        if access("\(folder)/\(wishName)", F_OK) != 0, let present = try ClusterSettings.load(folder: folder) {
-            guard present != wish else { return }
+        if access("\(folder)/\(planName)", F_OK) != 0, let present = try ClusterSettings.load(folder: folder) {
+            guard present != plan else { return }
             throw DataFolderError(
                 "'\(folder)' is already node \(present.nodeID) of a cluster. Add nodes with 'thalweg cluster join'"
             )
         }
-        try check(wish, folder)
+        try check(plan, folder)
         unlink("\(folder)/\(refusalName)")
-        try DataFolder.writeDurably(wish.encoded(), to: wishName, in: folder)
+        try DataFolder.writeDurably(plan.encoded(), to: planName, in: folder)
         let deadline = ContinuousClock.now + .seconds(120)
         // A restarting server releases its folder briefly, so check the lock only once.
         if !DataFolder.isLocked(folder) { try complete(folder: folder) }
-        while access("\(folder)/\(wishName)", F_OK) == 0 {
+        while access("\(folder)/\(planName)", F_OK) == 0 {
             guard ContinuousClock.now < deadline else {
                 throw DataFolderError(
                     "The server has not opened within two minutes. Check its log. It opens at its next start, unless "
-                        + "you delete '\(folder)/\(wishName)'"
+                        + "you delete '\(folder)/\(planName)'"
                 )
             }
             try await Task.sleep(for: .milliseconds(50))
@@ -49,19 +49,19 @@ package enum ClusterOpening {
 
     /// Whether there is a request that this process can carry out. Refuses one that it cannot: the server's user or
     /// sandbox may differ from the operator's.
-    package static func isDue(folder: String) -> Bool { wish(in: folder) != nil }
+    package static func isDue(folder: String) -> Bool { plan(in: folder) != nil }
 
     /// Carries out the request, if there is one. Call it only while no node runs in the folder.
     package static func complete(folder: String) throws {
-        guard access("\(folder)/\(wishName)", F_OK) == 0 else { return }
+        guard access("\(folder)/\(planName)", F_OK) == 0 else { return }
         let lock = try DataFolder.lockFolder(folder)
         defer { close(lock) }
-        guard let wish = wish(in: folder), var file = try DataFolder.readIdentity(folder) else { return }
-        file.identity.clusterID = wish.clusterID
+        guard let plan = plan(in: folder), var file = try DataFolder.readIdentity(folder) else { return }
+        file.identity.clusterID = plan.clusterID
         file.marks.insert(.cluster)
         try DataFolder.writeDurably(file.text + "\n", to: IdentityFile.name, in: folder)
         let settings = "\(folder)/\(ClusterSettings.fileName)"
-        guard rename("\(folder)/\(wishName)", settings) == 0, DataFolder.syncFolder(folder) else {
+        guard rename("\(folder)/\(planName)", settings) == 0, DataFolder.syncFolder(folder) else {
             throw DataFolderError("Cannot write '\(settings)': \(DataFolder.lastError())")
         }
     }
@@ -79,14 +79,14 @@ package enum ClusterOpening {
         } while (try? await Task.sleep(for: .milliseconds(50))) != nil
     }
 
-    private static func wish(in folder: String) -> ClusterSettings? {
-        let path = "\(folder)/\(wishName)"
+    private static func plan(in folder: String) -> ClusterSettings? {
+        let path = "\(folder)/\(planName)"
         do {
             guard let bytes = try DataFolder.readFile(path, limit: ClusterSettings.bytesLimit) else { return nil }
-            let wish = try ClusterSettings(bytes: bytes, path: path)
+            let plan = try ClusterSettings(bytes: bytes, path: path)
             // Once the identity is marked there is no way back.
-            if try DataFolder.readIdentity(folder)?.marks.contains(.cluster) != true { try check(wish, folder) }
-            return wish
+            if try DataFolder.readIdentity(folder)?.marks.contains(.cluster) != true { try check(plan, folder) }
+            return plan
         } catch {
             guard (try? DataFolder.readIdentity(folder))?.marks.contains(.cluster) != true else { return nil }
             try? DataFolder.writeDurably("\(error)\n", to: refusalName, in: folder)
@@ -96,24 +96,24 @@ package enum ClusterOpening {
     }
 
     /// Throws if the node could not start with these settings.
-    private static func check(_ wish: ClusterSettings, _ folder: String) throws {
+    private static func check(_ plan: ClusterSettings, _ folder: String) throws {
         guard let identity = try DataFolder.readIdentity(folder)?.identity else {
             throw DataFolderError("'\(folder)' is not the data folder of a server. Correct --data")
         }
         // Keep the id, so that the server's backups stay valid for the cluster.
         let own = String(repeating: "0", count: max(0, 16 - identity.clusterID.count)) + identity.clusterID
-        guard wish.clusterID == own, wish.nodeID == identity.nodeID else {
+        guard plan.clusterID == own, plan.nodeID == identity.nodeID else {
             throw DataFolderError(
-                "The certificate is for node \(wish.nodeID) of cluster \(wish.clusterID), but this is node "
+                "The certificate is for node \(plan.nodeID) of cluster \(plan.clusterID), but this is node "
                     + "\(identity.nodeID) of cluster \(own). Create one with 'thalweg certs create-ca --cluster-id "
                     + "\(own)' and 'thalweg certs create-node --node \(identity.nodeID)'"
             )
         }
-        let certificate = try CertificateFolder.read(wish.certificates)
-        try wish.check(certificateCluster: "\(certificate.clusterID)", certificateNode: certificate.nodeID)
-        if let obstacle = PortProbe.obstacle(host: wish.listen.host, port: Int(wish.listen.port)) {
+        let certificate = try CertificateFolder.read(plan.certificates)
+        try plan.check(certificateCluster: "\(certificate.clusterID)", certificateNode: certificate.nodeID)
+        if let obstacle = PortProbe.obstacle(host: plan.listen.host, port: Int(plan.listen.port)) {
             throw DataFolderError(
-                "Cannot listen on \(wish.listen): \(obstacle). Correct --address, or add --listen"
+                "Cannot listen on \(plan.listen): \(obstacle). Correct --address, or add --listen"
             )
         }
     }

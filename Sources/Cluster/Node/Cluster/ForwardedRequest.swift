@@ -11,7 +11,7 @@ import StateMachine
 /// A request from one node to another, usually to a group's leader. Times are durations, since clocks differ.
 enum ForwardedRequest: Hashable, Sendable {
     /// A request for the leader; answered with a `ForwardedAnswer`.
-    case errand(group: GroupID, ForwardedLeaderRequest)
+    case toLeader(group: GroupID, ForwardedLeaderRequest)
     /// An internal command from another group's leader; has no result.
     case schedule(group: GroupID, InternalCommand)
     /// The caller of a forwarded request has left; has no result.
@@ -56,7 +56,7 @@ enum ForwardedRequest: Hashable, Sendable {
         var writer = ByteWriter(reserving: 512)
         writer.write(ForwardedRequest.version)
         switch self {
-        case .errand(let group, let forwarded): ForwardedRequest.write(forwarded, group, to: &writer)
+        case .toLeader(let group, let forwarded): ForwardedRequest.write(forwarded, group, to: &writer)
         case .schedule(let group, let command):
             writer.write(UInt8(1))
             writer.write(group)
@@ -82,11 +82,11 @@ enum ForwardedRequest: Hashable, Sendable {
         case .crashes(let records):
             ForwardedRequest.begin(5, &writer)
             ForwardedRequest.write(records, to: &writer)
-        case .snapshotWanted(let group, let wish):
+        case .snapshotWanted(let group, let stateRequest):
             writer.write(UInt8(6))
             writer.write(group)
-            writer.write(wish.atLeast)
-            writer.write(wish.source.rawValue)
+            writer.write(stateRequest.atLeast)
+            writer.write(stateRequest.source.rawValue)
         case .stateReported(let group, let report):
             writer.write(UInt8(7))
             writer.write(group)
@@ -133,7 +133,7 @@ enum ForwardedRequest: Hashable, Sendable {
 
     private static func write(_ forwarded: ForwardedLeaderRequest, _ group: GroupID, to writer: inout ByteWriter) {
         let kind: UInt8 =
-            switch forwarded.errand {
+            switch forwarded.operation {
             case .command: 0
             case .changeMembers: 2
             case .transferLeadership: 3
@@ -142,7 +142,7 @@ enum ForwardedRequest: Hashable, Sendable {
         writer.write(kind)
         writer.write(group)
         forwarded.id.write(to: &writer)
-        switch forwarded.errand {
+        switch forwarded.operation {
         case .command(let command):
             writer.write(forwarded.lowestOpen)
             writer.write(forwarded.waits)
@@ -172,26 +172,29 @@ enum ForwardedRequest: Hashable, Sendable {
             let lowestOpen = try reader.positive("the number of a request")
             let waits = try reader.optional { try $0.int64() }
             let timeout = try reader.int64()
-            let errand = LeaderRequest.command(try catalogue.command(from: &reader))
+            let operation = LeaderRequest.command(try catalogue.command(from: &reader))
             let forwarded = ForwardedLeaderRequest(
                 id: id,
-                errand: errand,
+                operation: operation,
                 lowestOpen: lowestOpen,
                 waits: waits,
                 timeout: timeout
             )
-            self = .errand(group: group, forwarded)
+            self = .toLeader(group: group, forwarded)
         case 1: self = .schedule(group: group, try catalogue.internalCommand(from: &reader))
         case 2:
             let id = try RequestID(from: &reader)
             let timeout = try reader.int64()
-            let errand = LeaderRequest.changeMembers(try MemberChange(from: &reader))
-            self = .errand(group: group, ForwardedLeaderRequest(id: id, errand: errand, timeout: timeout))
+            let operation = LeaderRequest.changeMembers(try MemberChange(from: &reader))
+            self = .toLeader(group: group, ForwardedLeaderRequest(id: id, operation: operation, timeout: timeout))
         case 3:
             let id = try RequestID(from: &reader)
             let node = try reader.unsigned()
-            let errand = LeaderRequest.transferLeadership(to: node == 0 ? nil : NodeID(node))
-            self = .errand(group: group, ForwardedLeaderRequest(id: id, errand: errand, timeout: try reader.int64()))
+            let operation = LeaderRequest.transferLeadership(to: node == 0 ? nil : NodeID(node))
+            self = .toLeader(
+                group: group,
+                ForwardedLeaderRequest(id: id, operation: operation, timeout: try reader.int64())
+            )
         case 13: self = .snapshotAnnounced(group: group, draft: try reader.byteArray())
         case 4: self = .snapshotFailed(group: group)
         case 5:
@@ -210,8 +213,11 @@ enum ForwardedRequest: Hashable, Sendable {
         case 7: self = .stateReported(group: group, try StateReport(from: &reader))
         case 8:
             let id = try RequestID(from: &reader)
-            let errand = LeaderRequest.chooseState(NodeID(try reader.unsigned()))
-            self = .errand(group: group, ForwardedLeaderRequest(id: id, errand: errand, timeout: try reader.int64()))
+            let operation = LeaderRequest.chooseState(NodeID(try reader.unsigned()))
+            self = .toLeader(
+                group: group,
+                ForwardedLeaderRequest(id: id, operation: operation, timeout: try reader.int64())
+            )
         case 9:
             self = .compareState(
                 group: group,
@@ -227,9 +233,9 @@ enum ForwardedRequest: Hashable, Sendable {
         case 12: self = .dismiss(group: group, try RequestID(from: &reader))
         case 50: self = .excerptWanted(group: group, try ExcerptRequest(decoding: reader.byteArray()))
         case 51: self = .labels(try NodeLabels(from: &reader))
-        default: throw DecodingFailure("Expected a known kind of request, but got \(kind)")
+        default: throw DecodingFailure("Unknown kind of request: \(kind)")
         }
-        guard reader.isAtEnd else { throw DecodingFailure("Expected the end of the request, but got more bytes") }
+        guard reader.isAtEnd else { throw DecodingFailure("There are extra bytes after the request") }
     }
 }
 
@@ -262,7 +268,7 @@ extension StateReport {
         case 0: self.init(index: index, finding: .inapplicable)
         case 1: self.init(index: index, finding: .digest(try StateDigest(from: &reader)))
         case 2: self.init(index: index, finding: .supports(try FeatureLevel(from: &reader)))
-        case let other: throw DecodingFailure("Expected a report of kind 0 to 2, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of report: \(other)")
         }
     }
 }
@@ -299,7 +305,7 @@ extension MemberChange {
         case 3: self = .replaceVoter(NodeID(try reader.unsigned()), by: NodeID(try reader.unsigned()))
         case 4: self = .leaveJoint
         case 5: self = .exchange(promoted: try Membership.nodes(&reader), demoted: try Membership.nodes(&reader))
-        case let other: throw DecodingFailure("Expected a change of members of kind 0 to 5, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of change of members: \(other)")
         }
     }
 }
@@ -358,7 +364,7 @@ enum ForwardedAnswer {
         case 4: return .failed(reason: try reader.string())
         case 5: return .impossible(reason: try reader.string())
         case 6: return .tooEarly(reason: try reader.string())
-        case let other: throw DecodingFailure("Expected an answer of kind 0 to 6, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of answer: \(other)")
         }
     }
 }

@@ -45,7 +45,7 @@ final class LeadershipMonitor: Sendable {
     private func spreadLeaders() async {
         let survey = groups.survey
         // The preferred leaders change with every replica move.
-        guard survey.map({ $0.isCurrent && $0.movesUnderWay.isEmpty }) ?? !groups.placement.isInUse else { return }
+        guard survey.map({ $0.isCurrent && $0.movesInProgress.isEmpty }) ?? !groups.placement.isInUse else { return }
         let leaders = survey.map { groups.placement.plannedLeaders(of: $0.table) } ?? [:]
         let led = groups.all.compactMap { runner -> LeaderSpread.LedGroup? in
             let view = runner.view.withLock { $0 }

@@ -68,15 +68,11 @@ final class PeerDirectories: DirectoryRegistry {
         var writer = JSONWriter()
         writer.beginObject()
         writer.member("version", PeerDirectories.version)
-        writer.key("members")
-        writer.beginArray()
-        for (node, directory) in state.known.sorted(by: { $0.key < $1.key }) {
-            writer.beginObject()
+        writer.objects("members", state.known.sorted(by: { $0.key < $1.key })) { writer, entry in
+            let (node, directory) = entry
             writer.member("nodeId", node.rawValue)
             writer.member("directory", directory)
-            writer.endObject()
         }
-        writer.endArray()
         writer.endObject()
         do {
             let text = String(decoding: writer.bytes, as: UTF8.self) + "\n"

@@ -55,9 +55,9 @@ struct PeerRequests: Sendable {
             return
         }
         switch request {
-        case .errand(let group, let errand):
+        case .toLeader(let group, let operation):
             guard let runner = groups[group], runner.isHosted else { return incoming.refuse() }
-            runner.requests.receive(errand, from: incoming)
+            runner.requests.receive(operation, from: incoming)
         case .schedule(let group, let command):
             groups.post(group, .scheduled(command))
             incoming.reply(ForwardedAnswer.encode(.done))
@@ -77,7 +77,8 @@ struct PeerRequests: Sendable {
         case .crashes(let marks):
             incoming.reply(ForwardedRequest.crashes(blame.own).encoded())
             blame.note(marks, of: incoming.peer)
-        case .snapshotWanted(let group, let wish): incoming.reply(answer(wish, group, incoming.peer).encoded())
+        case .snapshotWanted(let group, let stateRequest):
+            incoming.reply(answer(stateRequest, group, incoming.peer).encoded())
         case .stateReported(let group, let report):
             groups.post(group, .stateReported(incoming.peer, report))
             incoming.reply(ForwardedAnswer.encode(.done))
@@ -101,11 +102,15 @@ struct PeerRequests: Sendable {
     }
 
     /// Responds to a node that needs a replacement state.
-    private func answer(_ wish: StateRequest, _ group: GroupID, _ peer: NodeID) -> StateResponse {
+    private func answer(_ stateRequest: StateRequest, _ group: GroupID, _ peer: NodeID) -> StateResponse {
         guard let known = groups[group]?.view.withLock({ $0 }) else { return .notLeader }
         defer { if known.membership.configuration.allVoters.contains(peer) { snapshots.hurry(group) } }
-        return wish.answer(isLeader: known.isLeader, isDamaged: known.damage != nil, applied: known.appliedIndex) {
-            snapshots.snapshot(of: group, atLeast: wish.atLeast)
+        return stateRequest.answer(
+            isLeader: known.isLeader,
+            isDamaged: known.damage != nil,
+            applied: known.appliedIndex
+        ) {
+            snapshots.snapshot(of: group, atLeast: stateRequest.atLeast)
         }
     }
 }

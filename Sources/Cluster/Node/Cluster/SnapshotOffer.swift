@@ -28,7 +28,7 @@ struct SnapshotOffer {
         var reader = ByteReader(bytes)
         let found = try reader.byte()
         guard found == SnapshotOffer.version else {
-            throw DecodingFailure("Expected a snapshot offer of version \(SnapshotOffer.version), but got \(found)")
+            throw DecodingFailure("The offer has format \(found), but this release reads \(SnapshotOffer.version)")
         }
         id = try reader.string()
         // It becomes the name of a folder.
@@ -39,7 +39,7 @@ struct SnapshotOffer {
             }
         }
         guard isName, (1...64).contains(id.utf8.count) else {
-            throw DecodingFailure("Expected a snapshot id of up to 64 letters and digits, but got another")
+            throw DecodingFailure("A snapshot id must have at most 64 letters and digits")
         }
         manifest = try SnapshotManifest(encoded: try reader.byteArray())
     }

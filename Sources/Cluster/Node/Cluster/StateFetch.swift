@@ -35,10 +35,10 @@ struct StateFetch {
         while true {
             switch action {
             case .ask(let peer, let timeout):
-                let answer = try await ask(peer, for: replacement.wish, timeout, &obstacle)
+                let answer = try await ask(peer, for: replacement.stateRequest, timeout, &obstacle)
                 action = replacement.answered(answer, now: clock.now)
             case .fetch(let offer, let peer):
-                return try await fetch(SnapshotOffer(decoding: offer), from: peer, for: replacement.wish)
+                return try await fetch(SnapshotOffer(decoding: offer), from: peer, for: replacement.stateRequest)
             case .wait(let time):
                 try await clock.sleep(until: time)
                 action = replacement.turned(now: clock.now)
@@ -55,18 +55,18 @@ struct StateFetch {
     /// - Returns: nil if the peer did not respond.
     private func ask(
         _ peer: NodeID,
-        for wish: StateRequest,
+        for stateRequest: StateRequest,
         _ timeout: Int64,
         _ obstacle: inout String
     ) async throws -> StateResponse? {
-        let question = ForwardedRequest.snapshotWanted(group: group, wish).encoded()
+        let question = ForwardedRequest.snapshotWanted(group: group, stateRequest).encoded()
         do {
             let bytes = try await transport.request(question, to: peer, timeout: .milliseconds(timeout))
             let answer = try StateResponse(decoding: bytes)
             switch answer {
             case .here: break
             case .notYet:
-                obstacle = "node \(peer) has not got past index \(wish.atLeast.previous), or is making it ready"
+                obstacle = "node \(peer) has not got past index \(stateRequest.atLeast.previous), or is making it ready"
             case .notLeader:
                 if obstacle.hasPrefix("no ") { obstacle = "no node that was reached leads group \(group)" }
             }
@@ -77,10 +77,11 @@ struct StateFetch {
         }
     }
 
-    private func fetch(_ offer: SnapshotOffer, from peer: NodeID, for wish: StateRequest) async throws -> Result {
-        guard offer.manifest.group == group, offer.manifest.position.appliedIndex >= wish.atLeast else {
+    private func fetch(_ offer: SnapshotOffer, from peer: NodeID, for stateRequest: StateRequest) async throws -> Result
+    {
+        guard offer.manifest.group == group, offer.manifest.position.appliedIndex >= stateRequest.atLeast else {
             throw NodeFailure(
-                "Node \(peer) did not send a state of group \(group) from \(wish.atLeast) on"
+                "Node \(peer) did not send a state of group \(group) from \(stateRequest.atLeast) on"
             )
         }
         let reminder = Task { try await remind(peer, of: offer) }

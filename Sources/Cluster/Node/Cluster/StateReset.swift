@@ -239,8 +239,8 @@ extension StateResponse {
         case 0: self = .here(try reader.byteArray())
         case 1: self = .notYet
         case 2: self = .notLeader
-        case let other: throw DecodingFailure("Expected an answer of kind 0 to 2, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of answer: \(other)")
         }
-        guard reader.isAtEnd else { throw DecodingFailure("Expected the end of the answer, but got more bytes") }
+        guard reader.isAtEnd else { throw DecodingFailure("There are extra bytes after the answer") }
     }
 }

@@ -38,19 +38,19 @@ final class ClusterComparison: Sendable {
     var view: ComparisonView? { state.withLock { $0.view } }
 
     /// Starts a comparison, unless one is running.
-    func begin(_ wish: ComparisonRequest) -> RequestOutcome {
+    func begin(_ request: ComparisonRequest) -> RequestOutcome {
         guard link != nil else {
             return .impossible(reason: "this server runs alone: there is no other state to compare its own with")
         }
         let known = groups.views.map(\.view.membership.configuration)
-        for node in wish.nodes where !known.contains(where: { $0.allMembers.contains(NodeID(node)) }) {
+        for node in request.nodes where !known.contains(where: { $0.allMembers.contains(NodeID(node)) }) {
             return .impossible(reason: "node \(node) is no member; 'thalweg cluster members' lists them")
         }
         let isBegun = state.withLock { state in
             guard state.view?.isRunning != true else { return false }
-            state.view = ComparisonView(id: wish.id)
+            state.view = ComparisonView(id: request.id)
             state.task = Task { [self] in
-                await run(wish)
+                await run(request)
                 update { $0.isRunning = false }
             }
             return true
@@ -69,28 +69,28 @@ final class ClusterComparison: Sendable {
 
     func stop() { state.withLock { $0.task }?.cancel() }
 
-    private func run(_ wish: ComparisonRequest) async {
-        let deadline = ContinuousClock.now + wish.timeout
+    private func run(_ request: ComparisonRequest) async {
+        let deadline = ContinuousClock.now + request.timeout
         for runner in groups.all {
             update { $0.group = runner.group }
-            let result = await compare(runner, wish, until: deadline)
+            let result = await compare(runner, request, until: deadline)
             update { $0.results.append(GroupComparison(group: runner.group, result: result)) }
         }
     }
 
     private func compare(
         _ runner: GroupRunner,
-        _ wish: ComparisonRequest,
+        _ request: ComparisonRequest,
         until deadline: ContinuousClock.Instant
     ) async -> ComparisonResult {
         let group = runner.group
         let members = runner.topology.members
         let voters = members.allVoters.map(\.rawValue)
         var limits = StateComparison.Limits()
-        limits.shownRows = wish.rows
-        let named = wish.nodes.filter { !groups.placement.isInUse || members.allMembers.contains(NodeID($0)) }
+        limits.shownRows = request.rows
+        let named = request.nodes.filter { !groups.placement.isInUse || members.allMembers.contains(NodeID($0)) }
         // If the named nodes do not share the group, compare its voters instead.
-        let nodes = named.isEmpty || named.count < min(2, wish.nodes.count) ? voters : named
+        let nodes = named.isEmpty || named.count < min(2, request.nodes.count) ? voters : named
         var comparison = StateComparison(nodes: nodes, voters: voters.count, limits: limits)
         let session = UInt64.random(in: 1 ... .max)
         for round in 0... {
@@ -100,7 +100,7 @@ final class ClusterComparison: Sendable {
                 return result
             }
             if Task.isCancelled || ContinuousClock.now >= deadline {
-                comparison.giveUp("it was not done after \(wish.timeout / .seconds(1)) seconds")
+                comparison.giveUp("it was not done after \(request.timeout / .seconds(1)) seconds")
                 continue
             }
             if round > 0, comparison.isWaiting { try? await Task.sleep(for: Self.pause) }

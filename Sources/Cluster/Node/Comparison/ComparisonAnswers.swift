@@ -18,10 +18,10 @@ struct ComparisonAnswers: Sendable {
             return .failed("its state is wrong and is being replaced by another member's: \(damage)")
         }
         if let block = view.block { return .failed("its state stands still: \(block)") }
-        let desk = runner.comparison
+        let comparison = runner.comparison
         switch question {
         case .prepare:
-            let answer = desk.begin(session, now: clock.now)
+            let answer = comparison.begin(session, now: clock.now)
             if answer == .taken { runner.post(.showState) }
             return answer
         case .check:
@@ -29,7 +29,7 @@ struct ComparisonAnswers: Sendable {
             return .taken
         default:
             let now = clock.now
-            let answer = try? await threads.runIfActive { desk.answer(question, session, now: now) }
+            let answer = try? await threads.runIfActive { comparison.answer(question, session, now: now) }
             return answer ?? .failed("it is stopping")
         }
     }

@@ -32,7 +32,7 @@ extension PeerRequest {
         guard try reader.byte() == Self.kind else { throw DecodingFailure("Expected a request of kind \(Self.kind)") }
         let group = try reader.group()
         try self.init(from: &reader, group: group)
-        guard reader.isAtEnd else { throw DecodingFailure("Expected the end of the request, but got more bytes") }
+        guard reader.isAtEnd else { throw DecodingFailure("There are extra bytes after the request") }
     }
 }
 
@@ -61,7 +61,7 @@ package enum PeerProtocol {
     package static func checkVersion(of what: String, _ reader: inout ByteReader) throws {
         let found = try reader.byte()
         guard found == version else {
-            throw DecodingFailure("Expected \(what) of version \(version), but got \(found)")
+            throw DecodingFailure("Cannot read \(what) in format \(found): this release reads \(version)")
         }
     }
 }

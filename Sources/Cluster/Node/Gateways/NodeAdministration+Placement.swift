@@ -34,14 +34,14 @@ extension NodeAdministration {
         view.replaceAfterMilliseconds = survey.table.replaceAfter
         view.isPaused = survey.table.isPaused
         view.nodes = survey.members.map { .init($0, state: Self.state(of: $0, survey)) }
-        view.moves = survey.movesUnderWay.map { move in
-            var shown = PlacementView.Move(move.group, from: move.from, to: move.to, isUnderWay: true)
+        view.moves = survey.movesInProgress.map { move in
+            var shown = PlacementView.Move(move.group, from: move.from, to: move.to, isInProgress: true)
             shown.behind = move.to.first.flatMap { survey.directory[move.group]?.lags[$0] }
             let progress = survey.progress(of: move)
             (shown.copiedBytes, shown.totalBytes) = (progress?.bytes, progress?.total)
             return shown
         }
-        view.moves += survey.plannedMoves.map { .init($0.group, from: $0.from, to: $0.to, isUnderWay: false) }
+        view.moves += survey.plannedMoves.map { .init($0.group, from: $0.from, to: $0.to, isInProgress: false) }
         view.obstacles = survey.obstacles
         view.obstacles += survey.table.groups.filter(groups.placement.isBehind)
             .map { "group \($0) is behind with deployments, and executes nothing until it has them" }
@@ -52,12 +52,12 @@ extension NodeAdministration {
     }
 
     private static func showSlots(of survey: PlacementSurvey, in view: inout PlacementView) {
-        func shown(_ move: SlotMove, isUnderWay: Bool) -> PlacementView.SlotMove {
-            PlacementView.SlotMove(move.run.slots, from: move.run.group, to: move.target, isUnderWay: isUnderWay)
+        func shown(_ move: SlotMove, isInProgress: Bool) -> PlacementView.SlotMove {
+            PlacementView.SlotMove(move.run.slots, from: move.run.group, to: move.target, isInProgress: isInProgress)
         }
         let planned = survey.plannedSlotMoves
-        if let move = survey.slotMoveUnderWay { view.slotMoves = [shown(move, isUnderWay: true)] }
-        view.slotMoves += planned.map { shown($0, isUnderWay: false) }
+        if let move = survey.slotMoveInProgress { view.slotMoves = [shown(move, isInProgress: true)] }
+        view.slotMoves += planned.map { shown($0, isInProgress: false) }
         view.slotsToMove = survey.slotsToMove
         if survey.table.isPaused, !planned.isEmpty {
             view.obstacles.append("slots wait while moves are paused; see 'thalweg cluster resume-moves'")

@@ -87,7 +87,7 @@ package struct NodeAdministration: ClusterAdministration {
 
     package func comparison() async -> ComparisonView? { comparisons.view }
 
-    package func beginComparison(_ wish: ComparisonRequest) async -> RequestOutcome { comparisons.begin(wish) }
+    package func beginComparison(_ request: ComparisonRequest) async -> RequestOutcome { comparisons.begin(request) }
 
     package func change(_ change: ClusterChange, timeout: Duration) async -> RequestOutcome {
         guard link != nil else {
@@ -141,11 +141,11 @@ package struct NodeAdministration: ClusterAdministration {
     }
 
     /// Sends an operator's request to the leaders of these groups, one after the other.
-    private func ask(_ runners: [GroupRunner], _ errand: LeaderRequest, timeout: Duration) async -> RequestOutcome {
+    private func ask(_ runners: [GroupRunner], _ operation: LeaderRequest, timeout: Duration) async -> RequestOutcome {
         let deadline = ContinuousClock.now + timeout
         for runner in runners {
             let rest = max(.zero, ContinuousClock.now.duration(to: deadline))
-            let outcome = await runner.requests.ask(errand, timeout: rest)
+            let outcome = await runner.requests.ask(operation, timeout: rest)
             // Report it as retryable, since retrying is all that the operator can do.
             if case .failed(let reason) = outcome { return .refused(reason: reason) }
             if outcome != .done { return outcome }

@@ -74,9 +74,9 @@ struct PlacedQueries: Sendable {
         let deadline = ContinuousClock.now + Self.patience
         var reason = "no node that has it can be reached from node \(base.node)"
         repeat {
-            let (sight, directory) = (runner.topology, base.groups.placement.directory.withLock { $0 })
+            let (topology, directory) = (runner.topology, base.groups.placement.directory.withLock { $0 })
             // The leader is never behind.
-            let nodes = (sight.leader.map { [$0] } ?? []) + sight.members.voters.filter { $0 != sight.leader }
+            let nodes = (topology.leader.map { [$0] } ?? []) + topology.members.voters.filter { $0 != topology.leader }
             for node in nodes where directory.isPresent(node) && ContinuousClock.now < deadline {
                 do {
                     if node == base.node { return try await readHere(query, in: runner, consistency) }

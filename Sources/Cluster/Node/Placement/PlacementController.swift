@@ -138,7 +138,7 @@ actor PlacementController {
     /// Repeats the table's slot commands until they are done. They are idempotent.
     private func reconcileSlots(_ survey: PlacementSurvey) {
         let groups = base.groups
-        if let move = survey.slotMoveUnderWay, let source = groups[move.run.group] {
+        if let move = survey.slotMoveInProgress, let source = groups[move.run.group] {
             let command = groups.coordinator.moveSlots(move)
             begin(.slots) { _ = await source.requests.ask(.command(command), timeout: Self.patience) }
         }

@@ -56,7 +56,7 @@ extension NodeAdministration {
         let voters = Set(present + chosen).sorted()
         while ContinuousClock.now < deadline, !Task.isCancelled {
             let unplaced = groups.placement.isInUse ? [groups.cluster] : groups.all.reversed()
-            var isDone = groups.survey?.movesUnderWay.isEmpty ?? true
+            var isDone = groups.survey?.movesInProgress.isEmpty ?? true
             for runner in unplaced where await !moveVotes(of: runner, to: voters, link) { isDone = false }
             if isDone, groups.all.allSatisfy({ $0.topology.leader.map(target.contains) ?? false }) { return .done }
             try? await Task.sleep(for: Self.pause)

@@ -44,7 +44,7 @@ struct EntryReader {
                 throw self.damaged(expected, name, byte: Int(run.offset) - 4 + record.start)
             }
             guard let entry = record.entry(in: buffer) else {
-                let message = "Expected a known kind of entry, but got \(record.detail)"
+                let message = "Unknown kind of entry: \(record.detail)"
                 throw RaftLogError(.newerVersion, group: self.group, index: expected, message)
             }
             bytes += entry.byteCount

@@ -63,7 +63,7 @@ struct SegmentContents {
         }
         let needed = Self.oldestSegment(batches, bytes) ?? UInt64(newest)
         guard needed > 0, needed <= UInt64(newest) else {
-            throw RaftLogError(.corrupted, "Expected a needed segment up to \(newest), but got \(needed)")
+            throw RaftLogError(.corrupted, "The log needs segment \(needed), but ends with \(newest)")
         }
         self.replay = SegmentReplay(cacheBytes: cacheBytes)
         self.head = head

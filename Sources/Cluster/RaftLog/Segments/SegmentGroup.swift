@@ -21,7 +21,11 @@ struct SegmentGroup: Equatable {
     /// - Throws: `.corrupted` for an invalid record, `.newerVersion` for one written by a newer release.
     static func decode(_ bytes: UnsafeRawBufferPointer, of group: GroupID) throws(RaftLogError) -> SegmentGroup {
         guard bytes.count >= Self.suffixBytes else {
-            throw RaftLogError(.corrupted, group: group, "Expected the record of a group, but got \(bytes.count) bytes")
+            throw RaftLogError(
+                .corrupted,
+                group: group,
+                "The log's record of this group is damaged (\(bytes.count) bytes)"
+            )
         }
         let end = bytes.count - Self.suffixBytes
         var status = try GroupRecord.decode([UInt8](bytes[..<end]), of: group)
@@ -32,7 +36,7 @@ struct SegmentGroup: Equatable {
             oldest <= status.firstIndex
         else {
             let range = "\(oldest), \(status.snapshot.index), \(status.lastIndex)"
-            throw RaftLogError(.corrupted, group: group, "Expected indexes in order, but got \(range)")
+            throw RaftLogError(.corrupted, group: group, "The log is damaged: its indexes are out of order: \(range)")
         }
         return SegmentGroup(status: status, oldest: oldest)
     }

@@ -126,7 +126,7 @@ struct SegmentReplay {
             let status = held.status
             guard status.isEmpty || status.lastTerm <= status.hardState.term else {
                 let message =
-                    "Expected entries of at most term \(status.hardState.term), but got one of term \(status.lastTerm)"
+                    "The log is damaged: it has an entry of term \(status.lastTerm) in term \(status.hardState.term)"
                 throw RaftLogError(.corrupted, group: group, index: status.lastIndex, message)
             }
             let missing =
@@ -134,7 +134,7 @@ struct SegmentReplay {
                 ? LogIndex(status.lastIndex.rawValue + 1)
                 : self.index.firstGap(of: group, from: held.oldest, through: status.lastIndex)
             guard let missing else { continue }
-            throw RaftLogError(.corrupted, group: group, index: missing, "Expected an entry, but got none")
+            throw RaftLogError(.corrupted, group: group, index: missing, "The log is damaged: this entry is missing")
         }
     }
 
@@ -174,11 +174,15 @@ struct SegmentReplay {
         RaftLogError(
             .corrupted,
             group: record.group,
-            "Expected \(expected), but got \(got) at byte \(record.start) of a segment"
+            "The log is damaged: byte \(record.start) of a segment has \(got) instead of \(expected)"
         )
     }
 
     private static func newer(_ what: String, _ value: UInt8, _ record: SegmentRecord) -> RaftLogError {
-        RaftLogError(.newerVersion, group: record.group, "Expected a known \(what), but got \(value)")
+        RaftLogError(
+            .newerVersion,
+            group: record.group,
+            "The log has the unknown \(what) \(value). Use a newer release"
+        )
     }
 }

@@ -152,7 +152,7 @@ final class SegmentStore {
         }
         let reader = try self.reader(of: status, from: index, through: index, maxBytes: 0)
         guard let entry = try reader.entries().first else {
-            throw RaftLogError(.corrupted, group: status.group, index: index, "Expected an entry, but got none")
+            throw RaftLogError(.corrupted, group: status.group, index: index, "The log is damaged: entry missing")
         }
         return entry.term
     }
@@ -164,7 +164,7 @@ final class SegmentStore {
         try self.lock.withLock {
             let runs = self.index.runs(of: status.group, from: first, through: last, maxBytes: maxBytes)
             guard runs.first?.first == first else {
-                throw RaftLogError(.corrupted, group: status.group, index: first, "Expected an entry, but got none")
+                throw RaftLogError(.corrupted, group: status.group, index: first, "The log is damaged: entry missing")
             }
             return try self.reader(of: status.group, runs, maxBytes: maxBytes)
         }
@@ -325,7 +325,7 @@ final class SegmentStore {
     /// Starts a new segment with a checkpoint of all groups.
     private func advance(_ heads: [GroupID: GroupHead], room: Int) throws {
         guard room < 1 << 30, self.head.number < .max else {
-            throw RaftLogError(.invalidWrite, "Expected at most 1 GiB in one write, but got \(room) bytes")
+            throw RaftLogError(.invalidWrite, "A write has \(room) bytes; the limit is 1 GiB")
         }
         let number = self.head.number + 1
         let needed = (self.oldest..<number).first { self.index.isUsed($0) } ?? number

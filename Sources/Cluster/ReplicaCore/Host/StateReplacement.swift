@@ -52,7 +52,7 @@ package struct StateReplacement: Sendable {
     }
 
     /// The request sent to every node.
-    package let wish: StateRequest
+    package let stateRequest: StateRequest
     private let node: NodeID
     /// Members whose state is known to be right; empty where any other will do.
     private let sources: [NodeID]
@@ -72,7 +72,7 @@ package struct StateReplacement: Sendable {
         for node: NodeID,
         timing: Timing = Timing()
     ) {
-        wish = StateRequest(atLeast: repair.atLeast, from: source)
+        stateRequest = StateRequest(atLeast: repair.atLeast, from: source)
         self.node = node
         sources = repair.sources
         lastSource = repair.refused

@@ -57,7 +57,7 @@ extension PlacementSurvey {
             guard takesReplicas(new) else {
                 throw PlacementRefusal("node \(new) takes no replicas: it is absent, drained, full or a standby")
             }
-            guard !movesUnderWay.contains(where: { $0.group == group }) else {
+            guard !movesInProgress.contains(where: { $0.group == group }) else {
                 throw PlacementRefusal("group \(group) is moving already; see 'thalweg cluster plan'")
             }
             row.voters = (row.voters.filter { $0 != old } + [new]).sorted()

@@ -11,24 +11,26 @@ extension PlacementSurvey {
     }
 
     /// The move to request from its source group; nil once that has reported completion.
-    package var slotMoveUnderWay: SlotMove? { table.slotMove.flatMap { slots.holds($0.run) ? $0 : nil } }
+    package var slotMoveInProgress: SlotMove? { table.slotMove.flatMap { slots.holds($0.run) ? $0 : nil } }
 
     /// The slot table after the current move.
     private var slotsAfterMove: SlotTable {
         var future = slots
-        if let move = slotMoveUnderWay { future.learn(move.result) }
+        if let move = slotMoveInProgress { future.learn(move.result) }
         return future
     }
 
     /// Includes the current move.
-    package var slotsToMove: Int { (slotMoveUnderWay?.run.slots.count ?? 0) + slotPlanner(slotsAfterMove).slotsToMove }
+    package var slotsToMove: Int {
+        (slotMoveInProgress?.run.slots.count ?? 0) + slotPlanner(slotsAfterMove).slotsToMove
+    }
 
     /// The first moves after the current one.
     package var plannedSlotMoves: [SlotMove] { slotPlanner(slotsAfterMove).moves(limit: Self.shownSlotMoves) }
 
     /// The table with the next slot move started, or the finished one cleared; nil if it is unchanged.
     package func afterNextSlotMove() -> PlacementTable? {
-        guard slotMoveUnderWay == nil else { return nil }
+        guard slotMoveInProgress == nil else { return nil }
         var next = table
         next.slotMove = nil
         // While groups are being added, slots would move twice.
@@ -45,7 +47,7 @@ extension PlacementSurvey {
         let draining = table.drainedGroups.subtracting(table.retiredGroups)
         guard !draining.isEmpty else { return [] }
         let shares = slots.shares
-        return draining.filter { shares[$0] == nil && slotMoveUnderWay?.target != $0 }.sorted()
+        return draining.filter { shares[$0] == nil && slotMoveInProgress?.target != $0 }.sorted()
     }
 
     /// Permanently stops a group from getting new instances, and moves its slots away.

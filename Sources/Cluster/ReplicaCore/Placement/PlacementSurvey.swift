@@ -84,7 +84,7 @@ package struct PlacementSurvey: Sendable {
     // MARK: Moves
 
     /// The groups whose members do not match the table yet.
-    package var movesUnderWay: [Move] {
+    package var movesInProgress: [Move] {
         zip(table.groups, table.rows).compactMap { group, row in
             guard let members = directory[group]?.members, !members.consists(of: row.voters, beside: row.learners)
             else { return nil }
@@ -130,7 +130,7 @@ package struct PlacementSurvey: Sendable {
         next.standby.formIntersection(members)
         var isCopying = false
         // A group without a leader cannot move, and must not block the others.
-        for move in movesUnderWay {
+        for move in movesInProgress {
             guard let actual = directory.current(move.group)?.members else { continue }
             isCopying = true
             if !actual.isJoint, isHopeless(move) { next[move.group]?.voters = actual.voters }

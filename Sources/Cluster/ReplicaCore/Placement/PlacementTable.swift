@@ -72,24 +72,24 @@ package struct PlacementTable: Hashable, Sendable {
 
     // MARK: Leaders
 
-    /// Who should lead each group, so that no node leads more of them than it has to.
+    /// The preferred leader of each group, so that no node leads more of them than it has to.
     package var leaders: [GroupID: NodeID] {
-        var seating = LeaderAssignment(candidates: rows.map { row in row.voters.filter { !isVacating($0) } })
-        var open = rows.indices.filter { !seating.candidates[$0].isEmpty }
-        let nodeCount = Set(seating.candidates.joined()).count
+        var assignment = LeaderAssignment(candidates: rows.map { row in row.voters.filter { !isVacating($0) } })
+        var open = rows.indices.filter { !assignment.candidates[$0].isEmpty }
+        let nodeCount = Set(assignment.candidates.joined()).count
         // A matching by augmenting paths, in which each round lets every node lead one more.
         while !open.isEmpty {
-            seating.share += 1
+            assignment.share += 1
             // Nodes at which a search has failed have no room for the rest of the round.
             var full: Set<NodeID> = []
             for row in open where full.count < nodeCount {
                 var visited = full
-                if !seating.seat(row, visited: &visited) { full = visited }
+                if !assignment.assign(row, visited: &visited) { full = visited }
             }
-            open.removeAll { seating.leaders[$0] != nil }
+            open.removeAll { assignment.leaders[$0] != nil }
         }
         var found: [GroupID: NodeID] = [:]
-        for (group, leader) in zip(groups, seating.leaders) { found[group] = leader }
+        for (group, leader) in zip(groups, assignment.leaders) { found[group] = leader }
         return found
     }
 
@@ -127,7 +127,7 @@ package struct PlacementTable: Hashable, Sendable {
         var reader = ByteReader(content)
         let format = try reader.byte()
         guard format == Self.format || format == Self.standbyFormat else {
-            throw DecodingFailure("Expected a placement of format \(Self.format), but got \(format)")
+            throw DecodingFailure("The placement has format \(format), but this release reads \(Self.format)")
         }
         self.version = version
         self.counts = counts
@@ -173,7 +173,7 @@ private struct LeaderAssignment {
     }
 
     /// Assigns a row an unvisited leader, reassigning other rows if necessary.
-    mutating func seat(_ row: Int, visited: inout Set<NodeID>) -> Bool {
+    mutating func assign(_ row: Int, visited: inout Set<NodeID>) -> Bool {
         guard !candidates[row].allSatisfy({ visited.contains($0) }) else { return false }
         let fresh = candidates[row].filter { !visited.contains($0) }
         if let free = fresh.first(where: { loads[$0, default: 0] < share }) {
@@ -183,7 +183,7 @@ private struct LeaderAssignment {
         }
         visited.formUnion(fresh)
         for other in candidates.indices {
-            guard let node = leaders[other], fresh.contains(node), seat(other, visited: &visited) else { continue }
+            guard let node = leaders[other], fresh.contains(node), assign(other, visited: &visited) else { continue }
             leaders[row] = node
             return true
         }

@@ -100,11 +100,11 @@ final class BatchExecutor {
                 if let instance = result.awaitedInstance { batch.outcome.awaited.append((request.id, instance)) }
                 return
             }
-            if result.isEmptyHanded, let until = submitted.waitsUntil,
+            if result.foundNoWork, let until = submitted.waitsUntil,
                 GroupTime(by: until) > batch.position.time
             {
                 batch.outcome.parked.append(ParkedRequests.Entry(submitted, until: until, answer: answer))
-            } else if submitted.waitsUntil != nil, !result.isEmptyHanded,
+            } else if submitted.waitsUntil != nil, !result.foundNoWork,
                 let later = hints.postponement(of: request.command, leader: own, now: batch.time)
             {
                 batch.outcome.parked.append(

@@ -3,10 +3,10 @@ package import StateMachine
 
 /// Saves the state, and removes archived instances from it.
 ///
-/// The log is the source of truth: it is durable first, and supplies what the state lacks after a crash. So changes stay
-/// in memory for many batches (`docs/internals/storage.md`). Short-lived rows are never written, and no command waits for
-/// a save; only readers of the database do. Another thread writes the save, and execution stops only if as many changes
-/// accumulate again before it ends.
+/// The log is the source of truth: it is durable first, and supplies what the state lacks after a crash. So changes
+/// stay in memory for many batches (`docs/internals/storage.md`). Short-lived rows are never written, and no command
+/// waits for a save; only readers of the database do. Another thread writes the save, and execution stops only if as
+/// many changes accumulate again before it ends.
 package final class StateSaver {
     /// Called when the state is saved as it is right after a check entry, if `showState` asked for it; set by the host.
     package var showState: (LogIndex) -> Void = { _ in }

@@ -22,7 +22,7 @@ package struct GroupRouter: Sendable {
     private var open: [Int]
     /// Where the next search for a group starts.
     private var turn = 0
-    private var stint = StickyRouting()
+    private var sticky = StickyRouting()
 
     /// - Parameter groups: the groups of instances; not empty.
     package init(groups: [GroupID]) {
@@ -83,7 +83,7 @@ package struct GroupRouter: Sendable {
     /// Records that a request routed by `spread` has finished.
     package mutating func end(in group: GroupID) {
         if let index = position(of: group) { open[index] -= 1 }
-        stint.end()
+        sticky.end()
     }
 
     /// Groups are numbered from 1 without a gap.
@@ -93,10 +93,10 @@ package struct GroupRouter: Sendable {
     }
 
     private mutating func spread(_ hasLeader: (GroupID) -> Bool, _ isLedHere: (GroupID) -> Bool) -> GroupID {
-        var chosen = stint.begin(loads: open)
+        var chosen = sticky.begin(loads: open)
         if let index = chosen, !takesInstances(index) || !hasLeader(groups[index]) { chosen = nil }
         let index = chosen ?? leastBusy(hasLeader, isLedHere)
-        if chosen == nil { stint.start(at: index) }
+        if chosen == nil { sticky.start(at: index) }
         open[index] += 1
         return groups[index]
     }
@@ -105,7 +105,7 @@ package struct GroupRouter: Sendable {
 
     private mutating func leastBusy(_ hasLeader: (GroupID) -> Bool, _ isLedHere: (GroupID) -> Bool) -> Int {
         turn = (turn + 1) % groups.count
-        let handicap = stint.handicap
+        let handicap = sticky.handicap
         var best: Int?
         var bestLoad = Int.max
         var first: Int?

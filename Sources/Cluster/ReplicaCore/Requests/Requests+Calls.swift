@@ -5,17 +5,17 @@ import StateMachine
 
 /// The path of a local caller's request to the current leader, and back.
 extension Requests {
-    mutating func begin(_ caller: Caller, _ errand: LeaderRequest, key: String?, waits: Int64?, timeout: Int64) {
-        precondition(calls[caller] == nil && guests[caller] == nil, "caller \(caller) waits already")
+    mutating func begin(_ caller: Caller, _ operation: LeaderRequest, key: String?, waits: Int64?, timeout: Int64) {
+        precondition(calls[caller] == nil && remoteCallers[caller] == nil, "caller \(caller) waits already")
         guard !isStopped else { return act(.answer(caller, .refused(reason: Self.stopping))) }
-        let id = name(errand, key)
-        if case .transferLeadership(let target) = errand {
+        let id = name(operation, key)
+        if case .transferLeadership(let target) = operation {
             return requestTransfer(caller, id, for: target, deadline: now + clamped(timeout))
         }
         let waits = waits.map(clamped)
         let call = Call(
             id: id,
-            errand: errand,
+            operation: operation,
             begun: now,
             deadline: now + clamped(timeout) + (waits ?? 0),
             waitsUntil: waits.map { now + $0 }
@@ -29,9 +29,9 @@ extension Requests {
 
     /// Assigns the request id: from its idempotency key, or else a number. In a cluster it may have to be sent again; a
     /// single server never retries.
-    private mutating func name(_ errand: LeaderRequest, _ key: String?) -> RequestID {
-        if let key, case .command(let command) = errand { return .client(tenantID: command.tenantID, key: key) }
-        return lanes.begin(in: isAlone ? .local : errand.lane)
+    private mutating func name(_ operation: LeaderRequest, _ key: String?) -> RequestID {
+        if let key, case .command(let command) = operation { return .client(tenantID: command.tenantID, key: key) }
+        return lanes.begin(in: isAlone ? .local : operation.lane)
     }
 
     /// Advances a call as far as is possible now.
@@ -51,7 +51,7 @@ extension Requests {
         let lowestOpen = call.id.lane == .client ? 0 : lanes[call.id.lane].lowestOpen
         let forwarded = ForwardedLeaderRequest(
             id: call.id,
-            errand: call.errand,
+            operation: call.operation,
             lowestOpen: lowestOpen,
             waits: call.waitsUntil.map { max(0, $0 - now) },
             timeout: call.deadline - now
@@ -60,9 +60,9 @@ extension Requests {
             calls[caller]?.place = .here
             return wait(caller, forwarded, waitsUntil: call.waitsUntil)
         }
-        lastJourney += 1
-        calls[caller]?.place = .away(journey: lastJourney, to: leader)
-        act(.forward(caller, journey: lastJourney, to: leader, forwarded))
+        lastForwardID += 1
+        calls[caller]?.place = .away(forwardID: lastForwardID, to: leader)
+        act(.forward(caller, forwardID: lastForwardID, to: leader, forwarded))
     }
 
     /// Parks the call until a new leader is known, or until the next tick.
@@ -102,12 +102,12 @@ extension Requests {
 
     // MARK: Answers
 
-    mutating func returned(_ caller: Caller, _ journey: UInt64, _ outcome: RequestOutcome) {
-        if wishes[caller] != nil { return heard(caller, journey, outcome) }
-        if !orphans.isEmpty, orphans.remove(journey) != nil, case .answered(let answer) = outcome {
+    mutating func returned(_ caller: Caller, _ forwardID: UInt64, _ outcome: RequestOutcome) {
+        if leaderTransfers[caller] != nil { return heard(caller, forwardID, outcome) }
+        if !orphans.isEmpty, orphans.remove(forwardID) != nil, case .answered(let answer) = outcome {
             for command in answer.takingBack { pass(command) }
         }
-        guard case .away(journey: journey, to: _)? = calls[caller]?.place else { return }
+        guard case .away(forwardID: forwardID, to: _)? = calls[caller]?.place else { return }
         conclude(caller, outcome)
     }
 
@@ -147,7 +147,7 @@ extension Requests {
     /// Ends a call for which no leader was found, or whose caller has left.
     mutating func giveUp(_ caller: Caller) {
         guard let call = calls[caller] else { return }
-        let emptyAnswer = call.errand.emptyAnswer
+        let emptyAnswer = call.operation.emptyAnswer
         switch call.place {
         case .looking:
             let detail = call.lastReason.map { " (\($0))" } ?? ""
@@ -179,9 +179,10 @@ extension Requests {
     /// Ends the last attempt of a forwarded call. Jobs may already be in the response, and would be stuck until their
     /// time-out, so the response is still awaited to release them. A client with an idempotency key can retry instead.
     private mutating func withdrawForGood(_ caller: Caller, _ call: Call) {
-        guard case .away(let journey, let node) = call.place, call.errand.emptyAnswer != nil, call.id.lane != .client
+        guard case .away(let forwardID, let node) = call.place, call.operation.emptyAnswer != nil,
+            call.id.lane != .client
         else { return act(.withdraw(caller)) }
-        orphans.insert(journey)
+        orphans.insert(forwardID)
         act(.dismiss(call.id, at: node))
     }
 

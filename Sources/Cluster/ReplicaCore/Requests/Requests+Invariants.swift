@@ -16,16 +16,16 @@ extension Requests {
         for source in ReadSource.allCases { questions[source]?.checkInvariants(expect) }
         for lane in RequestLane.allCases { lanes[lane].checkInvariants(expect) }
         expect(!reach.connected.contains(node), "the node counts as connected with itself")
-        let isAnybodyHere = !calls.isEmpty || !guests.isEmpty || !wishes.isEmpty
-        expect(!isStopped || !isAnybodyHere, "somebody waits at a node that stops")
-        expect(!isAlone || guests.isEmpty, "a node that is alone has errands of others")
+        let hasCallers = !calls.isEmpty || !remoteCallers.isEmpty || !leaderTransfers.isEmpty
+        expect(!isStopped || !hasCallers, "somebody waits at a node that stops")
+        expect(!isAlone || remoteCallers.isEmpty, "a node that is alone has callers of other nodes")
         return violations
     }
 
     private func checkCalls(_ expect: (Bool, @autoclosure () -> String) -> Void) {
         expect(looking.isSubset(of: calls.keys), "somebody looks for a leader who does not call")
         for (caller, call) in calls {
-            expect(guests[caller] == nil, "\(caller) is a caller of this node and of another")
+            expect(remoteCallers[caller] == nil, "\(caller) is a caller of this node and of another")
             expect(call.deadline >= call.begun, "call \(caller) was over before it began")
             expect(nextDeadline <= call.deadline, "nobody looks at the deadline of call \(caller)")
             expect(call.waitsUntil ?? call.begun <= call.deadline, "call \(caller) waits for jobs beyond its deadline")
@@ -38,9 +38,9 @@ extension Requests {
             case .here:
                 let isWaiting = waiting[call.id]?.callers.contains(caller) ?? false
                 expect(isWaiting, "call \(caller) waits for nothing")
-            case .away(let journey, let target):
+            case .away(let forwardID, let target):
                 expect(target != node, "call \(caller) is on its way to its own node")
-                expect(journey <= lastJourney, "the journey of call \(caller) never began")
+                expect(forwardID <= lastForwardID, "the forwarding of call \(caller) never began")
                 expect(!isAlone, "a call leaves a node that is alone")
             }
             expect(call.place == .looking || !looking.contains(caller), "call \(caller) looks, and was sent")
@@ -48,26 +48,36 @@ extension Requests {
     }
 
     private func checkTransfers(_ expect: (Bool, @autoclosure () -> String) -> Void) {
-        expect(!isAlone || wishes.isEmpty, "somebody wants another leader of a node that is alone")
-        for (caller, wish) in wishes {
-            expect(calls[caller] == nil && guests[caller] == nil, "\(caller) waits for a leader and for an answer")
-            expect(lanes[wish.id.lane].isOpen(wish.id), "the name of wish \(caller) counts as ended")
-            expect(leader == nil || leader == wish.told, "the leader was not told of wish \(caller)")
-            expect(wish.journey ?? 0 <= lastJourney, "the journey of wish \(caller) never began")
+        expect(!isAlone || leaderTransfers.isEmpty, "somebody wants another leader of a node that is alone")
+        for (caller, leaderTransfer) in leaderTransfers {
+            expect(
+                calls[caller] == nil && remoteCallers[caller] == nil,
+                "\(caller) waits for a leader and for an answer"
+            )
+            expect(
+                lanes[leaderTransfer.id.lane].isOpen(leaderTransfer.id),
+                "the name of transfer \(caller) counts as ended"
+            )
+            expect(leader == nil || leader == leaderTransfer.told, "the leader was not told of transfer \(caller)")
+            expect(leaderTransfer.forwardID ?? 0 <= lastForwardID, "the forwarding of transfer \(caller) never began")
         }
     }
 
     private func checkWaiting(_ expect: (Bool, @autoclosure () -> String) -> Void) {
-        for (caller, guest) in guests {
-            expect(nextDeadline <= guest.deadline, "nobody looks at the deadline of another node's errand, \(caller)")
-            let isWaiting = waiting[guest.id]?.callers.contains(caller) ?? false
-            expect(isWaiting, "another node's errand, \(caller), waits for nothing")
+        for (caller, remoteCaller) in remoteCallers {
+            expect(
+                nextDeadline <= remoteCaller.deadline,
+                "nobody looks at the deadline of another node's request, \(caller)"
+            )
+            let isWaiting = waiting[remoteCaller.id]?.callers.contains(caller) ?? false
+            expect(isWaiting, "another node's request, \(caller), waits for nothing")
         }
         for (id, found) in waiting {
             expect(!found.callers.isEmpty, "\(id) is waited for by nobody")
             expect(Set(found.callers).count == found.callers.count, "somebody waits twice for \(id)")
             for caller in found.callers {
-                let isKnown = calls[caller].map { $0.id == id && $0.place == .here } ?? (guests[caller]?.id == id)
+                let isKnown =
+                    calls[caller].map { $0.id == id && $0.place == .here } ?? (remoteCallers[caller]?.id == id)
                 expect(isKnown, "\(caller) waits for \(id) and is not known to")
             }
         }

@@ -15,7 +15,7 @@ extension Requests {
         var told: NodeID?
         var nextTelling = WallTime.min
         /// The attempt that took the request to that leader; nil if it is this node.
-        var journey: UInt64?
+        var forwardID: UInt64?
     }
 
     /// Slightly more than an election time-out, in milliseconds. Until then a leader is still trying, and ignores a
@@ -23,41 +23,45 @@ extension Requests {
     private static let transferPatience: Int64 = 700
 
     mutating func requestTransfer(_ caller: Caller, _ id: RequestID, for target: NodeID?, deadline: WallTime) {
-        wishes[caller] = PendingLeaderTransfer(id: id, target: target, deadline: deadline)
+        leaderTransfers[caller] = PendingLeaderTransfer(id: id, target: target, deadline: deadline)
         pursue(caller)
     }
 
     /// Called on ticks, and when the leader or the members change.
     mutating func advanceTransfers() {
-        guard !wishes.isEmpty else { return }
-        for caller in wishes.keys.sorted() { pursue(caller) }
+        guard !leaderTransfers.isEmpty else { return }
+        for caller in leaderTransfers.keys.sorted() { pursue(caller) }
     }
 
     /// Ends a transfer that has succeeded or failed. Otherwise asks the leader, when that is due.
     private mutating func pursue(_ caller: Caller) {
-        guard var wish = wishes[caller] else { return }
-        if let outcome = outcome(of: wish) { return endTransfer(caller, outcome) }
-        guard let leader, leader != wish.told || wish.nextTelling <= now else { return }
-        wish.told = leader
-        wish.nextTelling = now + Self.transferPatience
-        let errand = LeaderRequest.transferLeadership(to: wish.target)
-        let forwarded = ForwardedLeaderRequest(id: wish.id, errand: errand, timeout: Self.transferPatience)
+        guard var leaderTransfer = leaderTransfers[caller] else { return }
+        if let outcome = outcome(of: leaderTransfer) { return endTransfer(caller, outcome) }
+        guard let leader, leader != leaderTransfer.told || leaderTransfer.nextTelling <= now else { return }
+        leaderTransfer.told = leader
+        leaderTransfer.nextTelling = now + Self.transferPatience
+        let operation = LeaderRequest.transferLeadership(to: leaderTransfer.target)
+        let forwarded = ForwardedLeaderRequest(
+            id: leaderTransfer.id,
+            operation: operation,
+            timeout: Self.transferPatience
+        )
         if leader == node {
-            wish.journey = nil
+            leaderTransfer.forwardID = nil
             give(forwarded, for: caller)
         } else {
-            lastJourney += 1
-            wish.journey = lastJourney
-            act(.forward(caller, journey: lastJourney, to: leader, forwarded))
+            lastForwardID += 1
+            leaderTransfer.forwardID = lastForwardID
+            act(.forward(caller, forwardID: lastForwardID, to: leader, forwarded))
         }
-        wishes[caller] = wish
+        leaderTransfers[caller] = leaderTransfer
     }
 
     /// A transfer's outcome; nil while it is pending.
-    private func outcome(of wish: PendingLeaderTransfer) -> RequestOutcome? {
+    private func outcome(of leaderTransfer: PendingLeaderTransfer) -> RequestOutcome? {
         if isAlone { return .impossible(reason: "this server runs alone") }
         if let conflict { return .refused(reason: conflict) }
-        if let target = wish.target, !members.voters.contains(target) {
+        if let target = leaderTransfer.target, !members.voters.contains(target) {
             return .impossible(reason: "node \(target) is no voter of group \(group)")
         }
         guard members.voters.count > 1 else {
@@ -65,27 +69,29 @@ extension Requests {
         }
         if let leader {
             // Without a target, any leader other than the one that was asked will do.
-            let isFulfilled = wish.target.map { $0 == leader } ?? (wish.told != nil && wish.told != leader)
+            let isFulfilled =
+                leaderTransfer.target.map { $0 == leader }
+                ?? (leaderTransfer.told != nil && leaderTransfer.told != leader)
             if isFulfilled { return .done }
         }
-        guard wish.deadline <= now else { return nil }
+        guard leaderTransfer.deadline <= now else { return nil }
         return .refused(reason: "group \(group) has not changed its leader in time; try again")
     }
 
     mutating func endTransfer(_ caller: Caller, _ outcome: RequestOutcome) {
-        guard let wish = wishes.removeValue(forKey: caller) else { return }
-        lanes.end(wish.id)
+        guard let leaderTransfer = leaderTransfers.removeValue(forKey: caller) else { return }
+        lanes.end(leaderTransfer.id)
         act(.answer(caller, outcome))
     }
 
     // MARK: Other nodes
 
     /// Handles the remote leader's response to a transfer request, or a network error.
-    mutating func heard(_ caller: Caller, _ journey: UInt64, _ outcome: RequestOutcome) {
-        guard wishes[caller]?.journey == journey else { return }
+    mutating func heard(_ caller: Caller, _ forwardID: UInt64, _ outcome: RequestOutcome) {
+        guard leaderTransfers[caller]?.forwardID == forwardID else { return }
         switch outcome {
         // It certainly did not get the request. Ask whoever leads at the next tick.
-        case .misdirected: wishes[caller]?.nextTelling = now
+        case .misdirected: leaderTransfers[caller]?.nextTelling = now
         // Retrying with another leader would fail too.
         case .failed: endTransfer(caller, outcome)
         case .answered, .unknown, .refused, .impossible, .tooEarly: break
@@ -93,11 +99,11 @@ extension Requests {
     }
 
     /// Handles a transfer request from another node, where its caller waits.
-    mutating func hear(_ guest: Caller, _ forwarded: ForwardedLeaderRequest) {
+    mutating func hear(_ remoteCaller: Caller, _ forwarded: ForwardedLeaderRequest) {
         guard leader == node else {
-            return act(.answer(guest, .misdirected(reason: "node \(node) does not lead group \(group)")))
+            return act(.answer(remoteCaller, .misdirected(reason: "node \(node) does not lead group \(group)")))
         }
-        give(forwarded, for: guest)
-        act(.answer(guest, .done))
+        give(forwarded, for: remoteCaller)
+        act(.answer(remoteCaller, .done))
     }
 }

@@ -28,14 +28,14 @@ package struct Requests: Sendable {
         case looking
         /// At this node's own replica.
         case here
-        /// Forwarded to another node. `journey` numbers the attempt.
-        case away(journey: UInt64, to: NodeID)
+        /// Forwarded to another node. `forwardID` numbers the attempt.
+        case away(forwardID: UInt64, to: NodeID)
     }
 
     /// A local caller's request.
     struct Call {
         var id: RequestID
-        var errand: LeaderRequest
+        var operation: LeaderRequest
         var begun: WallTime
         var deadline: WallTime
         var waitsUntil: WallTime?
@@ -80,15 +80,15 @@ package struct Requests: Sendable {
     /// Whether this is a single server, which never retries.
     let isAlone: Bool
     var calls: [Caller: Call] = [:]
-    var guests: [Caller: RemoteCaller] = [:]
-    var wishes: [Caller: PendingLeaderTransfer] = [:]
+    var remoteCallers: [Caller: RemoteCaller] = [:]
+    var leaderTransfers: [Caller: PendingLeaderTransfer] = [:]
     /// The calls whose place is `looking`.
     var looking: Set<Caller> = []
     /// At this node's own replica.
     var waiting: [RequestID: Waiting] = [:]
     var questions: [ReadSource: ReadIndexRequests]
     var lanes: OpenLanes
-    var lastJourney: UInt64 = 0
+    var lastForwardID: UInt64 = 0
     /// Attempts whose callers have left, but whose response may carry jobs that must be released.
     var orphans: Set<UInt64> = []
     /// A lower bound of all callers' deadlines.
@@ -134,15 +134,17 @@ package struct Requests: Sendable {
         self.now = max(self.now, now)
         if isAsleep { wakeGroup(for: input) }
         switch input {
-        case .asked(let caller, let errand, let key, let waits, let timeout):
-            begin(caller, errand, key: key, waits: waits, timeout: timeout)
+        case .asked(let caller, let operation, let key, let waits, let timeout):
+            begin(caller, operation, key: key, waits: waits, timeout: timeout)
         case .read(let caller, let source, let timeout): read(caller, source, timeout: timeout)
         case .left(let caller): leave(caller)
-        case .forwarded(let guest, let forwarded): receive(guest, forwarded)
+        case .forwarded(let remoteCaller, let forwarded): receive(remoteCaller, forwarded)
         case .dismissed(let id):
-            for guest in waiting[id]?.callers ?? [] where guests[guest] != nil { leave(guest) }
+            for remoteCaller in waiting[id]?.callers ?? [] where remoteCallers[remoteCaller] != nil {
+                leave(remoteCaller)
+            }
         case .brought(let command): pass(command)
-        case .returned(let caller, let journey, let outcome): returned(caller, journey, outcome)
+        case .returned(let caller, let forwardID, let outcome): returned(caller, forwardID, outcome)
         case .answered(let id, let outcome): answered(id, outcome)
         case .answeredAgain(let id, let answer): notifyAll(id, .answered(answer))
         case .awaits(let id, let instance): waiting[id]?.instance = instance
@@ -169,8 +171,8 @@ package struct Requests: Sendable {
     /// followers can replace it. A follower wakes the others itself.
     private mutating func wakeGroup(for input: RequestsInput) {
         switch input {
-        case .asked(_, let errand, _, _, _): if errand.isWatch { return }
-        case .forwarded(_, let forwarded): if forwarded.errand.isWatch { return }
+        case .asked(_, let operation, _, _, _): if operation.isWatch { return }
+        case .forwarded(_, let forwarded): if forwarded.operation.isWatch { return }
         case .read, .brought: break
         default: return
         }
@@ -191,7 +193,7 @@ package struct Requests: Sendable {
 
     /// Submits a request to this node's replica.
     mutating func give(_ forwarded: ForwardedLeaderRequest, for caller: Caller, waitsUntil: WallTime? = nil) {
-        switch forwarded.errand {
+        switch forwarded.operation {
         case .command(let command):
             let request = RequestedCommand(id: forwarded.id, command: command)
             act(
@@ -229,7 +231,7 @@ package struct Requests: Sendable {
 
     /// Delivers the replica's response to a caller that was removed from `waiting`.
     private mutating func notify(_ caller: Caller, _ outcome: RequestOutcome) {
-        if guests.removeValue(forKey: caller) != nil {
+        if remoteCallers.removeValue(forKey: caller) != nil {
             act(.answer(caller, outcome))
         } else {
             conclude(caller, outcome)
@@ -237,7 +239,7 @@ package struct Requests: Sendable {
     }
 
     private mutating func turnAway(_ caller: Caller) {
-        guard let id = guests[caller]?.id ?? calls[caller]?.id, var found = waiting[id],
+        guard let id = remoteCallers[caller]?.id ?? calls[caller]?.id, var found = waiting[id],
             let place = found.callers.firstIndex(of: caller)
         else { return }
         // Callers of an earlier submission of the same request keep waiting.
@@ -257,21 +259,24 @@ package struct Requests: Sendable {
 
     // MARK: Requests of other nodes and groups
 
-    private mutating func receive(_ guest: Caller, _ forwarded: ForwardedLeaderRequest) {
-        precondition(calls[guest] == nil && guests[guest] == nil, "caller \(guest) waits already")
+    private mutating func receive(_ remoteCaller: Caller, _ forwarded: ForwardedLeaderRequest) {
+        precondition(
+            calls[remoteCaller] == nil && remoteCallers[remoteCaller] == nil,
+            "caller \(remoteCaller) waits already"
+        )
         // Certainly not executed, so the sender retries with the next leader.
-        guard !isStopped else { return act(.answer(guest, .misdirected(reason: "node \(node) is stopping"))) }
-        if case .transferLeadership = forwarded.errand { return hear(guest, forwarded) }
-        let isCommand = if case .command = forwarded.errand { true } else { false }
+        guard !isStopped else { return act(.answer(remoteCaller, .misdirected(reason: "node \(node) is stopping"))) }
+        if case .transferLeadership = forwarded.operation { return hear(remoteCaller, forwarded) }
+        let isCommand = if case .command = forwarded.operation { true } else { false }
         let longest = isCommand ? Self.longestWait : Self.longestOperation
         let deadline = now + min(max(forwarded.timeout, 1), longest)
-        guests[guest] = RemoteCaller(
+        remoteCallers[remoteCaller] = RemoteCaller(
             id: forwarded.id,
-            emptyAnswer: forwarded.errand.emptyAnswer,
+            emptyAnswer: forwarded.operation.emptyAnswer,
             deadline: deadline
         )
         nextDeadline = min(nextDeadline, deadline)
-        wait(guest, forwarded, waitsUntil: forwarded.waits.map { now + min(max($0, 0), Self.longestWait) })
+        wait(remoteCaller, forwarded, waitsUntil: forwarded.waits.map { now + min(max($0, 0), Self.longestWait) })
     }
 
     /// Passes another group's command to this group's leader. The sender repeats lost ones.
@@ -287,12 +292,12 @@ package struct Requests: Sendable {
 
     /// Removes a caller. Jobs that the replica still activates for it are released at once.
     private mutating func leave(_ caller: Caller) {
-        if let guest = guests.removeValue(forKey: caller) {
-            let instance = stopWaiting(caller, for: guest.id)
-            act(.answer(caller, Self.farewell(guest.emptyAnswer, instance)))
+        if let remoteCaller = remoteCallers.removeValue(forKey: caller) {
+            let instance = stopWaiting(caller, for: remoteCaller.id)
+            act(.answer(caller, Self.farewell(remoteCaller.emptyAnswer, instance)))
         } else if calls[caller] != nil {
             giveUp(caller)
-        } else if wishes[caller] != nil {
+        } else if leaderTransfers[caller] != nil {
             endTransfer(caller, Self.farewell(nil, nil))
         } else if stopsReading(caller) {
             act(.letRead(caller, false))
@@ -305,7 +310,7 @@ package struct Requests: Sendable {
 
     /// Whether a tick would do anything. Watches wait for minutes, in every group.
     package func needsTick(now: WallTime) -> Bool {
-        min(nextDeadline, recallTime) <= now || !looking.isEmpty || !wishes.isEmpty
+        min(nextDeadline, recallTime) <= now || !looking.isEmpty || !leaderTransfers.isEmpty
             || questions.values.contains { $0.hasWaiters }
     }
 
@@ -324,13 +329,13 @@ package struct Requests: Sendable {
     /// Ends the requests whose deadline has passed.
     private mutating func expire() {
         guard nextDeadline <= now else { return }
-        for caller in guests.filter({ $0.value.deadline <= now }).keys.sorted() {
-            guard let guest = guests.removeValue(forKey: caller) else { continue }
-            let instance = stopWaiting(caller, for: guest.id)
+        for caller in remoteCallers.filter({ $0.value.deadline <= now }).keys.sorted() {
+            guard let remoteCaller = remoteCallers.removeValue(forKey: caller) else { continue }
+            let instance = stopWaiting(caller, for: remoteCaller.id)
             act(.answer(caller, .unknown(reason: Self.tooLate, instance: instance)))
         }
         for caller in calls.filter({ $0.value.end <= now }).keys.sorted() { expire(caller) }
-        let deadlines = (guests.values.lazy.map(\.deadline).min(), calls.values.lazy.map(\.deadline).min())
+        let deadlines = (remoteCallers.values.lazy.map(\.deadline).min(), calls.values.lazy.map(\.deadline).min())
         nextDeadline = min(deadlines.0 ?? .max, deadlines.1 ?? .max)
     }
 
@@ -341,7 +346,7 @@ package struct Requests: Sendable {
         isStopped = true
         endWaiting(reason)
         for caller in calls.keys.sorted() { abort(caller, reason) }
-        for caller in wishes.keys.sorted() { endTransfer(caller, .unknown(reason: reason)) }
+        for caller in leaderTransfers.keys.sorted() { endTransfer(caller, .unknown(reason: reason)) }
         for source in ReadSource.allCases {
             for caller in questions[source]?.close() ?? [] { act(.letRead(caller, false)) }
         }

@@ -33,7 +33,7 @@ package enum LeaderRequest: Hashable, Sendable {
 /// A request forwarded from one node to another. Times are durations in milliseconds, since clocks differ.
 package struct ForwardedLeaderRequest: Hashable, Sendable {
     package var id: RequestID
-    package var errand: LeaderRequest
+    package var operation: LeaderRequest
     /// The lowest request number in the same lane that the sender may still send; 0 if unknown.
     package var lowestOpen: UInt64
     /// For an activation: how long it waits for jobs; nil does not wait.
@@ -41,9 +41,9 @@ package struct ForwardedLeaderRequest: Hashable, Sendable {
     /// How long the sender waits for the answer.
     package var timeout: Int64
 
-    package init(id: RequestID, errand: LeaderRequest, lowestOpen: UInt64 = 0, waits: Int64? = nil, timeout: Int64) {
+    package init(id: RequestID, operation: LeaderRequest, lowestOpen: UInt64 = 0, waits: Int64? = nil, timeout: Int64) {
         self.id = id
-        self.errand = errand
+        self.operation = operation
         self.lowestOpen = lowestOpen
         self.waits = waits
         self.timeout = timeout
@@ -71,7 +71,7 @@ package enum RequestsInput: Sendable {
     /// A command from another group, which repeats it until it is acknowledged.
     case brought(InternalCommand)
     /// The outcome of a forwarding attempt: the other node's response, or a network error.
-    case returned(Requests.Caller, journey: UInt64, RequestOutcome)
+    case returned(Requests.Caller, forwardID: UInt64, RequestOutcome)
 
     // From this node's replica.
 
@@ -125,7 +125,7 @@ package enum RequestsAction: Hashable, Sendable {
     /// Request a read barrier from the replica.
     case ask(ReadRequestID)
     /// Forward a request to another node, then reply `returned`.
-    case forward(Requests.Caller, journey: UInt64, to: NodeID, ForwardedLeaderRequest)
+    case forward(Requests.Caller, forwardID: UInt64, to: NodeID, ForwardedLeaderRequest)
     /// Cancel the caller's forwarded request, and notify the other node.
     case withdraw(Requests.Caller)
     /// Notify the other node that the request's caller has left, but still reply `returned`.

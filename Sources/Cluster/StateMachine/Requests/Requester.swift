@@ -39,7 +39,7 @@ extension Requester: BinaryCodable {
         case 0: self.init()
         case 1: self.init(subject: try reader.string())
         case 2: self.init(try Access(from: &reader))
-        case let other: throw DecodingFailure("Expected a requester of kind 0 to 2, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of requester: \(other)")
         }
         tenantID = try reader.optionalString()
     }

@@ -57,7 +57,7 @@ package enum GroupQuery: Hashable, Sendable {
         case 5:
             let search = try SearchRequest(from: &reader, catalogue)
             self = .tally(TallyRequest(search, fields: try reader.list { try $0.field(of: search.view) }))
-        case let other: throw DecodingFailure("Expected a query of kind 0 to 5, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of query: \(other)")
         }
     }
 
@@ -151,7 +151,7 @@ extension SearchRequest {
         case 0: position = .offset(Int(try reader.int32()))
         case 1: position = .after(try reader.values())
         case 2: position = .before(try reader.values())
-        case let other: throw DecodingFailure("Expected a position of kind 0 to 2, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of position: \(other)")
         }
         limit = Int(try reader.int32())
         isOneOfSeveral = try reader.bool()
@@ -210,7 +210,7 @@ extension SearchFilter {
         case 4: self = .element(field: try reader.field(of: view), values: try reader.values())
         case 5: self = .inside(try reader.key())
         case 6: self = .tag(try reader.string())
-        case let other: throw DecodingFailure("Expected a filter of kind 0 to 6, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of filter: \(other)")
         }
     }
 }
@@ -239,7 +239,7 @@ extension ByteReader {
             case 0: return .null
             case 1: return .integer(try reader.int64())
             case 2: return .text(try reader.string())
-            case let other: throw DecodingFailure("Expected a value of kind 0 to 2, but got \(other)")
+            case let other: throw DecodingFailure("Unknown kind of value: \(other)")
             }
         }
     }

@@ -42,13 +42,10 @@ package struct StateDigest: Hashable, Sendable {
 }
 
 extension StateDigest: CustomStringConvertible {
-    package var description: String {
-        let digits = [high, low].map { half in
-            let text = String(half, radix: 16)
-            return String(repeating: "0", count: 16 - text.count) + text
-        }
-        return "\(version):\(digits.joined())"
-    }
+    package var description: String { "\(version):\(text)" }
+
+    /// 32 hexadecimal digits.
+    package var text: String { bytes.dropFirst().map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() }
 }
 
 extension StateDigest: BinaryCodable {

@@ -31,52 +31,35 @@ enum NodeHealthRoutes {
     private static func list(_ call: Call) async throws -> Response {
         let picture = try call.health().picture
         let (leaders, commits) = (picture.leaders, picture.commitIndexes)
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("seenBy", picture.observer.rawValue)
-        writer.member("quorum", picture.hasQuorum == true)
-        writer.key("items")
-        writer.beginArray()
-        for entry in picture.nodes {
-            writer.beginObject()
-            writer.member("nodeId", entry.node.rawValue)
-            writer.optionalMember("site", entry.member.site)
-            writer.member("role", entry.member.isVoter ? "voter" : "learner")
-            writer.member("state", "\(entry.liveness)")
-            writer.optionalMember("version", entry.heartbeat?.version)
-            write(entry.heartbeat?.peers ?? [], to: &writer)
-            writer.key("groups")
-            writer.beginArray()
-            for replica in entry.heartbeat?.replicas ?? [] {
-                writer.beginObject()
-                writer.member("group", replica.group.rawValue)
-                writer.member("leader", leaders[replica.group] == entry.node)
-                writer.member("term", replica.term.rawValue)
-                writer.member("commitIndex", replica.commitIndex.rawValue)
-                writer.member("appliedIndex", replica.appliedIndex.rawValue)
-                let newest = max(commits[replica.group] ?? .zero, replica.appliedIndex)
-                writer.member("behind", newest.rawValue - replica.appliedIndex.rawValue)
-                writer.member("commands", replica.commands)
-                writer.endObject()
+        return .object { writer in
+            writer.member("seenBy", picture.observer.rawValue)
+            writer.member("quorum", picture.hasQuorum == true)
+            writer.objects("items", picture.nodes) { writer, entry in
+                writer.member("nodeId", entry.node.rawValue)
+                writer.optionalMember("site", entry.member.site)
+                writer.member("role", entry.member.isVoter ? "voter" : "learner")
+                writer.member("state", "\(entry.liveness)")
+                writer.optionalMember("version", entry.heartbeat?.version)
+                write(entry.heartbeat?.peers ?? [], to: &writer)
+                writer.objects("groups", entry.heartbeat?.replicas ?? []) { writer, replica in
+                    writer.member("group", replica.group.rawValue)
+                    writer.member("leader", leaders[replica.group] == entry.node)
+                    writer.member("term", replica.term.rawValue)
+                    writer.member("commitIndex", replica.commitIndex.rawValue)
+                    writer.member("appliedIndex", replica.appliedIndex.rawValue)
+                    let newest = max(commits[replica.group] ?? .zero, replica.appliedIndex)
+                    writer.member("behind", newest.rawValue - replica.appliedIndex.rawValue)
+                    writer.member("commands", replica.commands)
+                }
             }
-            writer.endArray()
-            writer.endObject()
         }
-        writer.endArray()
-        writer.endObject()
-        return .json(writer)
     }
 
     private static func write(_ peers: [PeerReport], to writer: inout JSONWriter) {
-        writer.key("sees")
-        writer.beginArray()
-        for peer in peers {
-            writer.beginObject()
+        writer.objects("sees", peers) { writer, peer in
             writer.member("nodeId", peer.node.rawValue)
             writer.member("state", "\(peer.liveness)")
             writer.member("roundTripMicroseconds", peer.roundTripMicroseconds.map(JSONValue.int) ?? .null)
-            writer.endObject()
         }
-        writer.endArray()
     }
 }

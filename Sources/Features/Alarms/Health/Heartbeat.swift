@@ -118,7 +118,7 @@ extension Heartbeat: BinaryCodable {
         findings = try reader.list { try Finding(from: &$0) }
         let longest = max(version.utf8.count, channels.count, peers.count, replicas.count, findings.count)
         guard longest <= Self.listLimit, findings.allSatisfy(\.isWellFormed), channels.allSatisfy(Finding.isName) else {
-            throw DecodingFailure("Expected a heartbeat with plain names and short lists, but got another")
+            throw DecodingFailure("The heartbeat has an invalid name, or a list that is too long")
         }
     }
 }

@@ -43,7 +43,7 @@ extension AlarmChange: BinaryCodable {
         case 5: self = .acknowledge(alarm: try reader.string(), comment: try reader.string())
         case 6: self = .silence(try SilenceRecord(from: &reader))
         case 7: self = .unsilence(pattern: try reader.string())
-        case let kind: throw DecodingFailure("Expected a change of an alarm of kind 0 to 7, but got \(kind)")
+        case let kind: throw DecodingFailure("Unknown kind of change of an alarm: \(kind)")
         }
     }
 }

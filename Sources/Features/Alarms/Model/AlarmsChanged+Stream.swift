@@ -17,7 +17,7 @@ extension AlarmsChanged: StreamedEvent {
         let finding = alarms.first { $0.name == line.subject }?.finding
         sink.add("thalweg.alarm." + line.event, subject: line.subject, source: "/alarms", needs: .readSystem) { data in
             data.member("id", line.subject)
-            data.member("severity", text: finding.map { "\($0.severity)" })
+            data.optionalMember("severity", finding.map { "\($0.severity)" })
             data.member("text", line.text)
         }
     }

@@ -86,18 +86,19 @@ enum ChangeRoutes {
         let view = View.instanceChange
         let row = try await call.seeingAll.existingRow(view, key)
         let details = try JSONParser.parse(Array(row.text("details", of: view).utf8)).objectValue
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("dryRun", false)
-        writer.member("consistent", true)
-        for name in ["changeKey", "processInstanceKey", "sourceProcessDefinitionKey", "targetProcessDefinitionKey"] {
-            writer.keyMember(name, Key(row.integer(name, of: view) ?? 0))
+        return .object { writer in
+            writer.member("dryRun", false)
+            writer.member("consistent", true)
+            for name in ["changeKey", "processInstanceKey", "sourceProcessDefinitionKey", "targetProcessDefinitionKey"]
+            {
+                writer.keyMember(name, Key(row.integer(name, of: view) ?? 0))
+            }
+            for name in ["revision", "model"] { writer.nullMember(name) }
+            let lists = ["added", "removed", "changed", "warnings", "violations", "activated", "terminated"]
+            for name in lists + ["calledProcessInstanceKeys"] {
+                writer.member(name, details?[name] ?? JSONValue.array([]))
+            }
         }
-        for name in ["revision", "model"] { writer.nullMember(name) }
-        let lists = ["added", "removed", "changed", "warnings", "violations", "activated", "terminated"]
-        for name in lists + ["calledProcessInstanceKeys"] { writer.member(name, details?[name] ?? JSONValue.array([])) }
-        writer.endObject()
-        return .json(writer)
     }
 
     private static func command(_ call: Call) throws -> ChangeModel {

@@ -44,13 +44,11 @@ enum PromotionRoutes {
         let answer = try await call.submit(.deploy(resources: [resource], tenantID: tenantID))
         guard let process = answer.deployment?.processes.first else { throw Call.unexpectedAnswer(Command.Deploy.name) }
         call.note?.set(created: process.definitionKey, tenantID: tenantID)
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.keyMember("processDefinitionKey", process.definitionKey)
-        writer.member("processDefinitionId", process.processID)
-        writer.member("version", process.version)
-        writer.endObject()
-        return .json(writer)
+        return .object { writer in
+            writer.keyMember("processDefinitionKey", process.definitionKey)
+            writer.member("processDefinitionId", process.processID)
+            writer.member("version", process.version)
+        }
     }
 
     /// Other processes of the file may have newer versions, which old copies must not replace.

@@ -47,16 +47,11 @@ extension ChangeReport {
         writer.member("terminated", list(outcome.forecast.terminated))
         writer.member("calledProcessInstanceKeys", JSONValue.array(outcome.called.map { text($0) }))
         for (name, findings) in [("violations", outcome.violations), ("warnings", outcome.warnings)] {
-            writer.key(name)
-            writer.beginArray()
-            for finding in findings {
-                writer.beginObject()
+            writer.objects(name, findings) { writer, finding in
                 writer.member("rule", finding.rule.rawValue)
                 writer.member("elementId", finding.elementID)
                 writer.member("message", finding.message)
-                writer.endObject()
             }
-            writer.endArray()
         }
         writer.member("model", model.map { JSONValue.string(String(decoding: $0, as: UTF8.self)) } ?? .null)
         writer.endObject()

@@ -107,14 +107,8 @@ enum AdministrationRoutes {
         writer.optionalMember("stateReason", doubt)
         writer.member("featureLevel", status.featureLevel)
         writer.member("supportedFeatureLevel", status.supportedFeatureLevel)
-        writer.key("heldBackBy")
-        writer.beginArray()
-        for node in status.heldBackBy { writer.int(node) }
-        writer.endArray()
-        writer.key("groups")
-        writer.beginArray()
-        for group in status.groups {
-            writer.beginObject()
+        writer.array("heldBackBy", status.heldBackBy) { writer, node in writer.int(node) }
+        writer.objects("groups", status.groups) { writer, group in
             writer.member("group", group.group.rawValue)
             if let leader = group.leader { writer.member("leader", leader) } else { writer.nullMember("leader") }
             writer.member("role", group.role)
@@ -133,9 +127,7 @@ enum AdministrationRoutes {
             writer.member("state", group.state.rawValue)
             writer.optionalMember("stateReason", group.stateReason)
             writer.member("confirmedIndex", group.confirmedIndex.rawValue)
-            writer.endObject()
         }
-        writer.endArray()
         writer.endObject()
         return .json(writer)
     }
@@ -144,10 +136,7 @@ enum AdministrationRoutes {
     private static func members(_ call: Call) async throws -> Response {
         var writer = JSONWriter()
         writer.beginObject()
-        writer.key("items")
-        writer.beginArray()
-        for member in await call.backend.administration.members() {
-            writer.beginObject()
+        writer.objects("items", await call.backend.administration.members()) { writer, member in
             writer.member("nodeId", member.node)
             writer.member("address", member.address)
             writer.member("role", member.role)
@@ -159,37 +148,24 @@ enum AdministrationRoutes {
             }
             if let site = member.site { writer.member("site", site) }
             if let priority = member.electionPriority { writer.member("electionPriority", priority) }
-            writer.key("groups")
-            writer.beginArray()
-            for (group, role) in member.roles.sorted(by: { $0.key < $1.key }) {
-                writer.beginObject()
+            writer.objects("groups", member.roles.sorted(by: { $0.key < $1.key })) { writer, entry in
+                let (group, role) = entry
                 writer.member("group", group.rawValue)
                 writer.member("role", role)
-                writer.endObject()
             }
-            writer.endArray()
             writer.member("isConnected", member.isConnected)
-            writer.key("leads")
-            writer.beginArray()
-            for group in member.leads.sorted() { writer.int(group.rawValue) }
-            writer.endArray()
-            writer.key("lag")
-            writer.beginArray()
-            for (group, entries) in member.lag.sorted(by: { $0.key < $1.key }) {
-                writer.beginObject()
+            writer.array("leads", member.leads.sorted()) { writer, group in writer.int(group.rawValue) }
+            writer.objects("lag", member.lag.sorted(by: { $0.key < $1.key })) { writer, entry in
+                let (group, entries) = entry
                 writer.member("group", group.rawValue)
                 writer.member("entries", entries)
-                writer.endObject()
             }
-            writer.endArray()
             if let offset = member.clockOffsetMilliseconds {
                 writer.member("clockOffsetMilliseconds", offset)
             } else {
                 writer.nullMember("clockOffsetMilliseconds")
             }
-            writer.endObject()
         }
-        writer.endArray()
         writer.endObject()
         return .json(writer)
     }

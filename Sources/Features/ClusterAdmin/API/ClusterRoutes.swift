@@ -93,41 +93,39 @@ enum ClusterRoutes {
         }
         // Group 0 keeps the cluster's own state; what clients call partitions are the groups with instances.
         let partitions = status.groups.filter { $0.group > 0 }
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.key("brokers")
-        writer.beginArray()
-        for member in members {
-            let address = NodeAddress(member.address)
-            writer.beginObject()
-            writer.member("nodeId", member.node)
-            writer.member("brokerId", String(member.node))
-            writer.member("host", address?.host ?? status.host)
-            writer.member("port", address?.port ?? status.port)
-            writer.key("partitions")
+        return .object { writer in
+            writer.key("brokers")
             writer.beginArray()
-            for partition in partitions {
-                guard let role = member.replicas == nil ? member.role : member.replicas?[partition.group] else {
-                    continue
+            for member in members {
+                let address = NodeAddress(member.address)
+                writer.beginObject()
+                writer.member("nodeId", member.node)
+                writer.member("brokerId", String(member.node))
+                writer.member("host", address?.host ?? status.host)
+                writer.member("port", address?.port ?? status.port)
+                writer.key("partitions")
+                writer.beginArray()
+                for partition in partitions {
+                    guard let role = member.replicas == nil ? member.role : member.replicas?[partition.group] else {
+                        continue
+                    }
+                    var replica = member
+                    replica.role = role
+                    Self.write(partition, of: replica, status, to: &writer)
                 }
-                var replica = member
-                replica.role = role
-                Self.write(partition, of: replica, status, to: &writer)
+                writer.endArray()
+                writer.member("version", status.version)
+                writer.endObject()
             }
             writer.endArray()
-            writer.member("version", status.version)
-            writer.endObject()
+            writer.member("clusterId", status.clusterID)
+            writer.member("clusterSize", members.count)
+            writer.member("partitionsCount", partitions.count)
+            let roles = members.compactMap { $0.replicas == nil ? $0.role : $0.replicas?[EngineGroups.instances] }
+            writer.member("replicationFactor", max(1, roles.count { $0 != "learner" && $0 != "joining" }))
+            writer.member("gatewayVersion", call.backend.configuration.compatibleVersion)
+            writer.member("lastCompletedChangeId", "-1")
         }
-        writer.endArray()
-        writer.member("clusterId", status.clusterID)
-        writer.member("clusterSize", members.count)
-        writer.member("partitionsCount", partitions.count)
-        let roles = members.compactMap { $0.replicas == nil ? $0.role : $0.replicas?[EngineGroups.instances] }
-        writer.member("replicationFactor", max(1, roles.count { $0 != "learner" && $0 != "joining" }))
-        writer.member("gatewayVersion", call.backend.configuration.compatibleVersion)
-        writer.member("lastCompletedChangeId", "-1")
-        writer.endObject()
-        return .json(writer)
     }
 
     /// One replica in Camunda's terms: a learner is `inactive`, and an unreachable node is `dead`.
@@ -191,48 +189,44 @@ enum ClusterRoutes {
 
     @Sendable
     private static func license(_ call: Call) async throws -> Response {
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("validLicense", true)
-        writer.member("licenseType", "thalweg")
-        writer.member("isCommercial", false)
-        writer.nullMember("expiresAt")
-        writer.endObject()
-        return .json(writer)
+        return .object { writer in
+            writer.member("validLicense", true)
+            writer.member("licenseType", "thalweg")
+            writer.member("isCommercial", false)
+            writer.nullMember("expiresAt")
+        }
     }
 
     @Sendable
     private static func configuration(_ call: Call) async throws -> Response {
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.key("jobMetrics")
-        writer.beginObject()
-        writer.member("enabled", false)
-        writer.member("exportInterval", "PT5M")
-        writer.member("maxWorkerNameLength", 100)
-        writer.member("maxJobTypeLength", 100)
-        writer.member("maxTenantIdLength", 30)
-        writer.member("maxUniqueKeys", 0)
-        writer.endObject()
-        writer.key("components")
-        writer.beginObject()
-        writer.stringsMember("active", [])
-        writer.endObject()
-        writer.key("deployment")
-        writer.beginObject()
-        writer.member("isMultiTenancyEnabled", call.backend.gate?.hasTenants ?? false)
-        writer.member("maxRequestSize", call.limits.deploymentBytes)
-        writer.endObject()
-        writer.key("authentication")
-        writer.beginObject()
-        writer.member("canLogout", call.caller != nil)
-        writer.member("isLoginDelegated", false)
-        writer.endObject()
-        writer.key("cloud")
-        writer.beginObject()
-        writer.nullMember("stage")
-        writer.endObject()
-        writer.endObject()
-        return .json(writer)
+        return .object { writer in
+            writer.key("jobMetrics")
+            writer.beginObject()
+            writer.member("enabled", false)
+            writer.member("exportInterval", "PT5M")
+            writer.member("maxWorkerNameLength", 100)
+            writer.member("maxJobTypeLength", 100)
+            writer.member("maxTenantIdLength", 30)
+            writer.member("maxUniqueKeys", 0)
+            writer.endObject()
+            writer.key("components")
+            writer.beginObject()
+            writer.stringsMember("active", [])
+            writer.endObject()
+            writer.key("deployment")
+            writer.beginObject()
+            writer.member("isMultiTenancyEnabled", call.backend.gate?.hasTenants ?? false)
+            writer.member("maxRequestSize", call.limits.deploymentBytes)
+            writer.endObject()
+            writer.key("authentication")
+            writer.beginObject()
+            writer.member("canLogout", call.caller != nil)
+            writer.member("isLoginDelegated", false)
+            writer.endObject()
+            writer.key("cloud")
+            writer.beginObject()
+            writer.nullMember("stage")
+            writer.endObject()
+        }
     }
 }

@@ -55,17 +55,17 @@ enum ComparisonRoutes {
     @Sendable
     private static func begin(_ call: Call) async throws -> Response {
         let body = try call.object(isRequired: false)
-        var wish = ComparisonRequest(id: UInt64.random(in: 1...UInt64(Int64.max)))
-        wish.nodes = try (body.strings("nodes", limit: nodeLimit) ?? []).map { try node($0) }
-        if let rows = try body.integer("rows", in: Self.rows) { wish.rows = rows }
-        if let seconds = try body.integer("timeoutSeconds", in: Self.seconds) { wish.timeout = .seconds(seconds) }
-        guard Set(wish.nodes).count == wish.nodes.count, wish.nodes.count != 1 else {
+        var request = ComparisonRequest(id: UInt64.random(in: 1...UInt64(Int64.max)))
+        request.nodes = try (body.strings("nodes", limit: nodeLimit) ?? []).map { try node($0) }
+        if let rows = try body.integer("rows", in: Self.rows) { request.rows = rows }
+        if let seconds = try body.integer("timeoutSeconds", in: Self.seconds) { request.timeout = .seconds(seconds) }
+        guard Set(request.nodes).count == request.nodes.count, request.nodes.count != 1 else {
             throw Problem.invalid(
-                "'nodes' must have two or more different nodes, or be left out. It has \(wish.nodes.count)"
+                "'nodes' must have two or more different nodes, or be left out. It has \(request.nodes.count)"
             )
         }
-        try AdministrationRoutes.check(await call.backend.administration.beginComparison(wish))
-        return .json(document(ComparisonView(id: wish.id)))
+        try AdministrationRoutes.check(await call.backend.administration.beginComparison(request))
+        return .json(document(ComparisonView(id: request.id)))
     }
 
     private static func node(_ text: String) throws(Problem) -> UInt64 {
@@ -91,10 +91,7 @@ enum ComparisonRoutes {
         writer.member("group", view.group.rawValue)
         writer.member("step", view.step)
         writer.member("rowsRead", view.rows)
-        writer.key("groups")
-        writer.beginArray()
-        for group in view.results { write(group, to: &writer) }
-        writer.endArray()
+        writer.array("groups", view.results) { writer, group in write(group, to: &writer) }
         writer.endObject()
         return writer
     }
@@ -113,10 +110,7 @@ enum ComparisonRoutes {
         if let index = result.index { writer.member("index", index.rawValue) } else { writer.nullMember("index") }
         writer.key("majority")
         write(result.majority, to: &writer)
-        writer.key("members")
-        writer.beginArray()
-        for member in result.members {
-            writer.beginObject()
+        writer.objects("members", result.members) { writer, member in
             writer.member("nodeId", member.node)
             if let isKept = member.isKept {
                 writer.member("matchesOwnDigest", isKept)
@@ -124,14 +118,9 @@ enum ComparisonRoutes {
                 writer.nullMember("matchesOwnDigest")
             }
             writer.optionalMember("absence", member.absence)
-            writer.endObject()
         }
-        writer.endArray()
         writer.member("endedInstancesDiffer", result.isEndedDifferent)
-        writer.key("tables")
-        writer.beginArray()
-        for table in result.tables { write(table, to: &writer) }
-        writer.endArray()
+        writer.array("tables", result.tables) { writer, table in write(table, to: &writer) }
         writer.endObject()
     }
 
@@ -140,33 +129,18 @@ enum ComparisonRoutes {
         writer.member("table", table.name)
         writer.member("moreRows", table.moreRows)
         writer.member("unreadRanges", table.openRanges)
-        writer.key("rows")
-        writer.beginArray()
-        for row in table.rows {
-            writer.beginObject()
+        writer.objects("rows", table.rows) { writer, row in
             writer.member("key", row.key)
             writer.key("missingOn")
             write(row.missing, to: &writer)
-            writer.key("fields")
-            writer.beginArray()
-            for field in row.fields {
-                writer.beginObject()
+            writer.objects("fields", row.fields) { writer, field in
                 writer.member("field", field.name)
-                writer.key("values")
-                writer.beginArray()
-                for value in field.values {
-                    writer.beginObject()
+                writer.objects("values", field.values) { writer, value in
                     writer.member("nodeId", value.node)
                     writer.member("value", value.text)
-                    writer.endObject()
                 }
-                writer.endArray()
-                writer.endObject()
             }
-            writer.endArray()
-            writer.endObject()
         }
-        writer.endArray()
         writer.endObject()
     }
 

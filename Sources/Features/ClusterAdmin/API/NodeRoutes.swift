@@ -38,19 +38,17 @@ enum NodeRoutes {
     private static func figures(_ call: Call) async throws -> Response {
         let node = try AdministrationRoutes.node(call)
         let figures = try await Self.inspect(node, call) { try await $0.figures(of: node) }
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("nodeId", node)
-        writer.member("startedAt", DateTime.text(figures.startTime))
-        writer.optionalMember("certificatesExpireAt", figures.certificateExpiry.map { DateTime.text($0) })
-        for (name, bytes) in [
-            ("diskAvailableBytes", figures.diskAvailableBytes), ("diskTotalBytes", figures.diskTotalBytes),
-            ("memoryResidentBytes", figures.memoryResidentBytes), ("memoryLimitBytes", figures.memoryLimitBytes),
-        ] {
-            writer.member(name, bytes.map(JSONValue.int) ?? .null)
+        return .object { writer in
+            writer.member("nodeId", node)
+            writer.member("startedAt", DateTime.text(figures.startTime))
+            writer.optionalMember("certificatesExpireAt", figures.certificateExpiry.map { DateTime.text($0) })
+            for (name, bytes) in [
+                ("diskAvailableBytes", figures.diskAvailableBytes), ("diskTotalBytes", figures.diskTotalBytes),
+                ("memoryResidentBytes", figures.memoryResidentBytes), ("memoryLimitBytes", figures.memoryLimitBytes),
+            ] {
+                writer.member(name, bytes.map(JSONValue.int) ?? .null)
+            }
         }
-        writer.endObject()
-        return .json(writer)
     }
 
     @Sendable

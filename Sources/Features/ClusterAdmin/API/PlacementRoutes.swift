@@ -136,49 +136,47 @@ enum PlacementRoutes {
     @Sendable
     private static func show(_ call: Call) async throws -> Response {
         let view = await call.backend.administration.placement()
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("version", view.version)
-        writer.member("isSettled", view.isSettled)
-        writer.member("isPaused", view.isPaused)
-        writer.member("replicationFactor", view.replicationFactor)
-        writer.numberOrNull("replaceAfterMilliseconds", view.replaceAfterMilliseconds)
-        writer.objects("groups", view.groups) { writer, group in
-            writer.member("group", group.group.rawValue)
-            writer.member("state", group.state.rawValue)
-            writer.member("slots", group.slots)
-            writer.numberOrNull("leader", group.leader?.rawValue)
-            writer.nodes("voters", group.voters)
-            writer.nodes("learners", group.learners)
-            writer.member("isPinned", group.isPinned)
+        return .object { writer in
+            writer.member("version", view.version)
+            writer.member("isSettled", view.isSettled)
+            writer.member("isPaused", view.isPaused)
+            writer.member("replicationFactor", view.replicationFactor)
+            writer.numberOrNull("replaceAfterMilliseconds", view.replaceAfterMilliseconds)
+            writer.objects("groups", view.groups) { writer, group in
+                writer.member("group", group.group.rawValue)
+                writer.member("state", group.state.rawValue)
+                writer.member("slots", group.slots)
+                writer.numberOrNull("leader", group.leader?.rawValue)
+                writer.nodes("voters", group.voters)
+                writer.nodes("learners", group.learners)
+                writer.member("isPinned", group.isPinned)
+            }
+            writer.objects("nodes", view.nodes) { writer, node in
+                writer.member("nodeId", node.node.rawValue)
+                writer.member("state", node.state)
+                writer.member("replicas", view.groups.count { ($0.voters + $0.learners).contains(node.node) })
+                writer.member("leads", view.groups.count { $0.leader == node.node })
+            }
+            writer.objects("moves", view.moves) { writer, move in
+                writer.member("group", move.group.rawValue)
+                writer.nodes("from", move.from)
+                writer.nodes("to", move.to)
+                writer.member("state", move.isInProgress ? "moving" : "planned")
+                writer.numberOrNull("behind", move.behind)
+                writer.numberOrNull("copiedBytes", move.copiedBytes)
+                writer.numberOrNull("totalBytes", move.totalBytes)
+            }
+            writer.member("leadersToMove", view.leadersToMove)
+            writer.member("slotsToMove", view.slotsToMove)
+            writer.objects("slotMoves", view.slotMoves) { writer, move in
+                writer.member("firstSlot", move.slots.lowerBound)
+                writer.member("slots", move.slots.count)
+                writer.member("from", move.from.rawValue)
+                writer.member("to", move.to.rawValue)
+                writer.member("state", move.isInProgress ? "moving" : "planned")
+            }
+            writer.stringsMember("obstacles", view.obstacles)
         }
-        writer.objects("nodes", view.nodes) { writer, node in
-            writer.member("nodeId", node.node.rawValue)
-            writer.member("state", node.state)
-            writer.member("replicas", view.groups.count { ($0.voters + $0.learners).contains(node.node) })
-            writer.member("leads", view.groups.count { $0.leader == node.node })
-        }
-        writer.objects("moves", view.moves) { writer, move in
-            writer.member("group", move.group.rawValue)
-            writer.nodes("from", move.from)
-            writer.nodes("to", move.to)
-            writer.member("state", move.isUnderWay ? "moving" : "planned")
-            writer.numberOrNull("behind", move.behind)
-            writer.numberOrNull("copiedBytes", move.copiedBytes)
-            writer.numberOrNull("totalBytes", move.totalBytes)
-        }
-        writer.member("leadersToMove", view.leadersToMove)
-        writer.member("slotsToMove", view.slotsToMove)
-        writer.objects("slotMoves", view.slotMoves) { writer, move in
-            writer.member("firstSlot", move.slots.lowerBound)
-            writer.member("slots", move.slots.count)
-            writer.member("from", move.from.rawValue)
-            writer.member("to", move.to.rawValue)
-            writer.member("state", move.isUnderWay ? "moving" : "planned")
-        }
-        writer.stringsMember("obstacles", view.obstacles)
-        writer.endObject()
-        return .json(writer)
     }
 }
 
@@ -188,24 +186,6 @@ extension JSONWriter {
     }
 
     fileprivate mutating func nodes(_ name: String, _ nodes: [NodeID]) {
-        key(name)
-        beginArray()
-        for node in nodes { int(node.rawValue) }
-        endArray()
-    }
-
-    fileprivate mutating func objects<Item>(
-        _ name: String,
-        _ items: [Item],
-        _ members: (inout JSONWriter, Item) -> Void
-    ) {
-        key(name)
-        beginArray()
-        for item in items {
-            beginObject()
-            members(&self, item)
-            endObject()
-        }
-        endArray()
+        array(name, nodes) { writer, node in writer.int(node.rawValue) }
     }
 }

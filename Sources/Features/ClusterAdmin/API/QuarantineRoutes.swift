@@ -38,10 +38,7 @@ enum QuarantineRoutes {
     private static func list(_ call: Call) async throws -> Response {
         var writer = JSONWriter()
         writer.beginObject()
-        writer.key("items")
-        writer.beginArray()
-        for item in await call.backend.status.quarantines() {
-            writer.beginObject()
+        writer.objects("items", await call.backend.status.quarantines()) { writer, item in
             writer.member("group", item.group.rawValue)
             writer.member("subject", item.record.subject)
             writer.member("title", item.record.title)
@@ -53,9 +50,7 @@ enum QuarantineRoutes {
                 writer.nullMember("incidentKey")
             }
             writer.member("quarantinedAt", DateTime.text(item.record.at.rawValue))
-            writer.endObject()
         }
-        writer.endArray()
         writer.endObject()
         return .json(writer)
     }

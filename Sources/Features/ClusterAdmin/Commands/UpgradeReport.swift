@@ -66,10 +66,7 @@ package struct UpgradeReport {
         writer.member("featureLevel", featureLevel)
         writer.member("supportedFeatureLevel", supportedLevel)
         for (key, steps) in [("atStart", atStart), ("whenLevelRises", whenLevelRises)] {
-            writer.key(key)
-            writer.beginArray()
-            for step in steps { writer.string(step) }
-            writer.endArray()
+            writer.stringsMember(key, steps)
         }
         writer.member("neededBytes", neededBytes)
         if let freeBytes { writer.member("freeBytes", freeBytes) }

@@ -93,16 +93,10 @@ enum EventStreamRoutes {
         if let instances { batch.events.removeAll { $0.instanceKey.map(instances.contains) != true } }
         var writer = JSONWriter(capacity: batch.events.reduce(256) { $0 + $1.byteCount })
         writer.beginObject()
-        writer.key("items")
-        writer.beginArray()
-        for event in batch.events { event.write(to: &writer) }
-        writer.endArray()
+        writer.array("items", batch.events) { writer, event in event.write(to: &writer) }
         writer.member("cursor", batch.cursor.text)
         writer.member("hasMore", !batch.isAtEnd)
-        writer.key("unavailableGroups")
-        writer.beginArray()
-        for group in batch.unavailableGroups { writer.int(group.rawValue) }
-        writer.endArray()
+        writer.array("unavailableGroups", batch.unavailableGroups) { writer, group in writer.int(group.rawValue) }
         writer.endObject()
         return .json(writer)
     }

@@ -16,7 +16,7 @@ extension InstanceCreated: StreamedEvent {
             data.member("parentProcessInstanceKey", key: row.parentInstanceKey)
             data.member("parentElementInstanceKey", key: row.parentElementInstanceKey)
             data.member("rootProcessInstanceKey", key: row.rootInstanceKey)
-            data.member("tags", texts: row.tags)
+            data.stringsMember("tags", row.tags)
         }
     }
 }
@@ -163,7 +163,7 @@ extension EventSink {
 
     fileprivate mutating func add(_ type: String, endedElement key: Key, _ note: EventNote) {
         add(type, element: key, id: note.name, kind: note.detail) { data in
-            data.member("elementName", text: note.ending?.label.isEmpty == false ? note.ending?.label : nil)
+            data.optionalMember("elementName", note.ending?.label.isEmpty == false ? note.ending?.label : nil)
             data.member("scopeKey", key: note.key)
             data.member("startedAt", time: note.ending?.startedAt)
         }
@@ -184,7 +184,7 @@ extension ElementEntered: StreamedEvent {
         let end = record.state == .completed ? "thalweg.element.completed" : "thalweg.element.terminated"
         let type = note.variant == 0 ? "thalweg.element.activated" : end
         sink.add(type, element: record.key, id: record.elementID, kind: record.kind.rawValue) { data in
-            data.member("elementName", text: record.name)
+            data.optionalMember("elementName", record.name)
             data.member("scopeKey", key: record.scopeKey)
             if note.variant != 0 { data.member("startedAt", time: record.startedAt) }
         }
@@ -259,7 +259,7 @@ extension EventSink {
             data.member("name", name)
             data.member("value", json: value)
             if note.variant == 1 {
-                data.member("mappedFrom", texts: note.detail.split(separator: "\n").map(String.init))
+                data.stringsMember("mappedFrom", note.detail.split(separator: "\n").map(String.init))
             }
         }
     }

@@ -21,7 +21,7 @@ extension RegionChanged: StreamedEvent {
             data.member("regionKey", key: row.key)
             data.member("elementId", row.elementID)
             data.member("isolation", row.isolation.rawValue)
-            data.member("abortReason", text: word == "aborted" ? row.abortReason?.rawValue : nil)
+            data.optionalMember("abortReason", word == "aborted" ? row.abortReason?.rawValue : nil)
         }
     }
 }

@@ -17,7 +17,7 @@ extension ServiceBindingAdded: StreamedEvent {
             data.member("elementInstanceKey", key: row.elementInstanceKey)
             data.member("elementId", row.elementID)
             data.member("service", row.service)
-            data.member("provider", text: row.provider)
+            data.optionalMember("provider", row.provider)
             data.member("reason", row.reason)
         }
     }
@@ -42,8 +42,8 @@ extension ServiceBindingChanged: StreamedEvent {
             data.member("bindingKey", key: key)
             data.member("elementInstanceKey", key: note.key)
             data.member("elementId", note.detail)
-            data.member("provider", text: note.name.isEmpty ? nil : note.name)
-            data.member("note", text: self.note)
+            data.optionalMember("provider", note.name.isEmpty ? nil : note.name)
+            data.optionalMember("note", self.note)
         }
     }
 }

@@ -40,8 +40,8 @@ extension EventSink {
             data.member("elementId", row.elementID)
             data.member("retries", row.retries)
             data.member("priority", row.priority)
-            data.member("errorCode", text: row.errorCode)
-            data.member("errorMessage", text: row.errorMessage)
+            data.optionalMember("errorCode", row.errorCode)
+            data.optionalMember("errorMessage", row.errorMessage)
             members(&data)
         }
     }
@@ -75,7 +75,7 @@ extension JobEnded: StreamedEvent {
 
     package func publish(_ note: EventNote, to sink: inout EventSink) {
         sink.add(state == .completed ? "thalweg.job.completed" : "thalweg.job.canceled", job: key, note) { data in
-            data.member("worker", text: note.ending?.label.isEmpty == false ? note.ending?.label : nil)
+            data.optionalMember("worker", note.ending?.label.isEmpty == false ? note.ending?.label : nil)
             data.member("createdAt", time: note.ending?.startedAt)
         }
     }
@@ -159,12 +159,12 @@ extension EventSink {
             data.member("userTaskKey", key: row.key)
             data.member("elementInstanceKey", key: row.elementInstanceKey)
             data.member("elementId", row.elementID)
-            data.member("name", text: row.name)
+            data.optionalMember("name", row.name)
             data.member("state", "\(row.state)".uppercased())
-            data.member("assignee", text: row.assignee)
-            data.member("candidateUsers", texts: row.candidateUsers)
-            data.member("candidateGroups", texts: row.candidateGroups)
-            if !row.candidateRoles.isEmpty { data.member("candidateRoles", texts: row.candidateRoles) }
+            data.optionalMember("assignee", row.assignee)
+            data.stringsMember("candidateUsers", row.candidateUsers)
+            data.stringsMember("candidateGroups", row.candidateGroups)
+            if !row.candidateRoles.isEmpty { data.stringsMember("candidateRoles", row.candidateRoles) }
             data.member("priority", row.priority)
             data.member("createdAt", time: row.createdAt)
         }
@@ -214,7 +214,7 @@ extension DecisionEvaluated: StreamedEvent {
             data.member("decisionDefinitionVersion", row.version)
             data.member("processInstanceKey", key: row.processInstanceKey)
             data.member("elementInstanceKey", key: row.elementInstanceKey)
-            data.member("evaluationFailure", text: row.failure)
+            data.optionalMember("evaluationFailure", row.failure)
             data.member("result", json: row.result)
         }
     }

@@ -98,10 +98,10 @@ package struct EventSink {
             data.member("processDefinitionKey", key: instance.definitionKey)
             data.member("processDefinitionId", owner.resourceID)
             data.member("processDefinitionVersion", instance.version)
-            data.member("businessId", text: instance.businessID)
+            data.optionalMember("businessId", instance.businessID)
             if let trace = instance.traceParent.flatMap(TraceParent.init(stored:)), trace.isSampled {
                 data.member("traceId", trace.traceID)
-                data.member("traceParentSpanId", text: trace.spanID)
+                data.optionalMember("traceParentSpanId", trace.spanID)
             }
         }
         members(&data)
@@ -137,18 +137,6 @@ extension JSONWriter {
     package mutating func member(_ name: String, time: GroupTime?) {
         key(name)
         if let time { int(time.rawValue) } else { null() }
-    }
-
-    package mutating func member(_ name: String, text: String?) {
-        key(name)
-        if let text { string(text) } else { null() }
-    }
-
-    package mutating func member(_ name: String, texts: [String]) {
-        key(name)
-        beginArray()
-        for text in texts { string(text) }
-        endArray()
     }
 
     /// A user's JSON value as `name`, or `isTruncated` if it is too large for an event.

@@ -32,8 +32,7 @@ extension CloudEvent {
         }
         if !data.isEmpty {
             writer.member("datacontenttype", "application/json")
-            writer.key("data")
-            writer.raw(data)
+            writer.member("data", raw: data)
         }
         writer.endObject()
     }

@@ -108,7 +108,7 @@ extension EventsRequest {
                     byteLimit: min(try reader.int(), EventReader.byteLimit)
                 )
             )
-        case let other: throw DecodingFailure("Expected a question of kind 0 to 2, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of question: \(other)")
         }
     }
 }

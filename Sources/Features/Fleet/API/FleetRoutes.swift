@@ -99,21 +99,14 @@ enum FleetRoutes {
     @Sendable
     private static func list(_ call: Call) async throws -> Response {
         let fleet = call.services[FleetRegistry.self]
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.stringsMember("allowed", fleet?.allowed.map(\.description) ?? [])
-        writer.key("items")
-        writer.beginArray()
-        for member in fleet?.members ?? [] {
-            writer.beginObject()
-            writer.member("name", member.name)
-            writer.optionalMember("colour", member.colour?.rawValue)
-            writer.stringsMember("addresses", member.addresses.map(\.description))
-            writer.endObject()
+        return .object { writer in
+            writer.stringsMember("allowed", fleet?.allowed.map(\.description) ?? [])
+            writer.objects("items", fleet?.members ?? []) { writer, member in
+                writer.member("name", member.name)
+                writer.optionalMember("colour", member.colour?.rawValue)
+                writer.stringsMember("addresses", member.addresses.map(\.description))
+            }
         }
-        writer.endArray()
-        writer.endObject()
-        return .json(writer)
     }
 
     @Sendable

@@ -27,28 +27,7 @@ extension JSONWriter {
         } catch {
             throw RPCError(code: .invalidArgument, message: "The variables are not valid JSON: \(error)")
         }
-        self.key("variables")
-        self.raw(bytes)
-    }
-
-    mutating func object(_ name: String, _ fill: (inout JSONWriter) throws -> Void) rethrows {
-        self.key(name)
-        self.beginObject()
-        try fill(&self)
-        self.endObject()
-    }
-
-    mutating func objects<Item>(_ name: String, _ items: [Item], _ fill: (inout JSONWriter, Item) throws -> Void)
-        rethrows
-    {
-        self.key(name)
-        self.beginArray()
-        for item in items {
-            self.beginObject()
-            try fill(&self, item)
-            self.endObject()
-        }
-        self.endArray()
+        self.member("variables", raw: bytes)
     }
 }
 

@@ -126,31 +126,32 @@ enum LoginRoutes {
         let user = call.login?.proof.username.flatMap { book[EntityID(.user, $0)] }
         let components = call.access?.resources(Permission("COMPONENT", "ACCESS"))
         let claims = call.login?.proof.claims?.claims.objectValue
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("username", call.access.map { $0.userName ?? $0.subject } ?? "anonymous")
-        writer.optionalMember("displayName", user?.title ?? claims?["name"]?.stringValue)
-        writer.optionalMember("email", user?.email ?? claims?["email"]?.stringValue)
-        writer.stringsMember("authorizedComponents", components ?? ["*"])
-        writer.key("tenants")
-        writer.beginArray()
-        for tenant in (call.access?.tenants ?? [defaultTenantID]).compactMap({ book[EntityID(.tenant, $0)] }) {
+        return .object { writer in
+            writer.member("username", call.access.map { $0.userName ?? $0.subject } ?? "anonymous")
+            writer.optionalMember("displayName", user?.title ?? claims?["name"]?.stringValue)
+            writer.optionalMember("email", user?.email ?? claims?["email"]?.stringValue)
+            writer.stringsMember("authorizedComponents", components ?? ["*"])
+            writer.key("tenants")
+            writer.beginArray()
+            for tenant in (call.access?.tenants ?? [defaultTenantID]).compactMap({ book[EntityID(.tenant, $0)] }) {
+                writer.beginObject()
+                writer.optionalMember("name", tenant.title)
+                writer.member("tenantId", tenant.entity.name)
+                writer.optionalMember("description", tenant.details)
+                writer.endObject()
+            }
+            writer.endArray()
+            writer.stringsMember("groups", call.access?.groups ?? [])
+            writer.stringsMember(
+                "roles",
+                (call.login?.principal.entities ?? []).filter { $0.kind == .role }.map(\.name)
+            )
+            writer.nullMember("salesPlanType")
+            writer.key("c8Links")
             writer.beginObject()
-            writer.optionalMember("name", tenant.title)
-            writer.member("tenantId", tenant.entity.name)
-            writer.optionalMember("description", tenant.details)
             writer.endObject()
+            writer.member("canLogout", call.login?.proof.session != nil)
         }
-        writer.endArray()
-        writer.stringsMember("groups", call.access?.groups ?? [])
-        writer.stringsMember("roles", (call.login?.principal.entities ?? []).filter { $0.kind == .role }.map(\.name))
-        writer.nullMember("salesPlanType")
-        writer.key("c8Links")
-        writer.beginObject()
-        writer.endObject()
-        writer.member("canLogout", call.login?.proof.session != nil)
-        writer.endObject()
-        return .json(writer)
     }
 
     // MARK: Tokens

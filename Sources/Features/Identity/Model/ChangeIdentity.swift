@@ -131,7 +131,7 @@ extension ChangeIdentity: BinaryCodable {
         case 8: self = .withdraw(try reader.key())
         case 9: self = .issue(try TokenRecord(from: &reader), passwordHash: try reader.byteArray())
         case 10: self = .revoke(tokenID: try reader.string())
-        case let kind: throw DecodingFailure("Expected a change of identities of kind 0 to 10, but got \(kind)")
+        case let kind: throw DecodingFailure("Unknown kind of change of identities: \(kind)")
         }
     }
 }

@@ -78,8 +78,7 @@ enum InboxSearchRoutes {
         }
         return try call.response(page, to: request, schema) { writer in
             writer.member("isPartial", isPartial)
-            writer.key("details")
-            writer.raw(JSONValue.object(shown).serialized())
+            writer.member("details", raw: JSONValue.object(shown).serialized())
         }
     }
 

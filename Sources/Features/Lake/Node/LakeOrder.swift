@@ -47,7 +47,7 @@ struct LakeOrder: PeerRequest {
     init(from reader: inout ByteReader, group: GroupID) throws {
         guard let action = Action(rawValue: try reader.byte()), case let count = try reader.unsigned(),
             count <= Self.keyLimit
-        else { throw DecodingFailure("Expected an order for the lake") }
+        else { throw DecodingFailure("The request for the lake cannot be read") }
         self.action = action
         for _ in 0..<count { keys.append(try reader.key().rawValue) }
     }

@@ -46,7 +46,7 @@ struct PluginTestCase: Sendable {
             return
         }
         let shown = result.compactText.prefix(2_000)
-        if let code { throw CheckFailure("Expected the error \(code), but got \(shown)") }
+        if let code { throw CheckFailure("The job must fail with \(code), but returned \(shown)") }
         if let expected = self.entry["result"], !Self.matches(result, expected) {
             throw CheckFailure("Expected \(expected.compactText)\nbut got  \(shown)")
         }

@@ -323,12 +323,10 @@ enum BatchRoutes {
     }
 
     static func created(_ key: Key, _ kind: BatchOperationKind) -> Response {
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.keyMember("batchOperationKey", key)
-        writer.member("batchOperationType", kind.word)
-        writer.endObject()
-        return .json(writer)
+        return .object { writer in
+            writer.keyMember("batchOperationKey", key)
+            writer.member("batchOperationType", kind.word)
+        }
     }
 
     /// Rejects too many items early. The engine would do so only after receiving many of them.

@@ -45,8 +45,7 @@ extension JSONWriter {
     mutating func variables(_ document: VariableDocument) {
         self.beginObject()
         for entry in document.entries {
-            self.key(entry.name)
-            self.raw(entry.value)
+            self.member(entry.name, raw: entry.value)
         }
         self.endObject()
     }

@@ -34,20 +34,13 @@ enum ConditionRoutes {
             throw Call.unexpectedAnswer(Command.EvaluateConditions.name)
         }
         call.note?.set(created: evaluation.key, tenantID: evaluation.tenantID)
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.keyMember("conditionalEvaluationKey", evaluation.key)
-        writer.member("tenantId", evaluation.tenantID)
-        writer.key("processInstances")
-        writer.beginArray()
-        for instance in evaluation.instances {
-            writer.beginObject()
-            writer.keyMember("processDefinitionKey", instance.definitionKey)
-            writer.keyMember("processInstanceKey", instance.instanceKey)
-            writer.endObject()
+        return .object { writer in
+            writer.keyMember("conditionalEvaluationKey", evaluation.key)
+            writer.member("tenantId", evaluation.tenantID)
+            writer.objects("processInstances", evaluation.instances) { writer, instance in
+                writer.keyMember("processDefinitionKey", instance.definitionKey)
+                writer.keyMember("processInstanceKey", instance.instanceKey)
+            }
         }
-        writer.endArray()
-        writer.endObject()
-        return .json(writer)
     }
 }

@@ -131,45 +131,38 @@ struct DeploymentRoutes {
     }
 
     private static func response(_ deployment: Answer.Deployment, warnings: [String]) -> Response {
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.keyMember("deploymentKey", deployment.key)
-        writer.member("tenantId", deployment.tenantID)
-        if !warnings.isEmpty {
-            writer.key("warnings")
+        return .object { writer in
+            writer.keyMember("deploymentKey", deployment.key)
+            writer.member("tenantId", deployment.tenantID)
+            if !warnings.isEmpty {
+                writer.objects("warnings", warnings) { writer, warning in
+                    writer.member("message", warning)
+                }
+            }
+            writer.key("deployments")
             writer.beginArray()
-            for warning in warnings {
+            for process in deployment.processes {
                 writer.beginObject()
-                writer.member("message", warning)
+                writer.key("processDefinition")
+                writer.beginObject()
+                writer.member("processDefinitionId", process.processID)
+                writer.member("processDefinitionVersion", process.version)
+                writer.member("resourceName", process.resourceName)
+                writer.member("tenantId", process.tenantID)
+                writer.keyMember("processDefinitionKey", process.definitionKey)
                 writer.endObject()
+                for absent in ["decisionDefinition", "decisionRequirements", "form", "resource"] {
+                    writer.nullMember(absent)
+                }
+                writer.endObject()
+            }
+            var whole: FileVersionRecord?
+            for file in deployment.files {
+                if file.parentKey == nil { whole = file }
+                Self.write(file, of: whole ?? file, to: &writer)
             }
             writer.endArray()
         }
-        writer.key("deployments")
-        writer.beginArray()
-        for process in deployment.processes {
-            writer.beginObject()
-            writer.key("processDefinition")
-            writer.beginObject()
-            writer.member("processDefinitionId", process.processID)
-            writer.member("processDefinitionVersion", process.version)
-            writer.member("resourceName", process.resourceName)
-            writer.member("tenantId", process.tenantID)
-            writer.keyMember("processDefinitionKey", process.definitionKey)
-            writer.endObject()
-            for absent in ["decisionDefinition", "decisionRequirements", "form", "resource"] {
-                writer.nullMember(absent)
-            }
-            writer.endObject()
-        }
-        var whole: FileVersionRecord?
-        for file in deployment.files {
-            if file.parentKey == nil { whole = file }
-            Self.write(file, of: whole ?? file, to: &writer)
-        }
-        writer.endArray()
-        writer.endObject()
-        return .json(writer)
     }
 
     /// - Parameter whole: the resource that `file` is a part of.

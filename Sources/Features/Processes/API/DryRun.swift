@@ -13,32 +13,20 @@ extension Call {
         guard let forecast = try await self.submit(.rehearse(change)).forecast else {
             throw Self.unexpectedAnswer(Command.RehearseChange.name)
         }
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("dryRun", true)
-        writer.stringsMember("activated", forecast.activated)
-        writer.stringsMember("terminated", forecast.terminated)
-        writer.key("migrated")
-        writer.beginArray()
-        for mapping in forecast.migrated {
-            writer.beginObject()
-            writer.member("sourceElementId", mapping.sourceID)
-            writer.member("targetElementId", mapping.targetID)
-            writer.endObject()
+        return .object { writer in
+            writer.member("dryRun", true)
+            writer.stringsMember("activated", forecast.activated)
+            writer.stringsMember("terminated", forecast.terminated)
+            writer.objects("migrated", forecast.migrated) { writer, mapping in
+                writer.member("sourceElementId", mapping.sourceID)
+                writer.member("targetElementId", mapping.targetID)
+            }
+            writer.objects("incidents", forecast.incidents) { writer, incident in
+                writer.member("elementId", incident.elementID)
+                writer.member("errorMessage", incident.message)
+            }
+            writer.member("endsProcessInstance", forecast.endsInstance)
         }
-        writer.endArray()
-        writer.key("incidents")
-        writer.beginArray()
-        for incident in forecast.incidents {
-            writer.beginObject()
-            writer.member("elementId", incident.elementID)
-            writer.member("errorMessage", incident.message)
-            writer.endObject()
-        }
-        writer.endArray()
-        writer.member("endsProcessInstance", forecast.endsInstance)
-        writer.endObject()
-        return .json(writer)
     }
 
     /// Reports how many items a batch operation would have, and which of the first ones would fail.
@@ -55,24 +43,18 @@ extension Call {
             let outcome = await self.backend.commands.submit(command, options: options)
             if case .rejected(let rejection) = try Self.answer(outcome) { failures.append((item, rejection.reason)) }
         }
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("dryRun", true)
-        writer.member("batchOperationType", operation.kind.word)
-        writer.member("operationsTotalCount", total.totalItems)
-        writer.member("hasMoreTotalItems", total.hasMoreTotalItems)
-        writer.member("triedCount", tried.count)
-        writer.key("failures")
-        writer.beginArray()
-        for (item, reason) in failures {
-            writer.beginObject()
-            writer.keyMember("itemKey", item.key)
-            writer.keyMember("processInstanceKey", item.processInstanceKey)
-            writer.member("errorMessage", reason)
-            writer.endObject()
+        return .object { writer in
+            writer.member("dryRun", true)
+            writer.member("batchOperationType", operation.kind.word)
+            writer.member("operationsTotalCount", total.totalItems)
+            writer.member("hasMoreTotalItems", total.hasMoreTotalItems)
+            writer.member("triedCount", tried.count)
+            writer.objects("failures", failures) { writer, entry in
+                let (item, reason) = entry
+                writer.keyMember("itemKey", item.key)
+                writer.keyMember("processInstanceKey", item.processInstanceKey)
+                writer.member("errorMessage", reason)
+            }
         }
-        writer.endArray()
-        writer.endObject()
-        return .json(writer)
     }
 }

@@ -82,18 +82,13 @@ enum ElementStatisticsRoutes {
         }
         var writer = JSONWriter()
         writer.beginObject()
-        writer.key("items")
-        writer.beginArray()
-        for count in counts {
-            writer.beginObject()
+        writer.objects("items", counts) { writer, count in
             writer.member("elementId", count.elementID)
             writer.member("active", count.active)
             writer.member("canceled", count.canceled)
             writer.member("incidents", count.incidents)
             writer.member("completed", count.completed)
-            writer.endObject()
         }
-        writer.endArray()
         writer.endObject()
         return try .json(writer).answering(call, with: tally)
     }

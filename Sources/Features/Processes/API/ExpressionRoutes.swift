@@ -36,23 +36,15 @@ enum ExpressionRoutes {
         guard let evaluation = try await call.submit(command).as(Answer.Evaluation.self) else {
             throw Call.unexpectedAnswer(command.name)
         }
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("expression", expression)
-        writer.key("result")
-        writer.raw(evaluation.value)
-        writer.key("warnings")
-        writer.beginArray()
-        for warning in evaluation.warnings {
-            writer.beginObject()
-            writer.member("message", warning)
-            writer.endObject()
+        return .object { writer in
+            writer.member("expression", expression)
+            writer.member("result", raw: evaluation.value)
+            writer.objects("warnings", evaluation.warnings) { writer, warning in
+                writer.member("message", warning)
+            }
+            writer.key("referencedSecrets")
+            writer.beginArray()
+            writer.endArray()
         }
-        writer.endArray()
-        writer.key("referencedSecrets")
-        writer.beginArray()
-        writer.endArray()
-        writer.endObject()
-        return .json(writer)
     }
 }

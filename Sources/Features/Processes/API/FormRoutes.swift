@@ -61,15 +61,13 @@ enum FormRoutes {
 
     private static func response(_ form: DeployedForm?) -> Response {
         guard let form else { return .done() }
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("tenantId", form.tenantID)
-        writer.member("formId", form.id)
-        writer.member("schema", String(decoding: form.schema, as: UTF8.self))
-        writer.member("version", form.version)
-        writer.keyMember("formKey", form.key)
-        writer.endObject()
-        return .json(writer)
+        return .object { writer in
+            writer.member("tenantId", form.tenantID)
+            writer.member("formId", form.id)
+            writer.member("schema", String(decoding: form.schema, as: UTF8.self))
+            writer.member("version", form.version)
+            writer.keyMember("formKey", form.key)
+        }
     }
 }
 

@@ -77,10 +77,7 @@ enum InstanceViewRoutes {
         }
         var writer = JSONWriter()
         writer.beginObject()
-        writer.key("items")
-        writer.beginArray()
-        for place in taken {
-            writer.beginObject()
+        writer.objects("items", taken) { writer, place in
             writer.member("sequenceFlowId", ids[place])
             writer.member("elementId", ids[place])
             writer.keyMember("processInstanceKey", key)
@@ -90,9 +87,7 @@ enum InstanceViewRoutes {
             for name in ["processDefinitionId", "tenantId"] {
                 if case .text(let text) = value(name) { writer.member(name, text) }
             }
-            writer.endObject()
         }
-        writer.endArray()
         writer.endObject()
         return try .json(writer).answering(call)
     }

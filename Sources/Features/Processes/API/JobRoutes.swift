@@ -152,10 +152,7 @@ enum JobRoutes {
         guard let jobs = answer.activatedJobs else { throw Call.unexpectedAnswer(Command.ActivateJobs.name) }
         var writer = JSONWriter(capacity: 64 + jobs.count * Self.typicalJobBytes)
         writer.beginObject()
-        writer.key("jobs")
-        writer.beginArray()
-        for job in jobs { Self.write(job, to: &writer) }
-        writer.endArray()
+        writer.array("jobs", jobs) { writer, job in Self.write(job, to: &writer) }
         writer.endObject()
         return .json(writer)
     }
@@ -173,8 +170,7 @@ enum JobRoutes {
         writer.member("processDefinitionVersion", job.version)
         writer.member("elementId", job.elementID)
         writer.keyMember("elementInstanceKey", job.elementInstanceKey)
-        writer.key("customHeaders")
-        writer.raw(job.customHeaders)
+        writer.member("customHeaders", raw: job.customHeaders)
         writer.member("worker", job.worker)
         writer.member("retries", job.retries)
         writer.member("deadline", job.deadline.rawValue)

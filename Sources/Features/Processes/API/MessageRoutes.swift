@@ -63,12 +63,10 @@ enum MessageRoutes {
             throw Call.unexpectedAnswer(Command.CorrelateMessage.name)
         }
         call.note?.set(created: correlation.processInstanceKey, tenantID: correlation.tenantID)
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("tenantId", correlation.tenantID)
-        writer.keyMember("messageKey", correlation.key)
-        writer.keyMember("processInstanceKey", correlation.processInstanceKey)
-        writer.endObject()
-        return .json(writer)
+        return .object { writer in
+            writer.member("tenantId", correlation.tenantID)
+            writer.keyMember("messageKey", correlation.key)
+            writer.keyMember("processInstanceKey", correlation.processInstanceKey)
+        }
     }
 }

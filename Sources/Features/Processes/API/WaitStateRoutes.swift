@@ -145,16 +145,12 @@ enum WaitStateRoutes {
         }
         var writer = JSONWriter()
         writer.beginObject()
-        writer.key("items")
-        writer.beginArray()
-        for (id, count) in counts {
-            writer.beginObject()
+        writer.objects("items", counts) { writer, entry in
+            let (id, count) = entry
             writer.key("elementId")
             RowWriter.write(id, .string, to: &writer)
             writer.member("waitingCount", count)
-            writer.endObject()
         }
-        writer.endArray()
         writer.endObject()
         return try .json(writer).answering(call)
     }

@@ -115,10 +115,7 @@ enum ConsumerRoutes {
 
         var writer = JSONWriter(capacity: page.events.reduce(256) { $0 + $1.byteCount })
         writer.beginObject()
-        writer.key("events")
-        writer.beginArray()
-        for event in page.events { event.write(to: &writer) }
-        writer.endArray()
+        writer.array("events", page.events) { writer, event in event.write(to: &writer) }
         writer.member("cursor", end.text)
         writer.member("hasMore", page.hasMore)
         writer.member("unavailableGroups", JSONValue.array(page.unavailableGroups.map { .int(Int64($0.rawValue)) }))

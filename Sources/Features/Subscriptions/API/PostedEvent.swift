@@ -132,8 +132,7 @@ struct PostedEvent {
         let data = try call.jsonBody()
         if !data.isEmpty {
             do { try JSONScanner.validate(data) } catch { throw RequestObject.malformed(error) }
-            writer.key("data")
-            writer.raw(data)
+            writer.member("data", raw: data)
         }
         writer.endObject()
         return writer.bytes

@@ -107,7 +107,7 @@ final class InstanceLoad {
     private var isCreating = true
     private var isCounting = false
     private var createdCount = 0
-    private var creationsUnderWay = 0
+    private var openCreations = 0
     private var taskCount = 0
     private var result = Result()
     /// Instances that reached their end, warm-up included.
@@ -154,7 +154,7 @@ final class InstanceLoad {
         var consumption: Consumption?
         var actualStart = start
         for client in self.works.indices { try self.next(client) }
-        while self.isCreating || self.creationsUnderWay > 0 || self.completedCount < self.createdCount {
+        while self.isCreating || self.openCreations > 0 || self.completedCount < self.createdCount {
             try self.pool.poll(milliseconds: 5) { answer in try self.handle(answer) }
             let now = monotonicNanoseconds()
             try self.retryRefused(now)
@@ -193,13 +193,13 @@ final class InstanceLoad {
         guard self.createdCount - self.completedCount < self.settings.openLimit else { return false }
         guard let perSecond = self.settings.instancesPerSecond else { return true }
         let due = (monotonicNanoseconds() - self.startTime).seconds * Double(perSecond)
-        return Double(self.createdCount + self.creationsUnderWay) < due
+        return Double(self.createdCount + self.openCreations) < due
     }
 
     /// When the next instance is due. A steady load measures from then, even if no client was free.
     private var dueTime: UInt64 {
         guard let perSecond = self.settings.instancesPerSecond else { return monotonicNanoseconds() }
-        let number = self.createdCount + self.creationsUnderWay
+        let number = self.createdCount + self.openCreations
         return self.startTime + UInt64.nanoseconds(seconds: Double(number) / Double(perSecond))
     }
 
@@ -214,7 +214,7 @@ final class InstanceLoad {
     private func next(_ client: Int) throws {
         switch self.works[client] {
         case .creation:
-            guard self.isCreating, self.createdCount + self.creationsUnderWay < self.settings.instanceLimit else {
+            guard self.isCreating, self.createdCount + self.openCreations < self.settings.instanceLimit else {
                 return
             }
             guard self.mayCreate else {
@@ -222,7 +222,7 @@ final class InstanceLoad {
                 return
             }
             let request = self.orders?.open(startTime: self.dueTime) ?? self.creationRequest
-            self.creationsUnderWay += 1
+            self.openCreations += 1
             try self.send(request, client)
         case .activation, .completion, .publication:
             let worker = self.worker(client)
@@ -257,7 +257,7 @@ final class InstanceLoad {
         case .creation:
             guard answer.status == 200 else { throw LoadMonitor.unexpected(answer, "created instance") }
             self.createdCount += 1
-            self.creationsUnderWay -= 1
+            self.openCreations -= 1
             ByteSearch.integers(after: "\"processInstanceKey\":\"", in: answer.body) { self.instanceKeys.append($0) }
             if self.isCounting {
                 self.result.created += 1

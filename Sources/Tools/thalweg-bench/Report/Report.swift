@@ -138,33 +138,19 @@ struct Report {
         writer.member("kernel", self.machine.kernel)
         writer.member("fileSystem", self.machine.fileSystem)
         writer.endObject()
-        writer.key("measurements")
-        writer.beginArray()
-        for measurement in self.measurements { Self.write(measurement, to: &writer) }
-        writer.endArray()
+        writer.array("measurements", self.measurements) { writer, measurement in Self.write(measurement, to: &writer) }
         if !self.omissions.isEmpty {
-            writer.key("omissions")
-            writer.beginArray()
-            for omission in self.omissions {
-                writer.beginObject()
+            writer.objects("omissions", self.omissions) { writer, omission in
                 writer.member("id", omission.id)
                 writer.member("reason", omission.reason)
-                writer.endObject()
             }
-            writer.endArray()
         }
         if !self.sizes.isEmpty {
-            writer.key("dataFolderSizes")
-            writer.beginArray()
-            for sample in self.sizes {
-                writer.beginObject()
-                writer.key("seconds")
-                writer.double(sample.seconds)
+            writer.objects("dataFolderSizes", self.sizes) { writer, sample in
+                writer.member("seconds", double: sample.seconds)
                 writer.member("finishedInstances", sample.finishedInstances)
                 writer.member("bytes", sample.bytes)
-                writer.endObject()
             }
-            writer.endArray()
         }
         writer.endObject()
         return writer.bytes + [0x0A]
@@ -174,34 +160,25 @@ struct Report {
         writer.beginObject()
         writer.member("id", measurement.id)
         writer.member("title", measurement.title)
-        writer.key("value")
-        writer.double(measurement.value)
+        writer.member("value", double: measurement.value)
         writer.member("unit", measurement.unit.rawValue)
         if let aim = measurement.aim {
             writer.key("aim")
             writer.beginObject()
             writer.member("direction", aim.direction.rawValue)
-            writer.key("limit")
-            writer.double(aim.limit)
+            writer.member("limit", double: aim.limit)
             writer.member("isMet", aim.isMet(by: measurement.value))
             if let floor = aim.floor {
-                writer.key("floor")
-                writer.double(floor)
+                writer.member("floor", double: floor)
                 writer.member("isFloorMet", aim.isFloorMet(by: measurement.value))
             }
             writer.endObject()
         }
-        writer.key("details")
-        writer.beginArray()
-        for detail in measurement.details {
-            writer.beginObject()
+        writer.objects("details", measurement.details) { writer, detail in
             writer.member("name", detail.name)
-            writer.key("value")
-            writer.double(detail.value)
+            writer.member("value", double: detail.value)
             writer.member("unit", detail.unit.rawValue)
-            writer.endObject()
         }
-        writer.endArray()
         writer.endObject()
     }
 }

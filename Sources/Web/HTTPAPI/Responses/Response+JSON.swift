@@ -8,6 +8,15 @@ extension Response {
     /// 200 with the JSON text that was written.
     package static func json(_ writer: JSONWriter) -> Response { .bytes(writer.bytes, contentType: "application/json") }
 
+    /// 200 with a JSON object of these members.
+    package static func object(_ members: (inout JSONWriter) throws -> Void) rethrows -> Response {
+        var writer = JSONWriter()
+        writer.beginObject()
+        try members(&writer)
+        writer.endObject()
+        return .json(writer)
+    }
+
     package static func json(_ value: JSONValue) -> Response {
         .bytes(value.serialized(), contentType: "application/json")
     }

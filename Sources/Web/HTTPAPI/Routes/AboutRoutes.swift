@@ -26,20 +26,18 @@ enum AboutRoutes {
     @Sendable
     private static func about(_ call: Call) async throws -> Response {
         let (status, console) = (await call.backend.status.clusterStatus(), call.backend.configuration.console)
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("version", status.version)
-        writer.member("clusterId", status.clusterID)
-        writer.member("nodeId", status.nodeID)
-        writer.optionalMember("name", console.name)
-        writer.optionalMember("colour", console.colour)
-        writer.stringsMember("addresses", console.addresses)
-        writer.member("hasLogin", call.backend.gate != nil)
-        writer.member("hasTenants", call.backend.gate?.hasTenants ?? false)
-        writer.key("caller")
-        Self.write(call.access, to: &writer)
-        writer.endObject()
-        return .json(writer)
+        return .object { writer in
+            writer.member("version", status.version)
+            writer.member("clusterId", status.clusterID)
+            writer.member("nodeId", status.nodeID)
+            writer.optionalMember("name", console.name)
+            writer.optionalMember("colour", console.colour)
+            writer.stringsMember("addresses", console.addresses)
+            writer.member("hasLogin", call.backend.gate != nil)
+            writer.member("hasTenants", call.backend.gate?.hasTenants ?? false)
+            writer.key("caller")
+            Self.write(call.access, to: &writer)
+        }
     }
 
     /// Lets a page offer only what will be allowed. It enforces nothing.

@@ -151,10 +151,7 @@ extension Call {
     ) throws -> Response {
         var writer = JSONWriter()
         writer.beginObject()
-        writer.key("items")
-        writer.beginArray()
-        for row in page.rows { RowWriter.write(row, schema, .other, to: &writer) }
-        writer.endArray()
+        writer.array("items", page.rows) { writer, row in RowWriter.write(row, schema, .other, to: &writer) }
         writer.page(page, of: request)
         more(&writer)
         writer.endObject()

@@ -183,12 +183,10 @@ extension Call {
         guard case .made(let key, let tenantID) = try await self.submit(command) else {
             throw Self.unexpectedAnswer(command.name)
         }
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("tenantId", tenantID)
-        writer.keyMember(keyName, key)
-        writer.endObject()
-        return .json(writer)
+        return .object { writer in
+            writer.member("tenantId", tenantID)
+            writer.keyMember(keyName, key)
+        }
     }
 
     package static func unexpectedAnswer(_ name: String) -> Problem {

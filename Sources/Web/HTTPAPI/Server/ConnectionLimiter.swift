@@ -92,7 +92,7 @@ final class ConnectionLimiter: Sendable {
     func take(for network: String, within parent: Permit? = nil, cutOff: @escaping @Sendable () -> Void) -> Permit? {
         let permit = Permit(self, network, parent, cutOff)
         var leaving: Permit?
-        let isSeated = self.state.withLock { state in
+        let isAdmitted = self.state.withLock { state in
             let isCrowded = (state.byNetwork[network]?.count ?? 0) >= self.perAddress
             if isCrowded || state.count >= self.total {
                 let rows = isCrowded ? [state.byNetwork[network] ?? [:]] : Array(state.byNetwork.values)
@@ -105,7 +105,7 @@ final class ConnectionLimiter: Sendable {
             return true
         }
         leaving?.cutOff()
-        return isSeated ? permit : nil
+        return isAdmitted ? permit : nil
     }
 
     /// A linear scan. It runs only at the limit, and saves every request from updating a shared list.

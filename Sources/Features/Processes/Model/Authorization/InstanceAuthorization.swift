@@ -337,10 +337,7 @@ extension InstanceFacts {
         writer.beginObject()
         for (name, ids) in [("active", active), ("completed", completed)] {
             guard let ids else { continue }
-            writer.key(name)
-            writer.beginArray()
-            for id in ids.prefix(Self.valueLimit) { writer.string(id) }
-            writer.endArray()
+            writer.stringsMember(name, ids.prefix(Self.valueLimit))
         }
         writer.key("variables")
         writer.beginObject()

@@ -12,7 +12,7 @@ struct Lifecycle: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesAdHo
     /// Enters an element on a flow.
     func enter(element index: Int, flow: Int32?, scope: Key) throws {
         guard let scopeRecord = try state.elementInstance(scope) else {
-            throw ExecutionFault("Expected scope \(scope) in the state, but it is not there")
+            throw ExecutionFault("Scope \(scope) is missing from the state")
         }
         let instance = try instance(scopeRecord.processInstanceKey)
         if scopeRecord.state == .activating { return try hold(element: index, flow: flow, scope: scopeRecord) }

@@ -131,8 +131,7 @@ enum ErrorDescription {
         writer.member("code", code)
         writer.member("message", message)
         writer.member("step", step)
-        writer.key("details")
-        writer.raw(VariableConversion.object(details))
+        writer.member("details", raw: VariableConversion.object(details))
         writer.endObject()
         return writer.bytes
     }

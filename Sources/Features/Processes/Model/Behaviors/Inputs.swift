@@ -33,8 +33,7 @@ extension Mappings {
         var writer = JSONWriter()
         writer.beginObject()
         for entry in ignored {
-            writer.key(entry.name)
-            writer.raw(entry.value)
+            writer.member(entry.name, raw: entry.value)
         }
         writer.endObject()
         document.entries.append(.init(name: Self.ignoredName, value: writer.bytes))

@@ -62,7 +62,7 @@ extension UserTasks {
     /// Applies a change that all listeners have accepted, or that has none.
     private func finish(_ change: UserTaskChangeRecord, at active: ActiveElement) throws {
         guard var task = try state.awaitedUserTask(of: active.record) else {
-            throw ExecutionFault("Expected the user task of '\(active.element.id)' in the state, but it is not there")
+            throw ExecutionFault("The user task of '\(active.element.id)' is missing from the state")
         }
         task.attributes = change.attributes
         task.state = .created

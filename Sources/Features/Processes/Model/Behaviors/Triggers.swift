@@ -34,7 +34,7 @@ struct Triggers: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesDataT
             guard
                 let flow = host.element.outgoing.first(where: { host.model.flows[$0].target == elementIndex }),
                 let scope = host.record.scopeKey
-            else { throw ExecutionFault("Expected a flow from \(host.element.id) to its event, but there is none") }
+            else { throw ExecutionFault("'\(host.element.id)' has no flow to its event") }
             try closeTriggers(of: host)
             try emit(ElementCompleted(key: host.key, scope: scope, time: now, takenFlows: [Int32(flow)]))
             let event = lifecycle.newElement(elementIndex, scope: scope, instance: host.instance, consumedFlows: 1)
@@ -50,7 +50,7 @@ struct Triggers: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesDataT
     /// Continues at a boundary event. An interrupting one first terminates its host.
     func triggerBoundary(_ elementIndex: Int, host: ActiveElement, variables: VariableDocument) throws {
         guard let scope = host.record.scopeKey else {
-            throw ExecutionFault("Expected \(host.element.id) inside a scope, but it is a process")
+            throw ExecutionFault("The process '\(host.element.id)' cannot have a boundary event")
         }
         var event = lifecycle.newElement(elementIndex, scope: scope, instance: host.instance, consumedFlows: 0)
         guard event.element.isInterrupting else {

@@ -104,16 +104,11 @@ struct CheckedChange {
             let rest = ids.count > 5 ? " and \(ids.count - 5) more" : ""
             parts.append("\(name) \(ids.prefix(5).joined(separator: ", "))\(rest)")
         }
-        writer.key("warnings")
-        writer.beginArray()
-        for warning in warnings {
-            writer.beginObject()
+        writer.objects("warnings", warnings) { writer, warning in
             writer.member("rule", warning.rule.rawValue)
             writer.member("elementId", warning.elementID)
             writer.member("message", warning.message)
-            writer.endObject()
         }
-        writer.endArray()
         writer.endObject()
         return (parts.isEmpty ? "no element differs" : parts.joined(separator: "; "), writer.bytes)
     }

@@ -41,7 +41,7 @@ extension WatchJobs: EngineCommand, FieldCoded {
         {
             return .done
         }
-        execution.transaction.isEmptyHanded = true
+        execution.transaction.foundNoWork = true
         return emptyAnswer
     }
 }

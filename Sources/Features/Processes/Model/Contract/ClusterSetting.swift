@@ -54,7 +54,7 @@ extension ClusterSetting: PackedValue {
         case 2: self = .options(try EngineOptionsRecord(from: &reader))
         case 3: self = .limit(try JobLimitRecord(from: &reader))
         case 4: self = .health(try ProviderHealthRecord(from: &reader))
-        case let other: throw DecodingFailure("Expected a known kind of setting, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of setting: \(other)")
         }
     }
 }

@@ -56,7 +56,7 @@ extension DefinitionReference: PackedValue {
         switch try reader.byte() {
         case 0: self = .key(try reader.key())
         case 1: self = .processID(try reader.string(), version: try reader.optional { try $0.int32() })
-        case let other: throw DecodingFailure("Expected a reference of kind 0 or 1, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of reference: \(other)")
         }
     }
 }

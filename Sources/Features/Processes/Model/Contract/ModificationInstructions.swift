@@ -81,7 +81,7 @@ extension ElementSelection: PackedValue {
         switch try reader.byte() {
         case 0: self = .instance(try reader.key())
         case 1: self = .element(try reader.string())
-        case let other: throw DecodingFailure("Expected a selection of kind 0 or 1, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of selection: \(other)")
         }
     }
 }
@@ -104,7 +104,7 @@ extension AncestorSelection: PackedValue {
         case 1: self = .instance(try reader.key())
         case 2: self = .inferred
         case 3: self = .sourceParent
-        case let other: throw DecodingFailure("Expected an ancestor of kind 0 to 3, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of ancestor: \(other)")
         }
     }
 }

@@ -94,7 +94,7 @@ extension QuarantineSubject: PackedValue {
         case 5: self = .transfer(sourceGroup: try reader.group(), sequence: try reader.int64())
         case 6: self = .messageExpiry(try reader.key())
         case 7: self = .continuation(try reader.key())
-        case let other: throw DecodingFailure("Expected a subject of kind 0 to 7, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of subject: \(other)")
         }
     }
 }

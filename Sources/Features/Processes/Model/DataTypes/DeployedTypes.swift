@@ -46,7 +46,7 @@ extension RecordStore {
             var next: Key? = key
             while let key = next {
                 guard let file = try fileVersion(key), let name = file.typeName, let bytes = try resource(key)?.content
-                else { throw ExecutionFault("Expected the data type \(key) in the state, but it is not there") }
+                else { throw ExecutionFault("The data type \(key) is missing from the state") }
                 let imports = file.importedKeys.map(\.rawValue)
                 sources.append(TypeSource(key: key.rawValue, name: name, content: bytes, imports: imports))
                 next = try sources.missingImport().map { Key($0) }

@@ -23,7 +23,7 @@ final class DecisionCache {
         var versions: [String?: [TextID: FileVersionRecord]] = [:]
         for source in [key] + (try state.fileVersion(key)?.importedKeys ?? []) {
             guard let resource = try state.resource(source) else {
-                throw ExecutionFault("Expected the DMN file \(source) in the state, but it is not there")
+                throw ExecutionFault("The DMN file \(source) is missing from the state")
             }
             let parts = try state.parts(of: source).map { (TextID($0.resourceID), $0) }
             versions[sources.isEmpty ? nil : resource.name] = Dictionary(parts) { first, _ in first }
@@ -33,7 +33,7 @@ final class DecisionCache {
         do throws(Rejection) {
             model = try sources[0].decisionModel(beside: sources)
         } catch {
-            throw ExecutionFault("Expected a readable DMN file \(key), but got: \(error.reason)")
+            throw ExecutionFault("Cannot read the DMN file \(key): \(error.reason)")
         }
         if bytes + sources.byteCount > Self.byteLimit { removeAll() }
         let compiled = CompiledDecisions(model: model, versions: versions)

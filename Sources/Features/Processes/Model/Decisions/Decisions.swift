@@ -102,7 +102,7 @@ struct Decisions: EnginePart, EmitsEvents, UsesTransaction, UsesExpressions, Use
     func result(_ output: [UInt8], _ instances: [DecisionInstanceRecord]) throws -> Answer.DecisionResult {
         guard let decision = try state.fileVersion(instances[0].rootDefinitionKey),
             let requirements = try decision.parentKey.flatMap({ try state.fileVersion($0) })
-        else { throw ExecutionFault("Expected decision \(instances[0].rootDefinitionKey) in the state") }
+        else { throw ExecutionFault("Decision \(instances[0].rootDefinitionKey) is missing from the state") }
         return Answer.DecisionResult(
             decision: decision,
             requirementsID: requirements.resourceID,

@@ -5,7 +5,7 @@ import BPMNModel
 extension AdHocSubProcesses {
     /// Moves a token from an inner instance, which may then complete, to its ad-hoc sub-process.
     func handOver(flow: Int32, to index: Int, from inner: ElementInstanceRecord) throws {
-        guard let outer = inner.scopeKey else { throw ExecutionFault("Expected a scope around \(inner.key)") }
+        guard let outer = inner.scopeKey else { throw ExecutionFault("Element instance \(inner.key) has no scope") }
         try emit(FlowsDropped(scope: inner.key, count: 1))
         try emit(ElementFlowStarted(key: outer))
         enqueue(.enter(element: Int32(index), flow: flow, scope: outer))

@@ -9,7 +9,7 @@ import Records
 struct AdHocBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         guard let definition = active.element.adHoc else {
-            throw ExecutionFault("Expected an ad-hoc setting at '\(active.element.id)', but there is none")
+            throw ExecutionFault("'\(active.element.id)' has no ad-hoc setting")
         }
         var active = active
         let elements = try execution.adHocSubProcesses.activeElements(definition, in: active, chain: chain)
@@ -287,17 +287,17 @@ extension CompiledProcess {
             writer.beginObject()
             writer.member("elementId", element.id)
             for (name, text) in [("elementName", element.name), ("documentation", element.notes?.documentation)] {
-                writer.key(name)
-                if let text { writer.string(text) } else { writer.null() }
+                writer.optionalMember(name, text)
             }
-            writer.key("properties")
-            writer.raw(VariableConversion.object((element.notes?.properties ?? []).map { ($0.key, $0.value) }))
+            writer.member(
+                "properties",
+                raw: VariableConversion.object((element.notes?.properties ?? []).map { ($0.key, $0.value) })
+            )
             var parameters: [FEELValue] = []
             for case .feel(let source)? in element.inputMappings.map(\.source) {
                 parameters += (try? FEELExpression.toolParameters(in: source)) ?? []
             }
-            writer.key("parameters")
-            writer.raw(VariableConversion.json(of: .list(parameters)))
+            writer.member("parameters", raw: VariableConversion.json(of: .list(parameters)))
             writer.endObject()
         }
         writer.endArray()

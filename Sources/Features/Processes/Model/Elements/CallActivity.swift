@@ -5,7 +5,7 @@ import FEEL
 struct CallActivityBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         guard let definition = active.element.calledElement else {
-            throw ExecutionFault("Expected a called element at '\(active.element.id)', but there is none")
+            throw ExecutionFault("'\(active.element.id)' has no called element")
         }
         var active = active
         let called = try calledProcess(definition, active: active, chain: chain, in: execution)

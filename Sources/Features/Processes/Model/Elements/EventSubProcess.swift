@@ -22,7 +22,7 @@ extension Triggers {
     func startEventSubProcess(_ start: Int, in scope: ActiveElement, variables: VariableDocument) throws {
         guard scope.record.letsInsideGoOn else { return }
         guard let index = scope.model.elements[start].parent else {
-            throw ExecutionFault("Expected '\(scope.model.elements[start].id)' in an event sub-process")
+            throw ExecutionFault("'\(scope.model.elements[start].id)' is not in an event sub-process")
         }
         var handler = lifecycle.newElement(index, scope: scope.key, instance: scope.instance, consumedFlows: 0)
         try emit(ElementEntered(record: handler.record, consumedFlows: 0, takenFlows: []))

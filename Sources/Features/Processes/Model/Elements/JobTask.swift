@@ -5,7 +5,7 @@ struct JobTaskBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         if active.element.isServiceNode { return try execution.serviceNodes.activateService(active, chain: chain) }
         guard let job = active.element.job else {
-            throw ExecutionFault("Expected a job definition at '\(active.element.id)', but there is none")
+            throw ExecutionFault("'\(active.element.id)' has no job definition")
         }
         try execution.jobs.activateJob(active, definition: job, chain: chain)
     }

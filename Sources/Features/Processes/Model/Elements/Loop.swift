@@ -10,7 +10,7 @@ struct LoopBehavior: ElementBehavior, Resumable {
 
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         guard let loop = active.element.loop else {
-            throw ExecutionFault("Expected a loop at '\(active.element.id)', but there is none")
+            throw ExecutionFault("'\(active.element.id)' has no loop")
         }
         if active.serviceNode?.providerCounts != nil {
             return try execution.serviceNodes.activateService(active, chain: chain)

@@ -4,7 +4,7 @@ import BPMNModel
 struct ScopeBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         guard let start = active.model.noneStartEvent(of: active.index) else {
-            throw ExecutionFault("Expected a none start event in '\(active.element.id)', but there is none")
+            throw ExecutionFault("'\(active.element.id)' has no none start event")
         }
         try execution.lifecycle.activateScope(active, start: start, chain: chain)
     }

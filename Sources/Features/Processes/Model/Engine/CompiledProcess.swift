@@ -121,7 +121,7 @@ final class CompiledProcess {
     /// The index of an element that the state names, so that the model must have it.
     func place(of elementID: String) throws -> Int {
         guard let index = model.index(of: elementID) else {
-            throw ExecutionFault("Expected element '\(elementID)' in definition \(definition.key), but it is not there")
+            throw ExecutionFault("Definition \(definition.key) has no element '\(elementID)'")
         }
         return index
     }
@@ -202,7 +202,7 @@ final class DefinitionCache {
     ) throws -> CompiledProcess {
         if let known = processes[key] { return known }
         guard let definition = try state.definition(key), let resource = try state.resource(definition.resourceKey)
-        else { throw ExecutionFault("Expected the process definition \(key) in the state, but it is not there") }
+        else { throw ExecutionFault("The process definition \(key) is missing from the state") }
         let models: [ProcessModel]
         do {
             models = try environment.modelReader.deployedModels(
@@ -211,10 +211,10 @@ final class DefinitionCache {
                 hasForms: definition.hasStartForm != nil
             )
         } catch {
-            throw ExecutionFault("Expected a readable resource of definition \(key), but got: \(error.reason)")
+            throw ExecutionFault("Cannot read the resource of definition \(key): \(error.reason)")
         }
         guard var model = models.first(where: { $0.id == definition.processID }) else {
-            throw ExecutionFault("Expected process \(definition.processID) in its resource, but it is not there")
+            throw ExecutionFault("The process '\(definition.processID)' is missing from its resource")
         }
         let layout = try state.processLayout(key)
         if let layout {

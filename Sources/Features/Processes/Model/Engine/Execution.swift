@@ -306,7 +306,7 @@ package final class Execution {
     func instance(_ key: Key) throws -> InstanceContext {
         if let known = contexts[key] { return known }
         guard let record = try state.processInstance(key) else {
-            throw ExecutionFault("Expected process instance \(key) in the state, but it is not there")
+            throw ExecutionFault("Process instance \(key) is missing from the state")
         }
         return try remember(record)
     }
@@ -384,7 +384,7 @@ package final class Execution {
     /// The element instance with its place in the model.
     func located(_ key: Key) throws -> ActiveElement {
         guard let record = try state.elementInstance(key) else {
-            throw ExecutionFault("Expected element instance \(key) in the state, but it is not there")
+            throw ExecutionFault("Element instance \(key) is missing from the state")
         }
         return try located(record)
     }

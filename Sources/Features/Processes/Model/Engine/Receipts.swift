@@ -153,7 +153,7 @@ struct Receipts: EnginePart, UsesDeployments, UsesJobs, UsesTransfers, UsesUserT
                 // The receipt has moved here with its slot, and the group that sent the message is waiting for the
                 // outcome.
                 if let sender = message.group, sender != group { return .redirected(to: sender) }
-                return try state.isUnderWay(message) ? .pending(awaitedInstance: nil) : .none
+                return try state.isInProgress(message) ? .pending(awaitedInstance: nil) : .none
             }
             return .answered(.messageCorrelated(key: message, tenantID: tenantID, processInstanceKey: instance))
         }

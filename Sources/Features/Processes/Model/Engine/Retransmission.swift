@@ -25,10 +25,10 @@ final class Retransmission {
     /// The oldest transfers to the next groups that are missing some, at most `limit` to each. Groups are served in a
     /// wave that advances as they acknowledge, because a thousand that woke at once would miss their heartbeats.
     func wave(from source: GroupID, limit: Int, in state: any GroupState) throws -> [Sending] {
-        let isUnderWay = reached != nil
+        let isInProgress = reached != nil
         waveLimit = limit
         let found = try advance(by: Self.waveWidth, from: source, limit: limit, in: state)
-        return found.isEmpty && isUnderWay ? try wave(from: source, limit: limit, in: state) : found
+        return found.isEmpty && isInProgress ? try wave(from: source, limit: limit, in: state) : found
     }
 
     /// The transfers to send after a group's acknowledgement; usually none.

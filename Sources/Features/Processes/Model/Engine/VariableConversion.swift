@@ -80,8 +80,7 @@ package enum VariableConversion {
         var writer = JSONWriter()
         writer.beginObject()
         for entry in document.entries {
-            writer.key(entry.name)
-            writer.raw(entry.value)
+            writer.member(entry.name, raw: entry.value)
         }
         writer.endObject()
         return writer.bytes

@@ -25,13 +25,13 @@ struct CompensationEvent: ResumableEvent {
 struct CancelEvent: EventBehavior {
     func endScope(of active: ActiveElement, in execution: Execution) throws {
         guard var host = try active.record.scopeKey.map({ try execution.located($0) }) else {
-            throw ExecutionFault("Expected '\(active.element.id)' inside a transaction")
+            throw ExecutionFault("'\(active.element.id)' is not inside a transaction")
         }
         let isCanceled = host.record.letsInsideGoOn
         // All instances of a looping transaction are canceled.
         if host.isLoopInstance, let loop = host.record.scopeKey { host = try execution.located(loop) }
         guard let event = host.element.boundaryEvents.first(where: { host.model.elements[$0].event == .cancel }) else {
-            throw ExecutionFault("Expected a cancel event on '\(host.element.id)', but there is none")
+            throw ExecutionFault("'\(host.element.id)' has no cancel event")
         }
         guard isCanceled, host.record.state == .activated else { return }
         try execution.triggers.triggerBoundary(event, host: host, variables: VariableDocument())
@@ -201,7 +201,7 @@ struct Compensations: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesR
             let start = thrower.model.elements[index].children.first(where: {
                 thrower.model.elements[$0].kind == .startEvent
             })
-        else { throw ExecutionFault("Expected a start event in '\(handler.element.id)', but there is none") }
+        else { throw ExecutionFault("'\(handler.element.id)' has no start event") }
         var event = lifecycle.newElement(start, scope: handler.key, instance: instance, consumedFlows: 0)
         try lifecycle.enterActivated(&event)
         try lifecycle.activate(handler)
@@ -211,7 +211,7 @@ struct Compensations: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesR
     func beginCompensation(behind event: ActiveElement) throws {
         guard case .compensation(let definition) = event.element.event, let handler = definition.handlerID,
             let scope = event.record.scopeKey
-        else { throw ExecutionFault("Expected a compensation handler behind '\(event.element.id)', but there is none") }
+        else { throw ExecutionFault("'\(event.element.id)' has no compensation handler") }
         // Its listeners may complete after the throw event has been terminated.
         guard
             try state.elementInstance(scope)?.state == .activated || state.region(scope)?.state == .compensating

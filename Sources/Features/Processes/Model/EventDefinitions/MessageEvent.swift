@@ -26,7 +26,7 @@ struct MessageEvent: AwaitedEvent, ResumableEvent {
         guard let keyExpression = definition.correlationKey else {
             throw StepFailure(
                 type: .extractValue,
-                message: "Expected a correlation key at '\(element.id)', but the model has none"
+                message: "'\(element.id)' has no correlation key. Add one to its message"
             )
         }
         let correlationKey = try execution.expressions.evaluateCorrelationKey(keyExpression, in: active, chain: chain)

@@ -4,7 +4,7 @@ import BPMNModel
 struct TerminateEvent: EventBehavior {
     func endScope(of active: ActiveElement, in execution: Execution) throws {
         guard let scopeKey = active.record.scopeKey, let scope = try execution.state.elementInstance(scopeKey) else {
-            throw ExecutionFault("Expected '\(active.element.id)' inside a scope")
+            throw ExecutionFault("'\(active.element.id)' is not inside a scope")
         }
         guard scope.letsInsideGoOn else { return }
         // From now on no element is entered, not even by flows that are stored for a later batch.

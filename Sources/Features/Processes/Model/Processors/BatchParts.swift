@@ -146,7 +146,7 @@ extension BatchTransfer: BinaryCodable {
         case 5: self = .turn(key, try MigrationTurn(from: &reader))
         case 6: self = .turnEnded(key, isDone: try reader.bool())
         case 7: self = .counts(key, try MigrationCounts(from: &reader))
-        default: throw DecodingFailure("Expected a known kind of news about a batch operation, but got \(kind)")
+        default: throw DecodingFailure("Unknown kind of news about a batch operation: \(kind)")
         }
     }
 }

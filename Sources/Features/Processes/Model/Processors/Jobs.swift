@@ -28,7 +28,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
             seen += wanted
             page *= 4
         }
-        transaction.isEmptyHanded = jobs.isEmpty
+        transaction.foundNoWork = jobs.isEmpty
         return .jobsActivated(jobs)
     }
 
@@ -72,7 +72,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         if try jobTickets.holdsBack(job) { return true }
         guard let element = try state.elementInstance(job.elementInstanceKey),
             let record = try state.processInstance(job.processInstanceKey)
-        else { throw ExecutionFault("Expected the element instance of job \(job.key), but it is not there") }
+        else { throw ExecutionFault("The element instance of job \(job.key) is missing from the state") }
         let policy = try self.policy(of: job, in: record)
         let variables = try jobVariables(at: element, under: policy, only: command.fetchVariables)
         let size = variables.entries.reduce(job.headers.count) { $0 + $1.name.utf8.count + $1.value.count + 8 }

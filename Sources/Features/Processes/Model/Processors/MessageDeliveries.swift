@@ -93,7 +93,7 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
 
     private func send(_ row: MessageDeliveryRecord, to subscription: RemoteSubscriptionRecord) throws {
         guard let target = subscription.subscriptionKey.group else {
-            throw ExecutionFault("Expected a subscription with a group, but got \(subscription.subscriptionKey)")
+            throw ExecutionFault("The subscription \(subscription.subscriptionKey) belongs to no group")
         }
         var delivery = row
         delivery.remoteSubscriptionKey = subscription.key
@@ -224,7 +224,8 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
 
     /// Ends a correlation that found no instance, unless other deliveries are still in transit.
     private func giveUpCorrelation(_ delivery: MessageDeliveryRecord, answering answer: Answer) throws {
-        guard let request = delivery.awaitingRequest, try !state.isUnderWay(delivery.messageKey), try isAwaited(request)
+        guard let request = delivery.awaitingRequest, try !state.isInProgress(delivery.messageKey),
+            try isAwaited(request)
         else { return }
         var receipt = Receipt.correlation(message: delivery.messageKey, processInstance: Receipt.nobody)
         if request.lane != .client, let target = answer.as(Answer.Redirection.self)?.group {

@@ -140,7 +140,7 @@ struct RemoteStarts: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, Us
             return try report(.refused(run: start.key, reason: reason, isQuarantined: !mayAct))
         }
         guard let created = try instances.process(start.creation, request: Self.noCaller)?.createdInstance else {
-            throw ExecutionFault("Expected an instance for run \(start.key), but got another answer")
+            throw ExecutionFault("No instance was created for run \(start.key)")
         }
         // Its steps are still to come, so this precedes the reports on its incidents and its end.
         try report(.started(run: start.key, instance: created.processInstanceKey))

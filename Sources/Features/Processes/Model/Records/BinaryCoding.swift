@@ -87,7 +87,7 @@ extension Transfer: PackedValue {
         case 12: self = .quarantinedStart(definition: try reader.key(), eventID: try reader.string())
         case 90: self = .tickets(try reader.list { try JobTicketRecord(from: &$0) })
         case 61: self = .setting(try SettingChanged(from: &reader))
-        case let other: throw DecodingFailure("Expected a known kind of transfer, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of transfer: \(other)")
         }
     }
 }

@@ -120,7 +120,7 @@ extension MessageDeliveryRecord: Record {
 
 extension RecordStore {
     /// Whether a message is in transit or held.
-    package func isUnderWay(_ message: Key) throws -> Bool {
+    package func isInProgress(_ message: Key) throws -> Bool {
         try !rows(MessageDeliveryRecord.self).scan(MessageDeliveryRecord.message, [.key(message)], limit: 1).isEmpty
     }
 

@@ -67,7 +67,7 @@ extension RunReport: BinaryCodable {
         case 1: self = .refused(run: key, reason: try reader.string(), isQuarantined: try reader.bool())
         case 2: self = .incident(instance: key, raisedAt: try reader.bool() ? reader.groupTime() : nil)
         case 3: self = .ended(instance: key, isCompleted: try reader.bool())
-        default: throw DecodingFailure("Expected a report on a run of kind 0 to 3, but got \(kind)")
+        default: throw DecodingFailure("Unknown kind of report on a run: \(kind)")
         }
     }
 }

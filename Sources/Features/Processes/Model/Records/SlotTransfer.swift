@@ -134,7 +134,7 @@ extension SlotTransfer: BinaryCodable {
         case 4: self = .moved(try SlotRun(from: &reader))
         case 5: self = .watch(try reader.list { try Slot(from: &$0) })
         case 6: self = .published(try MessageRecord(from: &reader))
-        case let other: throw DecodingFailure("Expected a transfer about slots of kind 0 to 6, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of transfer about slots: \(other)")
         }
     }
 }
@@ -173,7 +173,7 @@ extension SlotChange: BinaryCodable {
         case 5: self = .returned(try MessageDeliveryRecord(from: &reader))
         case 6: self = .queued(try MessageDeliveryRecord(from: &reader), isThere: try reader.bool())
         case 7: self = .start(try RemoteStart(from: &reader))
-        case let other: throw DecodingFailure("Expected a change of a slot of kind 0 to 7, but got \(other)")
+        case let other: throw DecodingFailure("Unknown kind of change of a slot: \(other)")
         }
     }
 }

@@ -164,8 +164,7 @@ extension ServiceNodes {
         var writer = JSONWriter()
         writer.beginObject()
         for member in settings.members { writer.member(member.key, member.value) }
-        writer.key(settings["method"] == .string("GET") ? "query" : "body")
-        writer.raw(VariableConversion.object(inputs))
+        writer.member(settings["method"] == .string("GET") ? "query" : "body", raw: VariableConversion.object(inputs))
         writer.endObject()
         return VariableDocument([.init(name: "with", value: writer.bytes)])
     }

@@ -177,7 +177,7 @@ final class ServiceCache {
             let content = try state.resource(file.key)?.content ?? []
             return try reader.serviceDescription(content, named: file.name, version: file.version)
         } catch let rejection as Rejection {
-            throw ExecutionFault("Expected a readable service description \(file.key), but got: \(rejection.reason)")
+            throw ExecutionFault("Cannot read the service description \(file.key): \(rejection.reason)")
         }
     }
 }

@@ -21,7 +21,7 @@ extension RunSaved: StreamedEvent {
             data.member("processDefinitionId", row.processID)
             data.member("processInstanceKey", key: row.instanceKey)
             data.member("cause", row.cause.word)
-            data.member("reason", text: row.reason)
+            data.optionalMember("reason", row.reason)
             data.member("count", row.count)
         }
     }

@@ -38,7 +38,7 @@ struct ScheduledInstances: RunEngine {
         if let refusal = command.content.sizeRefusal { throw refusal }
         let answer = try command.content.execute(in: transaction, as: Self.request)
         guard let instance = answer?.createdInstance?.processInstanceKey else {
-            throw ExecutionFault("Expected an instance for run '\(order.businessID)', but got another answer")
+            throw ExecutionFault("No instance was created for run '\(order.businessID)'")
         }
         return (instance, try state(of: instance, in: transaction))
     }

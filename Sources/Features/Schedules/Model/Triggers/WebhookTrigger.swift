@@ -11,6 +11,6 @@ struct WebhookTrigger: Trigger {
 
     init(_ own: Properties) throws(Rejection) {
         // The API removes the secret before it submits a definition, because definitions are shown to users.
-        guard own["secret"] == nil else { throw .invalid("Expected a definition without its secret") }
+        guard own["secret"] == nil else { throw .invalid("The definition must not contain its 'secret'") }
     }
 }

@@ -7,7 +7,7 @@ import ReplicaCore
 import Simulation
 
 /// A request forwarded from one node to another, and its response.
-final class Journey {
+final class ForwardedCall {
     let caller: Requests.Caller
     let number: UInt64
     let origin: SimulatedHost
@@ -16,7 +16,7 @@ final class Journey {
     /// The nodes' processes when it began. A process that stops closes its connections.
     private let lives: (origin: Int, target: Int)
     /// Its caller number on the target node.
-    var guest: Requests.Caller?
+    var remoteCaller: Requests.Caller?
     var isOver = false
 
     init(
@@ -39,7 +39,7 @@ final class Journey {
 }
 
 /// Models the transport's connections for forwarded requests. Each side notices in time when one closes.
-final class SimulatedJourneys {
+final class SimulatedForwarding {
     /// After this long a silence, the connection is checked.
     private static let silence = 1_200
     /// The delay after which some connections close while a request is in flight.
@@ -47,11 +47,11 @@ final class SimulatedJourneys {
 
     private unowned let gateway: SimulatedGateway
     private var world: NodeWorld { self.gateway.world }
-    private var journeys: [Requests.Caller: Journey] = [:]
+    private var forwarding: [Requests.Caller: ForwardedCall] = [:]
 
     init(_ gateway: SimulatedGateway) { self.gateway = gateway }
 
-    func clear() { self.journeys = [:] }
+    func clear() { self.forwarding = [:] }
 
     /// Which other nodes one has connections with.
     func reach(of host: SimulatedHost) -> Set<NodeID> {
@@ -62,89 +62,97 @@ final class SimulatedJourneys {
         return reached
     }
 
-    func begin(_ journey: Journey, _ errand: ForwardedLeaderRequest) {
-        self.journeys[journey.caller] = journey
-        let (origin, target) = (journey.origin.id, journey.target.id)
-        let hasConnection = journey.target.isUp && !self.world.isCut(origin, target)
+    func begin(_ forwardedCall: ForwardedCall, _ operation: ForwardedLeaderRequest) {
+        self.forwarding[forwardedCall.caller] = forwardedCall
+        let (origin, target) = (forwardedCall.origin.id, forwardedCall.target.id)
+        let hasConnection = forwardedCall.target.isUp && !self.world.isCut(origin, target)
         // Now and then it is known that there is no connection.
         if !hasConnection, self.world.random.next(below: 2) == 0 {
             return self.world.plan(after: 1) { [unowned self] in
-                self.end(journey, .misdirected(reason: "there is no connection"))
+                self.end(forwardedCall, .misdirected(reason: "there is no connection"))
             }
         }
         self.world.carry(
             from: origin,
             to: target,
-            lost: { [unowned self] in self.end(journey, .unknown(reason: "the connection ended")) }
+            lost: { [unowned self] in self.end(forwardedCall, .unknown(reason: "the connection ended")) }
         ) { [unowned self] in
-            self.world.plan(on: journey.target, after: 0) { [unowned self] in self.arrive(journey, errand) }
+            self.world.plan(on: forwardedCall.target, after: 0) { [unowned self] in
+                self.arrive(forwardedCall, operation)
+            }
         }
-        self.planLook(journey, after: Self.silence + Int(errand.waits ?? 0))
+        self.planLook(forwardedCall, after: Self.silence + Int(operation.waits ?? 0))
         guard self.world.chance(150) else { return }
-        self.world.plan(after: self.world.draw(Self.earlyEnd)) { [unowned self] in self.breakOff(journey) }
+        self.world.plan(after: self.world.draw(Self.earlyEnd)) { [unowned self] in self.breakOff(forwardedCall) }
     }
 
     /// The connection ends. The other side may notice it later, or after it has answered.
-    private func breakOff(_ journey: Journey) {
-        guard !journey.isOver else { return }
-        if self.world.random.next(below: 4) > 0 { self.leave(journey) }
-        self.end(journey, .unknown(reason: "the connection ended"))
+    private func breakOff(_ forwardedCall: ForwardedCall) {
+        guard !forwardedCall.isOver else { return }
+        if self.world.random.next(below: 4) > 0 { self.leave(forwardedCall) }
+        self.end(forwardedCall, .unknown(reason: "the connection ended"))
     }
 
-    private func arrive(_ journey: Journey, _ errand: ForwardedLeaderRequest) {
-        guard journey.isTargetAlive, let group = journey.target.group(journey.group) else { return }
-        let guest = self.gateway.receive(errand, journey, group)
-        journey.guest = guest
-        if journey.isOver { self.gateway.take(.left(guest), at: journey.target, group) }
+    private func arrive(_ forwardedCall: ForwardedCall, _ operation: ForwardedLeaderRequest) {
+        guard forwardedCall.isTargetAlive, let group = forwardedCall.target.group(forwardedCall.group) else { return }
+        let remoteCaller = self.gateway.receive(operation, forwardedCall, group)
+        forwardedCall.remoteCaller = remoteCaller
+        if forwardedCall.isOver { self.gateway.take(.left(remoteCaller), at: forwardedCall.target, group) }
     }
 
     /// Checks whether a connection has silently died.
-    private func planLook(_ journey: Journey, after time: Int) {
+    private func planLook(_ forwardedCall: ForwardedCall, after time: Int) {
         self.world.plan(after: time) { [unowned self] in
-            guard !journey.isOver else { return }
+            guard !forwardedCall.isOver else { return }
             let isCut =
-                self.world.isCut(journey.origin.id, journey.target.id)
-                || self.world.isCut(journey.target.id, journey.origin.id)
-            guard isCut || !journey.isTargetAlive else {
-                return self.planLook(journey, after: Self.silence)
+                self.world.isCut(forwardedCall.origin.id, forwardedCall.target.id)
+                || self.world.isCut(forwardedCall.target.id, forwardedCall.origin.id)
+            guard isCut || !forwardedCall.isTargetAlive else {
+                return self.planLook(forwardedCall, after: Self.silence)
             }
-            self.breakOff(journey)
+            self.breakOff(forwardedCall)
         }
     }
 
     /// The other node has answered.
-    func bringBack(_ journey: Journey, _ outcome: RequestOutcome) {
+    func bringBack(_ forwardedCall: ForwardedCall, _ outcome: RequestOutcome) {
         self.world.carry(
-            from: journey.target.id,
-            to: journey.origin.id,
-            lost: { [unowned self] in self.end(journey, .unknown(reason: "the connection ended")) }
+            from: forwardedCall.target.id,
+            to: forwardedCall.origin.id,
+            lost: { [unowned self] in self.end(forwardedCall, .unknown(reason: "the connection ended")) }
         ) { [unowned self] in
-            self.end(journey, outcome)
+            self.end(forwardedCall, outcome)
         }
     }
 
     /// Delivers the outcome to the caller's node.
-    private func end(_ journey: Journey, _ result: RequestOutcome) {
-        guard !journey.isOver else { return }
+    private func end(_ forwardedCall: ForwardedCall, _ result: RequestOutcome) {
+        guard !forwardedCall.isOver else { return }
         let outcome = self.gateway.plants.spoiled(result, self.world.options)
-        self.forget(journey)
-        guard journey.isOriginAlive else { return }
-        self.world.plan(on: journey.origin, after: 0) { [unowned self] in
-            guard let group = journey.origin.group(journey.group) else { return }
-            self.gateway.take(.returned(journey.caller, journey: journey.number, outcome), at: journey.origin, group)
+        self.forget(forwardedCall)
+        guard forwardedCall.isOriginAlive else { return }
+        self.world.plan(on: forwardedCall.origin, after: 0) { [unowned self] in
+            guard let group = forwardedCall.origin.group(forwardedCall.group) else { return }
+            self.gateway.take(
+                .returned(forwardedCall.caller, forwardID: forwardedCall.number, outcome),
+                at: forwardedCall.origin,
+                group
+            )
         }
     }
 
-    private func forget(_ journey: Journey) {
-        journey.isOver = true
-        if self.journeys[journey.caller] === journey { self.journeys[journey.caller] = nil }
+    private func forget(_ forwardedCall: ForwardedCall) {
+        forwardedCall.isOver = true
+        if self.forwarding[forwardedCall.caller] === forwardedCall { self.forwarding[forwardedCall.caller] = nil }
     }
 
     /// Cancels a forwarded request and tells the target node.
     func withdraw(_ caller: Requests.Caller) {
-        guard let journey = self.journeys[caller] else { return }
-        self.forget(journey)
-        self.world.carry(from: journey.origin.id, to: journey.target.id) { [unowned self] in self.leave(journey) }
+        guard let forwardedCall = self.forwarding[caller] else { return }
+        self.forget(forwardedCall)
+        self.world.carry(from: forwardedCall.origin.id, to: forwardedCall.target.id) { [unowned self] in
+            self.leave(forwardedCall)
+        }
     }
 
     /// Tells the target node that the caller has left; the forwarded request stays open.
@@ -157,22 +165,24 @@ final class SimulatedJourneys {
         }
     }
 
-    private func leave(_ journey: Journey) {
-        guard journey.isTargetAlive else { return }
-        self.world.plan(on: journey.target, after: 0) { [unowned self] in
-            guard let guest = journey.guest, let group = journey.target.group(journey.group) else { return }
-            self.gateway.take(.left(guest), at: journey.target, group)
+    private func leave(_ forwardedCall: ForwardedCall) {
+        guard forwardedCall.isTargetAlive else { return }
+        self.world.plan(on: forwardedCall.target, after: 0) { [unowned self] in
+            guard let remoteCaller = forwardedCall.remoteCaller,
+                let group = forwardedCall.target.group(forwardedCall.group)
+            else { return }
+            self.gateway.take(.left(remoteCaller), at: forwardedCall.target, group)
         }
     }
 
     /// Closes the connections of a process that has stopped.
     func hostEnded(_ host: SimulatedHost) {
-        for caller in self.journeys.keys.sorted() {
-            guard let journey = self.journeys[caller] else { continue }
-            if journey.origin === host { self.forget(journey) }
-            guard journey.target === host else { continue }
+        for caller in self.forwarding.keys.sorted() {
+            guard let forwardedCall = self.forwarding[caller] else { continue }
+            if forwardedCall.origin === host { self.forget(forwardedCall) }
+            guard forwardedCall.target === host else { continue }
             self.world.plan(after: self.world.draw(self.world.options.latency)) { [unowned self] in
-                self.end(journey, .unknown(reason: "the connection ended"))
+                self.end(forwardedCall, .unknown(reason: "the connection ended"))
             }
         }
     }

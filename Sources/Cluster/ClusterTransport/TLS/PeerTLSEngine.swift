@@ -1,8 +1,9 @@
 import COpenSSL
 import RaftCore
 
-/// One side of a TLS connection between two memory buffers: it never touches a socket. Used only on the loop's thread.
-final class TLSSession {
+/// One side of a mutually authenticated TLS connection between nodes. It works on two memory buffers and never touches
+/// a socket, which belongs to libuv. Used only on the loop's thread.
+final class PeerTLSEngine {
     enum ReadResult: Hashable {
         case bytes(Int)
         /// More bytes of the peer are needed.
@@ -47,9 +48,9 @@ final class TLSSession {
         guard let session = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()),
             let object = SSL_get_ex_data(OpaquePointer(session), 0)
         else { return verdict }
-        let owner = Unmanaged<TLSSession>.fromOpaque(object).takeUnretainedValue()
+        let owner = Unmanaged<PeerTLSEngine>.fromOpaque(object).takeUnretainedValue()
         owner.verification = (
-            X509_STORE_CTX_get_error(store), X509_STORE_CTX_get0_cert(store).flatMap { TLSSession.uriName(in: $0) }
+            X509_STORE_CTX_get_error(store), X509_STORE_CTX_get0_cert(store).flatMap { PeerTLSEngine.uriName(in: $0) }
         )
         return verdict
     }
