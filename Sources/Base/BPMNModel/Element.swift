@@ -9,12 +9,7 @@ package struct JobDefinition: Hashable, Sendable {
     package var settings: [JobSetting]
     package var policy: JobPolicy?
 
-    package init(
-        type: ModelExpression,
-        retries: ModelExpression,
-        headers: [TaskHeader],
-        settings: [JobSetting] = []
-    ) {
+    package init(type: ModelExpression, retries: ModelExpression, headers: [TaskHeader], settings: [JobSetting] = []) {
         self.type = type
         self.retries = retries
         self.headers = headers

@@ -100,11 +100,7 @@ extension Evaluator {
         }
     }
 
-    private mutating func write(
-        _ range: FEELRange,
-        to text: inout String,
-        depth: Int
-    ) throws(FEELEvaluationError) {
+    private mutating func write(_ range: FEELRange, to text: inout String, depth: Int) throws(FEELEvaluationError) {
         if let comparison = range.comparison {
             text += "(\(comparison.rawValue) "
             try self.write(range.start.isNull ? range.end : range.start, to: &text, depth: depth + 1)

@@ -158,11 +158,7 @@ extension Evaluator {
         return result
     }
 
-    mutating func flatten(
-        _ list: [FEELValue],
-        into result: inout [FEELValue],
-        depth: Int
-    ) throws(FEELEvaluationError) {
+    mutating func flatten(_ list: [FEELValue], into result: inout [FEELValue], depth: Int) throws(FEELEvaluationError) {
         if depth > self.environment.depthLimit { throw .depthLimitExceeded(self.environment.depthLimit) }
         for element in list {
             try self.step()

@@ -20,10 +20,7 @@ extension BuiltinFunction {
             throw .assertionFailed(arguments.string(2) ?? "The condition is not fulfilled")
         },
         BuiltinFunction("cycle", "interval | repetitions, interval", cycle),
-        BuiltinFunction(
-            "fromAi",
-            "value, description?, type?, schema?, options?"
-        ) { _, arguments in arguments[0] },
+        BuiltinFunction("fromAi", "value, description?, type?, schema?, options?") { _, arguments in arguments[0] },
     ]
 
     /// `R/interval` or `Rn/interval`, the ISO 8601 repetition that timers take.

@@ -110,9 +110,7 @@ extension Compiler {
             let last = try upper.evaluate(&evaluator)
             evaluator.leave()
             guard let low = evaluator.order(value, first), let high = evaluator.order(value, last) else {
-                return evaluator.null(
-                    "Can't compare \(value.typeName) with \(first.typeName) and \(last.typeName)"
-                )
+                return evaluator.null("Can't compare \(value.typeName) with \(first.typeName) and \(last.typeName)")
             }
             return .boolean(low >= 0 && high <= 0)
         }.folded([operand, lower, upper])

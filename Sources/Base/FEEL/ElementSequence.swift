@@ -30,11 +30,7 @@ struct ElementSequence: Sequence, IteratorProtocol {
     /// The elements of a range value, which must be closed and ascending.
     init?(_ range: FEELRange) {
         guard range.comparison == nil,
-            var sequence = ElementSequence(
-                from: range.start,
-                through: range.end,
-                isDescendingAllowed: false
-            )
+            var sequence = ElementSequence(from: range.start, through: range.end, isDescendingAllowed: false)
         else { return nil }
         if !range.isStartIncluded { _ = sequence.next() }
         if !range.isEndIncluded { sequence.dropEnd(range.end) }

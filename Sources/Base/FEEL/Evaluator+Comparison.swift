@@ -3,11 +3,7 @@ import Encodings
 /// Equality and order (DMN 1.3, 10.3.2.3).
 extension Evaluator {
     /// FEEL's `=`: nil for values of different types; null equals only null.
-    mutating func equal(
-        _ left: FEELValue,
-        _ right: FEELValue,
-        depth: Int = 0
-    ) throws(FEELEvaluationError) -> Bool? {
+    mutating func equal(_ left: FEELValue, _ right: FEELValue, depth: Int = 0) throws(FEELEvaluationError) -> Bool? {
         switch (left, right) {
         case (.null, .null): return true
         case (.null, _), (_, .null): return false

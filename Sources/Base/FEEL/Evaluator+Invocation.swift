@@ -8,10 +8,7 @@ extension Evaluator {
     }
 
     /// Invokes a value of an expression, which should be a function.
-    mutating func invoke(
-        _ value: FEELValue,
-        _ arguments: Compiler.Arguments
-    ) throws(FEELEvaluationError) -> FEELValue {
+    mutating func invoke(_ value: FEELValue, _ arguments: Compiler.Arguments) throws(FEELEvaluationError) -> FEELValue {
         guard case .function(let function) = value else {
             return self.null("Only a function can be invoked, not \(value.typeName)")
         }

@@ -11,11 +11,7 @@ package struct FEELExpression: Sendable {
     let root: Operation
 
     /// Parses an expression. Variables whose names contain blanks or operators must be given as `knownNames`.
-    package init(
-        _ source: String,
-        limits: FEELLimits = .default,
-        knownNames: [String] = []
-    ) throws(FEELSyntaxError) {
+    package init(_ source: String, limits: FEELLimits = .default, knownNames: [String] = []) throws(FEELSyntaxError) {
         try self.init(source, limits: limits, known: knownNames.isEmpty ? nil : FEELNames(knownNames))
     }
 

@@ -128,11 +128,7 @@ package struct FEELTime: Sendable, Hashable, CustomStringConvertible {
         let carry = nanoseconds >= 1_000_000_000 ? Int64(1) : 0
         let shift = CivilDate.floorModulo(duration.seconds, CivilDate.secondsPerDay)
         let second = CivilDate.floorModulo(self.secondOfDay + shift + carry, CivilDate.secondsPerDay)
-        return FEELTime(
-            secondOfDay: second,
-            nanosecond: Int32(nanoseconds - carry * 1_000_000_000),
-            zone: self.zone
-        )
+        return FEELTime(secondOfDay: second, nanosecond: Int32(nanoseconds - carry * 1_000_000_000), zone: self.zone)
     }
 
     /// ISO 8601, with `@zone` for named zones.

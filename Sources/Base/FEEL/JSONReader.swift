@@ -33,10 +33,7 @@ struct JSONReader {
         return true
     }
 
-    private mutating func value(
-        _ evaluator: inout Evaluator,
-        depth: Int
-    ) throws(FEELEvaluationError) -> FEELValue? {
+    private mutating func value(_ evaluator: inout Evaluator, depth: Int) throws(FEELEvaluationError) -> FEELValue? {
         try evaluator.step()
         if depth > evaluator.environment.depthLimit { throw .depthLimitExceeded(evaluator.environment.depthLimit) }
         self.skipBlanks()

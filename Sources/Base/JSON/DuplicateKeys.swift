@@ -56,12 +56,7 @@ struct DuplicateKeys {
     }
 
     @inline(__always)
-    private mutating func contains(
-        _ token: JSONStringToken,
-        hash: UInt64,
-        firstKey: Int,
-        in bytes: JSONBytes
-    ) -> Bool {
+    private mutating func contains(_ token: JSONStringToken, hash: UInt64, firstKey: Int, in bytes: JSONBytes) -> Bool {
         for position in firstKey..<self.count where self.entries[position].hash == hash {
             if self.isEqual(self.entries[position].token, token, in: bytes) { return true }
         }

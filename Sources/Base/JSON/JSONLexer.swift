@@ -167,12 +167,7 @@ struct JSONLexer {
     }
 
     private func loneSurrogate(at offset: Int) -> JSONError {
-        JSONError(
-            .invalidText,
-            at: offset,
-            in: self.bytes,
-            "A surrogate escape lacks the other half of its pair"
-        )
+        JSONError(.invalidText, at: offset, in: self.bytes, "A surrogate escape lacks the other half of its pair")
     }
 
     private mutating func hexadecimalUnit() throws(JSONError) -> UInt16 {

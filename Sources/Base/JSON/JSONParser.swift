@@ -2,10 +2,7 @@
 /// order mark, anything before or after the value, and all common extensions.
 package enum JSONParser {
     /// Reads one document.
-    package static func parse(
-        _ bytes: [UInt8],
-        limits: JSONLimits = .default
-    ) throws(JSONError) -> JSONValue {
+    package static func parse(_ bytes: [UInt8], limits: JSONLimits = .default) throws(JSONError) -> JSONValue {
         try bytes.withUnsafeBufferPointer { (buffer) throws(JSONError) in try Self.parse(buffer, limits: limits) }
     }
 
@@ -28,10 +25,7 @@ package enum JSONParser {
     }
 
     /// Reads one document from text.
-    package static func parse(
-        _ text: String,
-        limits: JSONLimits = .default
-    ) throws(JSONError) -> JSONValue {
+    package static func parse(_ text: String, limits: JSONLimits = .default) throws(JSONError) -> JSONValue {
         try Self.parse(Array(text.utf8), limits: limits)
     }
 }

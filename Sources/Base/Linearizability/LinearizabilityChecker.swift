@@ -85,11 +85,7 @@ package struct LinearizabilityChecker<Model: SequentialModel>: Sendable {
 
     /// Bisects for the shortest failing prefix. Any prefix of a linearizable history is linearizable, so it is well
     /// defined.
-    private func shortest(
-        _ key: String,
-        _ history: [HistoryOperation],
-        _ order: [HistoryOperation]
-    ) -> Counterexample {
+    private func shortest(_ key: String, _ history: [HistoryOperation], _ order: [HistoryOperation]) -> Counterexample {
         let ends = Set(history.compactMap(\.answeredAt)).sorted()
         var (sound, broken) = (-1, ends.count - 1)
         var best = (history: history, order: order)

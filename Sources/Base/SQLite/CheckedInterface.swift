@@ -61,10 +61,7 @@ final class CheckedInterface: @unchecked Sendable {
         self.name.deallocate()
     }
 
-    private static func make(
-        over base: UnsafeMutablePointer<sqlite3_vfs>,
-        name: UnsafePointer<CChar>
-    ) -> sqlite3_vfs {
+    private static func make(over base: UnsafeMutablePointer<sqlite3_vfs>, name: UnsafePointer<CChar>) -> sqlite3_vfs {
         var interface = sqlite3_vfs()
         interface.iVersion = 2
         // The underlying VFS's part of each file struct follows ours.

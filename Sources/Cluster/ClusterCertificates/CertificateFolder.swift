@@ -42,10 +42,7 @@ package enum CertificateFolder {
     /// Throws a ``CertificateError`` if a file is missing or not PEM, the key is readable by others, the certificate
     /// names no node or does not match the key, no authority of the same cluster in `ca.pem` signed it, or it is not
     /// valid at `now` (seconds since 1970).
-    package static func load(
-        _ path: String,
-        now: Int64 = UTCTime.now()
-    ) throws(CertificateError) -> NodeCertificate {
+    package static func load(_ path: String, now: Int64 = UTCTime.now()) throws(CertificateError) -> NodeCertificate {
         let files = CertificateFiles(folder: path)
         let pair = try readPair(files)
         let authorityPEM = try files.read(authorityName)
@@ -54,9 +51,7 @@ package enum CertificateFolder {
         let identity = try identity(of: pair.certificate, name: name)
         for authority in authorities {
             guard let subject = authority.names.subject, subject.nodeID == nil, authority.isAuthority else {
-                throw .input(
-                    "'\(files.path(authorityName))' has a certificate that is not of a cluster's authority"
-                )
+                throw .input("'\(files.path(authorityName))' has a certificate that is not of a cluster's authority")
             }
             guard subject.clusterID == identity.clusterID else {
                 throw .input(

@@ -9,9 +9,7 @@ package struct ClusterIdentifier: Hashable, Sendable, CustomStringConvertible {
             (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) || (UInt8(ascii: "a")...UInt8(ascii: "f")).contains($0)
         }
         guard digits.count == 16, isHex, digits.contains(where: { $0 != UInt8(ascii: "0") }) else {
-            throw .input(
-                "'\(text.prefix(40))' is not a cluster id. Use 16 hexadecimal digits like 9f3c01d2a4b56e78"
-            )
+            throw .input("'\(text.prefix(40))' is not a cluster id. Use 16 hexadecimal digits like 9f3c01d2a4b56e78")
         }
         description = String(decoding: digits, as: UTF8.self)
     }

@@ -137,9 +137,7 @@ final class TransportCore {
         self.strangers.append(connection)
         if self.strangers.count > self.limits.unauthenticatedConnections {
             let limit = self.limits.unauthenticatedConnections
-            self.strangers[0].refuse(
-                Refusal(.tooMany, "More than \(limit) connections have not said hello")
-            )
+            self.strangers[0].refuse(Refusal(.tooMany, "More than \(limit) connections have not said hello"))
         }
         connection.secure()
     }

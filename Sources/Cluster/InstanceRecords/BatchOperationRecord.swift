@@ -174,12 +174,7 @@ extension BatchItemRecord: Record {
     package static let operation = Index("batch_item_operation", ["batchOperationKey"], servesSearches: true)
     package static let open = Index("batch_item_open", ["batchOperationKey"], where: .equals("state", 0))
 
-    package static let table = Table(
-        number: 46,
-        name: "batch_item",
-        key: ["batchItemKey"],
-        indexes: [operation, open]
-    )
+    package static let table = Table(number: 46, name: "batch_item", key: ["batchItemKey"], indexes: [operation, open])
     package static let blank = BatchItemRecord()
     package var id: Key { key }
 

@@ -9,12 +9,7 @@ package struct ContinuationRecord: Hashable, Sendable {
     /// The root whose budget pays; 0 for nobody's.
     package var payerKey: Key
 
-    package init(
-        key: Key = Key(0),
-        rootInstanceKey: Key = Key(0),
-        steps: [Step] = [],
-        payerKey: Key = Key(0)
-    ) {
+    package init(key: Key = Key(0), rootInstanceKey: Key = Key(0), steps: [Step] = [], payerKey: Key = Key(0)) {
         self.key = key
         self.rootInstanceKey = rootInstanceKey
         self.steps = steps

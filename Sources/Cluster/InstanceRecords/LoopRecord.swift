@@ -66,11 +66,7 @@ public struct LoopItemsRecord: Hashable, Sendable {
     public var number: Int32
     public var items: [LoopItem]
 
-    @inlinable public init(
-        loopKey: Key = Key(0),
-        number: Int32 = 0,
-        items: [LoopItem] = []
-    ) {
+    @inlinable public init(loopKey: Key = Key(0), number: Int32 = 0, items: [LoopItem] = []) {
         self.loopKey = loopKey
         self.number = number
         self.items = items
@@ -131,12 +127,7 @@ public struct LoopInstanceRecord: Hashable, Sendable {
     /// after a comma.
     public var result: [UInt8]
 
-    @inlinable public init(
-        key: Key = Key(0),
-        loopKey: Key = Key(0),
-        position: Int32 = 0,
-        result: [UInt8] = []
-    ) {
+    @inlinable public init(key: Key = Key(0), loopKey: Key = Key(0), position: Int32 = 0, result: [UInt8] = []) {
         self.key = key
         self.loopKey = loopKey
         self.position = position

@@ -85,11 +85,7 @@ extension View {
                 .enumeration(["CREATED", "CORRELATED", "DELETED", "MIGRATED"]),
                 from: .constant(.text("CREATED"))
             ),
-            ViewField(
-                "messageSubscriptionType",
-                .enumeration(["PROCESS_EVENT", "START_EVENT"]),
-                from: .computed
-            ),
+            ViewField("messageSubscriptionType", .enumeration(["PROCESS_EVENT", "START_EVENT"]), from: .computed),
             ViewField("lastUpdatedDate", .date, from: .computed),
             ViewField("businessId", .string, isNullable: true, from: .instance()),
             ViewField("toolProperties", .json, from: .constant(.text("{}")), in: .item),

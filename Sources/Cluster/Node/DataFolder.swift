@@ -76,9 +76,7 @@ package final class DataFolder: Sendable {
 
     /// The paths that must keep their inodes while the node runs.
     var place: FolderInodes {
-        FolderInodes(
-            [path] + ["lock", "identity", "log", "log/lock", "state", "history"].map { "\(path)/\($0)" }
-        )
+        FolderInodes([path] + ["lock", "identity", "log", "log/lock", "state", "history"].map { "\(path)/\($0)" })
     }
 
     /// The available and total bytes of the file system.
@@ -163,9 +161,7 @@ extension DataFolder {
     }
 
     static func interrupted(_ path: String) -> DataFolderError {
-        DataFolderError(
-            "The formatting of '\(path)' was interrupted. Run the same 'thalweg cluster' command again"
-        )
+        DataFolderError("The formatting of '\(path)' was interrupted. Run the same 'thalweg cluster' command again")
     }
 
     static func checkFormat(_ path: String) throws {

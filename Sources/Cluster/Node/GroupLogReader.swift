@@ -25,19 +25,10 @@ package final class GroupLogReader: RaftStorage {
         (try status().hardState, configuration)
     }
 
-    package func entries(
-        from first: LogIndex,
-        to end: LogIndex,
-        maxBytes: Int
-    ) throws(RaftStorageError) -> [LogEntry] {
+    package func entries(from first: LogIndex, to end: LogIndex, maxBytes: Int) throws(RaftStorageError) -> [LogEntry] {
         guard first < end else { return [] }
         do {
-            return try log.entries(
-                of: group,
-                from: first,
-                through: LogIndex(end.rawValue - 1),
-                maxBytes: maxBytes
-            )
+            return try log.entries(of: group, from: first, through: LogIndex(end.rawValue - 1), maxBytes: maxBytes)
         } catch let error as RaftLogError where error.code == .corrupted && snapshots != nil {
             damaged = max(damaged, error.index ?? first)
             throw .compacted

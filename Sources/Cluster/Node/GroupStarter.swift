@@ -134,10 +134,7 @@ struct GroupStarter {
                 if snapshots != nil { limits.leaseGraceMilliseconds = 2_000 }
                 limits.commitNoticeMilliseconds = GroupTiming.commitNoticeMilliseconds
                 let replica = try Replica(
-                    raft: RaftNode(
-                        configuration: raft,
-                        storage: reader(try Membership(decoding: state.membership))
-                    ),
+                    raft: RaftNode(configuration: raft, storage: reader(try Membership(decoding: state.membership))),
                     state: state,
                     machine: configuration.installation.machine(of: opened.group, for: configuration),
                     marker: marker,

@@ -140,10 +140,7 @@ final class GroupStorage {
             try log.compact(group, incarnation: incarnation, through: index, configuration: members)
         } catch let error as RaftLogError where [.diskFull, .corrupted].contains(error.code) {
             // Harmless: the log stays longer until the next attempt.
-            logger.warning(
-                "cannot compact the log now",
-                metadata: ["group": "\(group)", "error": "\(error)"]
-            )
+            logger.warning("cannot compact the log now", metadata: ["group": "\(group)", "error": "\(error)"])
         }
     }
 
@@ -197,9 +194,7 @@ final class GroupStorage {
             return .stateRefused(isDamaged: true)
         }
         do {
-            try log.append(
-                LogWrite(group: group, incarnation: incarnation, stateGeneration: installed.generation)
-            )
+            try log.append(LogWrite(group: group, incarnation: incarnation, stateGeneration: installed.generation))
         } catch let error as RaftLogError where error.code == .diskFull {
             return .stateRefused(isDamaged: false)
         }

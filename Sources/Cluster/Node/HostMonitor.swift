@@ -13,12 +13,7 @@ final class HostMonitor: Sendable {
 
     /// - Parameter onLoss: called when the folder is gone or replaced. It must end the process, because all further
     ///   writes would be lost.
-    init(
-        place: FolderInodes,
-        space: DiskSpaceMonitor,
-        time: TimeCheck,
-        onLoss: @escaping @Sendable (String) -> Void
-    ) {
+    init(place: FolderInodes, space: DiskSpaceMonitor, time: TimeCheck, onLoss: @escaping @Sendable (String) -> Void) {
         self.place = place
         self.space = space
         self.time = time

@@ -36,10 +36,7 @@ struct ConfigurationChanger {
     }
 
     /// Makes the current voters the outgoing half and changes the incoming one.
-    mutating func enterJoint(
-        _ steps: [ConfigurationChange.Step],
-        autoLeave: Bool
-    ) throws(ConfigurationChangeError) {
+    mutating func enterJoint(_ steps: [ConfigurationChange.Step], autoLeave: Bool) throws(ConfigurationChangeError) {
         guard !self.configuration.isJoint else { throw .alreadyJoint }
         // An empty group has no majority that could agree to anything.
         guard !self.configuration.voters.isEmpty else { throw .zeroVoterConfiguration }

@@ -49,11 +49,7 @@ package final class MemoryStorage: RaftStorage {
         return self.log[offset].term
     }
 
-    package func entries(
-        from: LogIndex,
-        to: LogIndex,
-        maxBytes: Int
-    ) throws(RaftStorageError) -> [LogEntry] {
+    package func entries(from: LogIndex, to: LogIndex, maxBytes: Int) throws(RaftStorageError) -> [LogEntry] {
         guard from >= self.firstIndex else { throw .compacted }
         guard to <= self.lastIndex.next, from <= to else { throw .unavailable }
         let start = from.distance(from: self.firstIndex)

@@ -129,12 +129,7 @@ package struct VoteRequest: Hashable, Sendable {
     /// The last entry the candidate knows to be committed.
     package var committed: EntryID
 
-    package init(
-        phase: ElectionPhase,
-        lastEntry: EntryID,
-        isTransfer: Bool = false,
-        committed: EntryID = EntryID()
-    ) {
+    package init(phase: ElectionPhase, lastEntry: EntryID, isTransfer: Bool = false, committed: EntryID = EntryID()) {
         self.phase = phase
         self.lastEntry = lastEntry
         self.isTransfer = isTransfer

@@ -54,12 +54,7 @@ extension RaftNode {
                 let granted = VoteResponse(phase: phase, isGranted: true, lastEntry: last)
                 self.sendAfterPersist(.voteResponse(granted), to: self.id, term: term)
             } else {
-                let request = VoteRequest(
-                    phase: phase,
-                    lastEntry: last,
-                    isTransfer: isTransfer,
-                    committed: committed
-                )
+                let request = VoteRequest(phase: phase, lastEntry: last, isTransfer: isTransfer, committed: committed)
                 self.send(.voteRequest(request), to: voter, term: term)
             }
         }

@@ -321,10 +321,7 @@ package struct RaftNode {
             && self.electionElapsed < self.configuration.electionTicks
     }
 
-    private mutating func asLeader(
-        of message: RaftMessage,
-        _ handle: (inout Self, Int) -> Void
-    ) -> StepOutcome {
+    private mutating func asLeader(of message: RaftMessage, _ handle: (inout Self, Int) -> Void) -> StepOutcome {
         guard self.role == .leader else { return .ignored(.wrongRole) }
         guard let position = self.tracker.position(of: message.from) else { return .ignored(.unknownPeer) }
         handle(&self, position)

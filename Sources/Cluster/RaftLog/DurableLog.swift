@@ -103,12 +103,7 @@ package protocol DurableLog: AnyObject, Sendable {
 
     /// Returns entries in order, up to a total `LogEntry.byteCount` of `maxBytes`, but at least one. Throws
     /// `.compacted` or `.unavailable` if part of the range is outside the log.
-    func entries(
-        of group: GroupID,
-        from first: LogIndex,
-        through last: LogIndex,
-        maxBytes: Int
-    ) throws -> [LogEntry]
+    func entries(of group: GroupID, from first: LogIndex, through last: LogIndex, maxBytes: Int) throws -> [LogEntry]
 
     /// Does not access the disk.
     func burden(of group: GroupID, maxBytes: Int) throws -> LogPressure
@@ -152,11 +147,7 @@ extension DurableLog {
     package func append(_ write: LogWrite) throws { try self.append([write]) }
 
     /// Creates a group's log with the given membership at index zero.
-    package func createGroup(
-        _ group: GroupID,
-        incarnation: IncarnationID,
-        configuration: ClusterConfiguration
-    ) throws {
+    package func createGroup(_ group: GroupID, incarnation: IncarnationID, configuration: ClusterConfiguration) throws {
         try self.createGroup(group, incarnation: incarnation, snapshot: SnapshotMetadata(configuration: configuration))
     }
 }

@@ -82,11 +82,7 @@ package enum GroupRecord {
         return GroupStatus(
             group: group,
             incarnation: IncarnationID(incarnation),
-            hardState: HardState(
-                term: Term(term),
-                vote: hasVote == 1 ? NodeID(vote) : nil,
-                commit: LogIndex(commit)
-            ),
+            hardState: HardState(term: Term(term), vote: hasVote == 1 ? NodeID(vote) : nil, commit: LogIndex(commit)),
             snapshot: SnapshotMetadata(index: LogIndex(index), term: Term(snapshotTerm), configuration: configuration),
             stateGeneration: generation,
             lastIndex: LogIndex(index),

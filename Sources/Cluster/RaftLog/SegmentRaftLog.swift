@@ -45,11 +45,7 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
     ///
     /// Throws if the log belongs to another node, a segment is missing or the last segment is damaged. A torn write is
     /// dropped. Damage to older entries is detected when they are read.
-    package init(
-        folder: any StorageFolder,
-        identity: LogIdentity,
-        options: RaftLogOptions = RaftLogOptions()
-    ) throws {
+    package init(folder: any StorageFolder, identity: LogIdentity, options: RaftLogOptions = RaftLogOptions()) throws {
         do {
             let hold = try folder.hold(SegmentName.lock)
             let files = SegmentFolder(folder, identity, options)
@@ -64,11 +60,7 @@ package final class SegmentRaftLog: DurableLog, @unchecked Sendable {
     }
 
     /// Opens the log in an existing folder of the file system.
-    package convenience init(
-        path: String,
-        identity: LogIdentity,
-        options: RaftLogOptions = RaftLogOptions()
-    ) throws {
+    package convenience init(path: String, identity: LogIdentity, options: RaftLogOptions = RaftLogOptions()) throws {
         try self.init(folder: SystemFolder(path), identity: identity, options: options)
     }
 

@@ -202,10 +202,7 @@ extension PackedValue {
         try reader.readLevel()
         self = try Self(from: &reader)
         guard reader.isAtEnd else {
-            throw column.failure(
-                expected: "the end of a \(Self.self)",
-                found: "more bytes at byte \(reader.position)"
-            )
+            throw column.failure(expected: "the end of a \(Self.self)", found: "more bytes at byte \(reader.position)")
         }
     }
 }

@@ -91,11 +91,7 @@ package struct StateVote: Sendable {
     // MARK: Inputs
 
     /// This member has applied a check entry.
-    package mutating func reached(
-        _ index: LogIndex,
-        members: ClusterConfiguration,
-        digest: StateDigest
-    ) -> [Verdict] {
+    package mutating func reached(_ index: LogIndex, members: ClusterConfiguration, digest: StateDigest) -> [Verdict] {
         guard index > floor, let position = place(of: index) else { return [] }
         rounds[position].members = members
         take(StateReport(index: index, finding: .digest(digest)), from: own)

@@ -134,9 +134,7 @@ package final class WebClient: JobResource {
         try await read(response, from: url, coding: response.contentCoding) { piece in
             bytes += piece
             guard bytes.count <= limit else {
-                throw JobFailure.tooLarge(
-                    "The response is larger than \(limit >> 20) MiB. Use 'saveTo'"
-                )
+                throw JobFailure.tooLarge("The response is larger than \(limit >> 20) MiB. Use 'saveTo'")
             }
         }
         return bytes

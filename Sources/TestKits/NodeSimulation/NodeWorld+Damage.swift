@@ -162,10 +162,7 @@ extension NodeWorld {
         self.decide(group) { $0.begin(members: members, now: $1) }
     }
 
-    private func decide(
-        _ group: HostedGroup,
-        _ body: (inout StateReplacement, WallTime) -> StateReplacement.Action?
-    ) {
+    private func decide(_ group: HostedGroup, _ body: (inout StateReplacement, WallTime) -> StateReplacement.Action?) {
         guard var replacement = group.replacement else { return }
         let time = group.host.localTime(self.now)
         let action = body(&replacement, time)

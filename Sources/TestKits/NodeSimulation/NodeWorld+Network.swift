@@ -143,11 +143,7 @@ extension NodeWorld {
                 configuration: members.configuration
             )
             let snapshot = Snapshot(metadata: metadata, data: SimulatedSnapshot.encode(number))
-            group.outgoing[number] = SimulatedSnapshot(
-                manifest: copy.manifest,
-                bytes: copy.bytes,
-                stream: group.stream
-            )
+            group.outgoing[number] = SimulatedSnapshot(manifest: copy.manifest, bytes: copy.bytes, stream: group.stream)
             if case .remove(let useless)? = group.departure.made(snapshot, number: number, now: time) {
                 group.outgoing[useless] = nil
             }

@@ -75,12 +75,7 @@ final class SimulatedClients {
     /// Retries a command with the same idempotency key until the outcome is known or the client gives up.
     ///
     /// - Parameter patience: the chance in thousandths of retrying after an unknown outcome.
-    func insist(
-        _ command: Command,
-        key: String,
-        patience: Int = 800,
-        _ done: @escaping (CallOutcome) -> Void
-    ) {
+    func insist(_ command: Command, key: String, patience: Int = 800, _ done: @escaping (CallOutcome) -> Void) {
         self.pending += 1
         self.attempt(command, key, patience) { [unowned self] outcome in
             self.pending -= 1
@@ -102,12 +97,7 @@ final class SimulatedClients {
         }
     }
 
-    private func attempt(
-        _ command: Command,
-        _ key: String,
-        _ patience: Int,
-        _ done: @escaping (CallOutcome) -> Void
-    ) {
+    private func attempt(_ command: Command, _ key: String, _ patience: Int, _ done: @escaping (CallOutcome) -> Void) {
         self.world.gateway.submit(command, key: key, at: self.someHost()) { [unowned self] outcome in
             switch outcome {
             case .answered: done(outcome)
@@ -141,10 +131,7 @@ final class SimulatedClients {
     /// which must return the original result.
     private func redeploy(round: Int, earlier: [Answer.Deployment]) {
         guard !self.world.isHealing else { return }
-        let command = Command.deploy(
-            resources: [SimulatedModels.version(round)],
-            tenantID: defaultTenantID
-        )
+        let command = Command.deploy(resources: [SimulatedModels.version(round)], tenantID: defaultTenantID)
         self.insist(command, key: "deploy-\(round)") { [unowned self] outcome in
             guard case .answered(let answer) = outcome, let deployment = answer.deployment else { return }
             if deployment.processes.first.map({ $0.version != Int32(round) }) ?? true {

@@ -161,11 +161,7 @@ final class SimulatedGateway {
         command.requester.subject = key
         let deadline = self.world.now + timeLimit + Int(waits ?? 0)
         let caller = self.enter(.client(Client(host: host, deadline: deadline, done: done)))
-        self.take(
-            .asked(caller, .command(command), key: key, waits: waits, timeout: Int64(timeLimit)),
-            at: host,
-            group
-        )
+        self.take(.asked(caller, .command(command), key: key, waits: waits, timeout: Int64(timeLimit)), at: host, group)
     }
 
     /// Waits until a node's state includes everything acknowledged so far. `body` is called once.

@@ -48,11 +48,7 @@ extension NodeWorld {
                         + "\(stream.index.next), and the log begins at \(group.reader.firstIndex)"
                 )
             }
-            let entries = try group.reader.entries(
-                from: stream.index.next,
-                to: applied.next,
-                maxBytes: 1 << 20
-            )
+            let entries = try group.reader.entries(from: stream.index.next, to: applied.next, maxBytes: 1 << 20)
             if entries.isEmpty { break }
             try stream.append(entries)
         }

@@ -75,9 +75,7 @@ final class SimulatedWorkers {
     }
 
     private func take(_ job: Answer.ActivatedJob, timeout: Int) {
-        self.handed.append(
-            Handed(job: job.key, activation: .init(worker: job.worker, deadline: job.deadline))
-        )
+        self.handed.append(Handed(job: job.key, activation: .init(worker: job.worker, deadline: job.deadline)))
         let isSlow = self.world.chance(150)
         let time = isSlow ? timeout + self.world.random.next(below: 2_000) : self.world.draw(5...250)
         self.world.plan(after: time) { [unowned self] in

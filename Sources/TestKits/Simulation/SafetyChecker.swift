@@ -163,11 +163,7 @@ package struct SafetyChecker {
     }
 
     /// Checks entries that a server is about to write: an index and term determine the content and the predecessor.
-    package mutating func appended(
-        _ entries: [LogEntry],
-        by node: RaftNode?,
-        _ id: NodeID
-    ) {
+    package mutating func appended(_ entries: [LogEntry], by node: RaftNode?, _ id: NodeID) {
         guard let first = entries.first else { return }
         var previous = node?.entryTerm(at: first.index.previous)
         for entry in entries {
@@ -194,12 +190,7 @@ package struct SafetyChecker {
     }
 
     /// Checks a state machine after it applied an entry or installed a snapshot.
-    package mutating func applied(
-        at index: LogIndex,
-        digest: UInt64,
-        members: ClusterConfiguration,
-        by node: NodeID
-    ) {
+    package mutating func applied(at index: LogIndex, digest: UInt64, members: ClusterConfiguration, by node: NodeID) {
         self.highestApplied = max(self.highestApplied, index)
         if let known = self.applied[index] {
             if known.digest != digest { self.report("state machine safety: \(node) differs at \(index)") }

@@ -98,12 +98,7 @@ struct ClusterCommand: ParsableCommand {
         }
     }
 
-    private func compare(
-        _ parts: [Part],
-        _ launcher: ServerLauncher,
-        _ model: Model,
-        _ report: inout Report
-    ) throws {
+    private func compare(_ parts: [Part], _ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         let cluster = try ThalwegCluster(launcher, at: Array(repeating: NodePlace(), count: 3))
         defer { cluster.stop() }
         let etcd = try self.etcd(beside: cluster, launcher, "cluster.*.etcd", &report)
@@ -148,12 +143,7 @@ struct ClusterCommand: ParsableCommand {
         return try EtcdCluster(in: launcher.folder, like: cluster.nodes)
     }
 
-    private func disturb(
-        _ parts: [Part],
-        _ launcher: ServerLauncher,
-        _ model: Model,
-        _ report: inout Report
-    ) throws {
+    private func disturb(_ parts: [Part], _ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         if parts.contains(.failover) {
             let kills = self.options.scaled(self.kills, minimum: min(self.kills, 5))
             try FailoverMeasurement(kills: kills, orders: max(3, kills / 5), killsOnly: self.killsOnly)
@@ -169,11 +159,7 @@ struct ClusterCommand: ParsableCommand {
         }
     }
 
-    private func compareDelayed(
-        _ launcher: ServerLauncher,
-        _ model: Model,
-        _ report: inout Report
-    ) throws {
+    private func compareDelayed(_ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         let id = "cluster.delay"
         guard let network = try DelayedNetwork.make(id, delay: self.delay, in: launcher.folder, &report) else { return }
         try network.hub.within {
@@ -207,12 +193,7 @@ struct ClusterCommand: ParsableCommand {
     }
 
     /// Removes its network before it returns, because the next one has the same names.
-    private func varyBatches(
-        delay: Int,
-        _ launcher: ServerLauncher,
-        _ model: Model,
-        _ report: inout Report
-    ) throws {
+    private func varyBatches(delay: Int, _ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         func measure(_ places: [NodePlace], _ report: inout Report) throws {
             let cluster = try ThalwegCluster(launcher, at: places)
             defer { cluster.stop() }

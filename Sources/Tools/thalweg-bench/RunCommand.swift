@@ -72,9 +72,7 @@ struct RunCommand: ParsableCommand {
             filledFolder = try measurement.run(launcher, model, &report)
         }
         if parts.contains(.start) {
-            let measurement = StartMeasurement(
-                count: self.options.scaled(self.starts, minimum: min(self.starts, 3))
-            )
+            let measurement = StartMeasurement(count: self.options.scaled(self.starts, minimum: min(self.starts, 3)))
             try measurement.run(launcher, filledFolder, &report)
         }
     }

@@ -32,11 +32,7 @@ struct SoakCommand: ParsableCommand {
             let seconds = 60 * Double(self.options.quick ? 1 : self.minutes)
             var load = self.options.load(seconds: seconds, minimum: seconds)
             load.instancesPerSecond = self.rate
-            let measurement = SoakMeasurement(
-                load: load,
-                retention: Int(seconds / 10),
-                interval: min(10, seconds / 40)
-            )
+            let measurement = SoakMeasurement(load: load, retention: Int(seconds / 10), interval: min(10, seconds / 40))
             try measurement.run(launcher, try Model(path: self.options.model), &report)
         }
     }

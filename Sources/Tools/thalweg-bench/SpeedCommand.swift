@@ -119,11 +119,7 @@ struct SpeedCommand: ParsableCommand {
     }
 
     /// Delegates to the command that a part comes from, with that command's defaults.
-    private func measure(
-        _ part: Part,
-        _ report: inout Report,
-        _ launcher: ServerLauncher
-    ) throws {
+    private func measure(_ part: Part, _ report: inout Report, _ launcher: ServerLauncher) throws {
         switch part {
         case .throughput: try self.cluster(.throughput).measure(&report, launcher)
         case .typical: try self.cluster(.typical).measure(&report, launcher)

@@ -31,9 +31,7 @@ struct OwnRunnerOptions: ParsableArguments {
     )
     var runnerAllowCommand: [String] = []
 
-    @Option(
-        help: ArgumentHelp("A host that jobs and tests of connections may reach; repeatable.", valueName: "host")
-    )
+    @Option(help: ArgumentHelp("A host that jobs and tests of connections may reach; repeatable.", valueName: "host"))
     var runnerAllowHost: [String] = []
 
     @Option(

@@ -93,10 +93,7 @@ struct ServeCommand: AsyncParsableCommand {
     @Flag(name: .long, help: .hidden)
     var stopAtEndOfInput = false
 
-    @Flag(
-        name: .long,
-        help: "Refuse a data folder that is not a cluster's, such as an empty one after a lost disk."
-    )
+    @Flag(name: .long, help: "Refuse a data folder that is not a cluster's, such as an empty one after a lost disk.")
     var requireCluster = false
 
     @Option(

@@ -5,11 +5,7 @@ package enum ListeningSocket {
     /// - Parameters:
     ///   - host: an IPv4 address as a number.
     ///   - port: 0 for any.
-    package static func open(
-        host: UInt32,
-        port: UInt16,
-        backlog: Int32
-    ) throws -> (descriptor: Int32, port: UInt16) {
+    package static func open(host: UInt32, port: UInt16, backlog: Int32) throws -> (descriptor: Int32, port: UInt16) {
         let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard descriptor >= 0 else { throw SystemFailure.system("make a socket") }
         // Like a server, allow binding a port that only closed connections still occupy.

@@ -51,9 +51,7 @@ package struct CommandResult: Sendable, CustomStringConvertible {
         let result = try Self.of(arguments, environment: environment, seconds: seconds)
         guard result.isSuccess else {
             let text = (result.errors.isEmpty ? result.output : result.errors).prefix(1_000)
-            throw SystemFailure(
-                "'\(arguments.joined(separator: " "))' failed with \(result.ending): \(text)"
-            )
+            throw SystemFailure("'\(arguments.joined(separator: " "))' failed with \(result.ending): \(text)")
         }
         return result
     }

@@ -23,19 +23,11 @@ package struct CommonOptions: ParsableArguments {
     )
     var authorityFile: String?
 
-    @Option(
-        help: ArgumentHelp(
-            "The tenant to work in. Default: THALWEG_TENANT.",
-            valueName: "id"
-        )
-    )
+    @Option(help: ArgumentHelp("The tenant to work in. Default: THALWEG_TENANT.", valueName: "id"))
     package var tenant: String?
 
     @Option(
-        help: ArgumentHelp(
-            "The context to use (see: thalweg context). Default: THALWEG_CONTEXT.",
-            valueName: "name"
-        )
+        help: ArgumentHelp("The context to use (see: thalweg context). Default: THALWEG_CONTEXT.", valueName: "name")
     )
     var context: String?
 

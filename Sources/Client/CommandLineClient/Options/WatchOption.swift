@@ -3,10 +3,7 @@ import Synchronization
 
 /// `--watch`, for the commands that show something.
 package struct WatchOption: ParsableArguments {
-    @Flag(
-        name: .customLong("watch"),
-        help: "Refresh until Ctrl-C. With --json, print only new lines."
-    )
+    @Flag(name: .customLong("watch"), help: "Refresh until Ctrl-C. With --json, print only new lines.")
     package var isOn = false
 
     package init() {}

@@ -12,12 +12,7 @@ package struct Terminal: Equatable, Sendable {
     package let isOutputTerminal: Bool
 
     /// Decides from the facts: a terminal's own size wins over `COLUMNS`; `NO_COLOR` and `TERM=dumb` switch colour off.
-    package init(
-        isOutputTerminal: Bool,
-        isErrorTerminal: Bool,
-        reportedWidth: Int,
-        environment: (String) -> String?
-    ) {
+    package init(isOutputTerminal: Bool, isErrorTerminal: Bool, reportedWidth: Int, environment: (String) -> String?) {
         self.isOutputTerminal = isOutputTerminal
         let columns = environment("COLUMNS").flatMap { Int($0) } ?? 0
         let width = isOutputTerminal && reportedWidth > 0 ? reportedWidth : columns

@@ -88,11 +88,7 @@ package struct JobWorker: Sendable {
     }
 
     /// The poll's result, or nil when `cancellation` ended first.
-    private func poll(
-        _ count: Int,
-        isLong: Bool,
-        until cancellation: AsyncStream<Void>
-    ) async -> WorkerState.Input? {
+    private func poll(_ count: Int, isLong: Bool, until cancellation: AsyncStream<Void>) async -> WorkerState.Input? {
         await withTaskGroup(of: WorkerState.Input?.self) { race in
             race.addTask { await self.poll(count, isLong: isLong) }
             race.addTask {

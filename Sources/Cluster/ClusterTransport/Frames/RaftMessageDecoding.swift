@@ -94,10 +94,7 @@ extension RaftMessage {
         }
     }
 
-    private static func entries(
-        _ entries: [WireEntry],
-        payloads: inout Payloads
-    ) throws(UnknownMessage) -> [LogEntry] {
+    private static func entries(_ entries: [WireEntry], payloads: inout Payloads) throws(UnknownMessage) -> [LogEntry] {
         guard entries.count <= payloads.count else {
             throw UnknownMessage(text: "Expected \(entries.count) payloads, but got \(payloads.count)")
         }

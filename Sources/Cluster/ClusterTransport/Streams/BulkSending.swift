@@ -32,9 +32,7 @@ final class BulkSending {
         self.reader = BulkFileReader(id: fetch.id, pieceBytes: core.limits.pieceBytes)
         core.sendingCount += 1
         let request = BulkRequest(peer: peer, snapshot: fetch.snapshot, file: fetch.file, offset: fetch.offset)
-        let (loop, handler, reader, id, key) = (
-            core.loop, core.handler, self.reader, fetch.id, connection.serial
-        )
+        let (loop, handler, reader, id, key) = (core.loop, core.handler, self.reader, fetch.id, connection.serial)
         self.queue.async {
             let opened = reader.open(handler.serve(request), from: request.offset)
             loop.post { core in core.connections[key]?.sendings[id, for: reader]?.opened(opened) }

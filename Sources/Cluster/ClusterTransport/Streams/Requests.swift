@@ -200,9 +200,7 @@ extension TransportCore {
             waiting == 0 || waiting + frame.byteCount <= self.limits.queuedBytes
         else {
             // Its other responses are lost too; their callers get an unknown outcome.
-            return connection.close(
-                .failed("The peer does not read its responses: \(waiting) bytes are waiting")
-            )
+            return connection.close(.failed("The peer does not read its responses: \(waiting) bytes are waiting"))
         }
         connection.enqueue(frame)
     }

@@ -112,9 +112,7 @@ package enum ClusterOpening {
         let certificate = try CertificateFolder.read(plan.certificates)
         try plan.check(certificateCluster: "\(certificate.clusterID)", certificateNode: certificate.nodeID)
         if let obstacle = PortProbe.obstacle(host: plan.listen.host, port: Int(plan.listen.port)) {
-            throw DataFolderError(
-                "Cannot listen on \(plan.listen): \(obstacle). Correct --address, or add --listen"
-            )
+            throw DataFolderError("Cannot listen on \(plan.listen): \(obstacle). Correct --address, or add --listen")
         }
     }
 

@@ -219,11 +219,7 @@ enum ForwardedRequest: Hashable, Sendable {
                 ForwardedLeaderRequest(id: id, operation: operation, timeout: try reader.int64())
             )
         case 9:
-            self = .compareState(
-                group: group,
-                session: try reader.unsigned(),
-                try ComparisonQuestion(from: &reader)
-            )
+            self = .compareState(group: group, session: try reader.unsigned(), try ComparisonQuestion(from: &reader))
         case 187: self = .signOfLife
         case 188: self = .wake(group: group)
         case 10: self = .nodeReported(try NodeReport(from: &reader))

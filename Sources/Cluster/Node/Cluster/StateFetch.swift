@@ -80,9 +80,7 @@ struct StateFetch {
     private func fetch(_ offer: SnapshotOffer, from peer: NodeID, for stateRequest: StateRequest) async throws -> Result
     {
         guard offer.manifest.group == group, offer.manifest.position.appliedIndex >= stateRequest.atLeast else {
-            throw NodeFailure(
-                "Node \(peer) did not send a state of group \(group) from \(stateRequest.atLeast) on"
-            )
+            throw NodeFailure("Node \(peer) did not send a state of group \(group) from \(stateRequest.atLeast) on")
         }
         let reminder = Task { try await remind(peer, of: offer) }
         defer { reminder.cancel() }

@@ -71,11 +71,7 @@ package struct StateReset {
         defer { log.close() }
         var configuration = settings.transportConfiguration(of: folder, catalogue: installation.catalogue)
         configuration.directories = try PeerDirectories(folder: folder.path, logger: logger)
-        let transport = try ClusterTransport(
-            configuration: configuration,
-            handler: SilentHandler(),
-            logger: logger
-        )
+        let transport = try ClusterTransport(configuration: configuration, handler: SilentHandler(), logger: logger)
         transport.start()
         var peers: [NodeID: PeerAddress] = [:]
         for member in members ?? settings.members + MemberAddresses.read(in: folder.path)

@@ -128,10 +128,7 @@ struct GroupQueries: Sendable {
     /// One barrier is enough: the group's state also holds its own copy of the definitions.
     private func passReadBarrier(_ source: ReadSource) async throws {
         guard await runner.requests.passReadBarrier(source, timeout: Self.readPatience) else {
-            throw QueryError(
-                .unavailable,
-                "\(unconfirmedReason()); add ?consistency=stale to read what this node has"
-            )
+            throw QueryError(.unavailable, "\(unconfirmedReason()); add ?consistency=stale to read what this node has")
         }
     }
 

@@ -91,9 +91,7 @@ package struct NodeAdministration: ClusterAdministration {
 
     package func change(_ change: ClusterChange, timeout: Duration) async -> RequestOutcome {
         guard link != nil else {
-            return .impossible(
-                reason: "this server runs alone; let other nodes in with 'thalweg cluster open' first"
-            )
+            return .impossible(reason: "this server runs alone; let other nodes in with 'thalweg cluster open' first")
         }
         let memberChange: MemberChange =
             switch change {

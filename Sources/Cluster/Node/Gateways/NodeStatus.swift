@@ -149,10 +149,7 @@ package struct NodeStatus: StatusGateway {
         return nil
     }
 
-    package static func standing(
-        _ view: GroupView,
-        group: GroupID
-    ) -> (standing: StateCondition, reason: String?) {
+    package static func standing(_ view: GroupView, group: GroupID) -> (standing: StateCondition, reason: String?) {
         if let damage = view.damage {
             return (.repairing, "the state of group \(group) on this node is wrong and is being replaced: \(damage)")
         }

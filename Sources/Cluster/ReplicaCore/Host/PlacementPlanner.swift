@@ -166,11 +166,7 @@ private struct Survey {
         }
     }
 
-    func rank(
-        of group: PlacementPlanner.Group,
-        without leaving: NodeID? = nil,
-        with coming: NodeID? = nil
-    ) -> Rank {
+    func rank(of group: PlacementPlanner.Group, without leaving: NodeID? = nil, with coming: NodeID? = nil) -> Rank {
         var loads = loads
         if let leaving { loads[leaving, default: 0] -= 1 }
         if let coming { loads[coming, default: 0] += 1 }

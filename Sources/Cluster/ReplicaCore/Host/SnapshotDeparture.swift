@@ -66,12 +66,7 @@ package struct SnapshotDeparture: Sendable {
     ///   - durable: a lower bound of the state's durable index.
     ///   - isDamaged: whether the state is known to be wrong.
     /// - Returns: nil if there is none to offer now.
-    package mutating func asked(
-        atLeast index: LogIndex,
-        durable: LogIndex,
-        isDamaged: Bool,
-        now: WallTime
-    ) -> Action? {
+    package mutating func asked(atLeast index: LogIndex, durable: LogIndex, isDamaged: Bool, now: WallTime) -> Action? {
         // A wrong state must not spread.
         guard !isDamaged else { return nil }
         if let snapshot = present?.snapshot, snapshot.metadata.index >= index {

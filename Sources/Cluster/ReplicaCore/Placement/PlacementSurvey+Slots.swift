@@ -53,14 +53,10 @@ extension PlacementSurvey {
     /// Permanently stops a group from getting new instances, and moves its slots away.
     package mutating func drain(group: GroupID) throws(PlacementRefusal) {
         guard group.rawValue != 1 else {
-            throw PlacementRefusal(
-                "Group 1 keeps schedules, objects and batch operations, and cannot be drained"
-            )
+            throw PlacementRefusal("Group 1 keeps schedules, objects and batch operations, and cannot be drained")
         }
         guard table[group] != nil, Int(group.rawValue) <= table.counts.serving else {
-            throw PlacementRefusal(
-                "Group \(group) does not serve. 'thalweg cluster groups list' shows those that do"
-            )
+            throw PlacementRefusal("Group \(group) does not serve. 'thalweg cluster groups list' shows those that do")
         }
         table.drainedGroups.insert(group)
     }

@@ -71,11 +71,7 @@ extension SubmissionReceiptRecord: Record {
     /// The key's own order.
     package static let lane = Index.ofKey(["lane"])
     package static let gateway = Index.ofKey(["lane", "incarnation"])
-    public static let table = Table(
-        number: 20,
-        name: "answered_submission",
-        key: ["lane", "incarnation", "sequence"]
-    )
+    public static let table = Table(number: 20, name: "answered_submission", key: ["lane", "incarnation", "sequence"])
     public static let blank = SubmissionReceiptRecord()
 
     @inlinable public mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -178,9 +178,7 @@ enum AdministrationRoutes {
         let node = try body.requiredInteger("nodeId", in: Self.nodeIDs)
         let text = try body.requiredString("address")
         guard let address = NodeAddress(text) else {
-            throw Problem.invalid(
-                "'address' must be like 'host:9301' or '[::1]:9301', not \(Problem.quoted(text))"
-            )
+            throw Problem.invalid("'address' must be like 'host:9301' or '[::1]:9301', not \(Problem.quoted(text))")
         }
         return try await Self.change(.addLearner(node: node, address: address.description), call)
     }
@@ -211,9 +209,7 @@ enum AdministrationRoutes {
     private static func chooseState(_ call: Call) async throws -> Response {
         let node = try call.object().requiredInteger("nodeId", in: Self.nodeIDs)
         let administration = call.backend.administration
-        return try Self.response(
-            await administration.chooseState(of: node, timeout: call.limits.administrationTimeout)
-        )
+        return try Self.response(await administration.chooseState(of: node, timeout: call.limits.administrationTimeout))
     }
 
     private static func change(_ change: ClusterChange, _ call: Call) async throws -> Response {

@@ -118,9 +118,7 @@ struct CreateNodeCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The CA's folder.", valueName: "folder"), completion: .directory)
     var ca: String
 
-    @Option(
-        help: ArgumentHelp("The node's id, 1 or more. Ids are never reused in a cluster.", valueName: "n")
-    )
+    @Option(help: ArgumentHelp("The node's id, 1 or more. Ids are never reused in a cluster.", valueName: "n"))
     var node: UInt64
 
     @Option(help: ArgumentHelp("A name or IP address of the node; repeatable.", valueName: "name-or-address"))

@@ -85,12 +85,7 @@ struct ClusterInitCommand: ParsableCommand {
 
     @OptionGroup var format: FormatOptions
 
-    @Option(
-        help: ArgumentHelp(
-            "All initial members: node id and advertised address.",
-            valueName: "id=host:port,..."
-        )
-    )
+    @Option(help: ArgumentHelp("All initial members: node id and advertised address.", valueName: "id=host:port,..."))
     var members: String
 
     @Option(

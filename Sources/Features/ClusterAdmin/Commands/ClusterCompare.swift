@@ -94,9 +94,7 @@ struct ClusterCompareCommand: AsyncParsableCommand {
                     continue
                 }
                 guard document.text("comparisonId") == id else {
-                    throw ClientFailure.refused(
-                        "another comparison was started on this node; repeat the command"
-                    )
+                    throw ClientFailure.refused("another comparison was started on this node; repeat the command")
                 }
                 if document.member("isRunning")?.boolValue != true { return document }
                 progress.withLock { $0 = ComparisonReport.progress(document) }

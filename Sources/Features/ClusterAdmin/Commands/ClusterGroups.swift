@@ -172,10 +172,7 @@ struct ClusterPlanCommand: AsyncParsableCommand {
     )
 
     @Option(
-        help: ArgumentHelp(
-            "Wait up to this long for all moves to finish, then fail.",
-            valueName: "duration"
-        ),
+        help: ArgumentHelp("Wait up to this long for all moves to finish, then fail.", valueName: "duration"),
         transform: DurationArgument.argument
     )
     var wait: DurationArgument?

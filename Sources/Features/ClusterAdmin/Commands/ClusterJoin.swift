@@ -89,9 +89,7 @@ extension CommonOptions {
             if level ?? 0 >= 3 { return }
             try await Task.sleep(for: .milliseconds(200))
         }
-        throw ClientFailure.refused(
-            "a standby site with several groups needs feature level 3; upgrade all nodes first"
-        )
+        throw ClientFailure.refused("a standby site with several groups needs feature level 3; upgrade all nodes first")
     }
 
     /// Describes a node that has joined as a learner, and what to do next.
@@ -113,9 +111,7 @@ extension CommonOptions {
     ) async throws {
         let lost = members.filter { wish.replaces.contains($0.node) }
         if let member = lost.first(where: \.isConnected) {
-            throw ClientFailure.refused(
-                "node \(member.node) is still connected; check the id, or stop it first"
-            )
+            throw ClientFailure.refused("node \(member.node) is still connected; check the id, or stop it first")
         }
         if wish.promotesItself, let member = lost.first(where: { !$0.hasVote }) {
             throw ClientFailure.refused("node \(member.node) is a learner, not a voter; add --learner")
@@ -148,9 +144,7 @@ extension CommonOptions {
             )
         }
         guard view.members.contains(where: { $0.hasVote && !$0.address.isEmpty }) else {
-            throw .refused(
-                "\(server) is a single node, not a cluster; run 'thalweg cluster open' there first"
-            )
+            throw .refused("\(server) is a single node, not a cluster; run 'thalweg cluster open' there first")
         }
         guard let known = view.members.first(where: { $0.node == Int(wish.node) }) else { return view.members }
         // An interrupted attempt may have added it to one group, so that it has no role in the other.

@@ -25,10 +25,7 @@ struct ClusterResetStateCommand: AsyncParsableCommand {
     var data = "./thalweg-data"
 
     @Option(
-        help: ArgumentHelp(
-            "The addresses of the other nodes, if they have changed.",
-            valueName: "id=host:port,..."
-        )
+        help: ArgumentHelp("The addresses of the other nodes, if they have changed.", valueName: "id=host:port,...")
     )
     var members: String?
 

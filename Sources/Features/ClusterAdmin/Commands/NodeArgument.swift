@@ -36,9 +36,7 @@ struct MemberArgument: Equatable, Sendable {
         guard halves.count == 2, let node = NodeArgument(halves[0]), halves[1].contains(":"),
             halves[1].utf8.count <= 256
         else {
-            throw ValidationError(
-                "'\(text.prefix(80))' is not a node id with its address, like 4=10.0.0.4:9301."
-            )
+            throw ValidationError("'\(text.prefix(80))' is not a node id with its address, like 4=10.0.0.4:9301.")
         }
         return MemberArgument(node: node, address: String(halves[1]))
     }

@@ -77,9 +77,7 @@ struct AuditCommand: AsyncParsableCommand {
                 """
         )
 
-        @Option(
-            help: ArgumentHelp("A hash from an earlier run that must still exist; repeatable.", valueName: "hash")
-        )
+        @Option(help: ArgumentHelp("A hash from an earlier run that must still exist; repeatable.", valueName: "hash"))
         var anchor: [String] = []
 
         @OptionGroup var common: CommonOptions

@@ -9,9 +9,7 @@ struct Period: Sendable {
         func time(_ name: String) throws -> Int64? {
             guard let text = call.queryText(name) else { return nil }
             guard let time = DateTime.milliseconds(text) else {
-                throw Problem.invalid(
-                    "'\(name)' must be a time like 2026-03-01T12:00:00Z, not \(Problem.quoted(text))"
-                )
+                throw Problem.invalid("'\(name)' must be a time like 2026-03-01T12:00:00Z, not \(Problem.quoted(text))")
             }
             return time
         }

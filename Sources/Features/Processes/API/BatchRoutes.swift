@@ -184,11 +184,7 @@ enum BatchRoutes {
         return try await Self.begin(call, .init(.modify, mappings: moves), Self.selection(body, states: ["ACTIVE"]))
     }
 
-    static func mappings(
-        _ object: RequestObject,
-        _ name: String,
-        limit: Int
-    ) throws(Problem) -> [MappingInstruction] {
+    static func mappings(_ object: RequestObject, _ name: String, limit: Int) throws(Problem) -> [MappingInstruction] {
         let instructions = try object.objects(name, limit: limit)
         guard let instructions else {
             throw .invalid("'\(name)' is required, and must be an array of objects")
@@ -339,9 +335,7 @@ enum BatchRoutes {
         search.position = .offset(limit)
         search.limit = 1
         guard try await Self.items(call, search).items.isEmpty else {
-            throw Problem.invalid(
-                "A batch operation takes at most \(limit) items. Narrow the filter"
-            )
+            throw Problem.invalid("A batch operation takes at most \(limit) items. Narrow the filter")
         }
     }
 
@@ -385,10 +379,7 @@ enum BatchRoutes {
     }
 
     /// One page of items, ordered by key.
-    static func items(
-        _ call: Call,
-        _ search: SearchRequest
-    ) async throws -> (items: [BatchItem], found: SearchPage) {
+    static func items(_ call: Call, _ search: SearchRequest) async throws -> (items: [BatchItem], found: SearchPage) {
         let page = try await call.page(search)
         let instance = search.view.position("processInstanceKey")
         let root = search.view.position("rootProcessInstanceKey")

@@ -6,10 +6,7 @@ package import ProcessEngine
 extension RequestObject {
     private static let businessIDLengthLimit = 256
 
-    package func variables(
-        _ name: String = "variables",
-        isRequired: Bool = false
-    ) throws(Problem) -> VariableDocument {
+    package func variables(_ name: String = "variables", isRequired: Bool = false) throws(Problem) -> VariableDocument {
         VariableDocument(
             try self.namedValues(name, isRequired: isRequired).map { .init(name: $0.name, value: $0.value) }
         )

@@ -207,10 +207,7 @@ enum InstanceChangeRoutes {
             throw Problem.invalid("'mappingInstructions' is required, and must be an array of objects")
         }
         let instructions = try mappings.map {
-            MappingInstruction(
-                try $0.requiredString("sourceElementId"),
-                to: try $0.requiredString("targetElementId")
-            )
+            MappingInstruction(try $0.requiredString("sourceElementId"), to: try $0.requiredString("targetElementId"))
         }
         if try call.isDryRun() {
             let migration = Command.CreateBatchOperation(.migrate, definitionKey: definition, mappings: instructions)

@@ -127,9 +127,7 @@ enum JobRoutes {
             return try Self.response(try await Self.poll(.activateJobs(command), options, for: wait, call))
         }
         options.longPolling = wait
-        return try Self.response(
-            try await call.submitWaiting(.activateJobs(command), options: options)
-        )
+        return try Self.response(try await call.submitWaiting(.activateJobs(command), options: options))
     }
 
     /// Polls for a worker that may take only some of the jobs. A group wakes one waiting worker per job. If it woke
@@ -317,9 +315,7 @@ enum JobRoutes {
             priority: try changes.integer("priority")
         )
         guard change != Command.JobChange() else {
-            throw Problem.invalid(
-                "'changeset' must have at least one of 'retries', 'timeout' and 'priority'"
-            )
+            throw Problem.invalid("'changeset' must have at least one of 'retries', 'timeout' and 'priority'")
         }
         return try await call.perform(.updateJob(key, change, lease: try body.lease()))
     }

@@ -164,9 +164,7 @@ enum SettingRoutes {
         let document = try body.variables("metadata")
         let isPlain = document.entries.allSatisfy { "\"-0123456789".utf8.contains($0.value.first ?? 0) }
         guard isPlain, document.entries.count <= metadataLimit else {
-            throw .invalid(
-                "'metadata' must have at most \(metadataLimit) strings and numbers, and nothing else"
-            )
+            throw .invalid("'metadata' must have at most \(metadataLimit) strings and numbers, and nothing else")
         }
         var writer = JSONWriter()
         writer.variables(document)

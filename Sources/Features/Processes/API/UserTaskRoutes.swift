@@ -102,11 +102,7 @@ enum UserTaskRoutes {
     private static func complete(_ call: Call) async throws -> Response {
         let key = try call.key("userTaskKey")
         let body = try call.object(isRequired: false)
-        let command = Command.completeUserTask(
-            key,
-            variables: try body.variables(),
-            action: try body.string("action")
-        )
+        let command = Command.completeUserTask(key, variables: try body.variables(), action: try body.string("action"))
         return try await call.perform(command)
     }
 

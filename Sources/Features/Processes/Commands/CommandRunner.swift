@@ -173,12 +173,7 @@ final class CommandOutput: Sendable {
 
     func result(ending: CommandResult.Ending) -> CommandResult {
         self.state.withLock { state in
-            CommandResult(
-                ending: ending,
-                output: state.output,
-                isOutputCut: state.isCut,
-                errorTail: state.tail
-            )
+            CommandResult(ending: ending, output: state.output, isOutputCut: state.isCut, errorTail: state.tail)
         }
     }
 }

@@ -25,10 +25,7 @@ struct ModifyCommand: AsyncParsableCommand {
     var activate: [String] = []
 
     @Option(
-        help: ArgumentHelp(
-            "Terminate an element (by id or instance key), and activate another.",
-            valueName: "from:to"
-        ),
+        help: ArgumentHelp("Terminate an element (by id or instance key), and activate another.", valueName: "from:to"),
         transform: ElementMove.argument
     )
     var move: [ElementMove] = []

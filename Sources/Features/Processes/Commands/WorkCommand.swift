@@ -85,10 +85,7 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(name: .customLong("worker"), help: "Name of this worker. Default: thalweg-HOST-PID.")
     var worker: String?
 
-    @Flag(
-        name: .customLong("lease"),
-        help: "Activate jobs with a lease, so that late results are rejected."
-    )
+    @Flag(name: .customLong("lease"), help: "Activate jobs with a lease, so that late results are rejected.")
     var isLeased = false
 
     @OptionGroup var common: CommonOptions
@@ -131,11 +128,7 @@ struct WorkCommand: AsyncParsableCommand {
                 fetchedVariables: self.fetchedVariables,
                 isLeased: self.isLeased
             ),
-            settings: WorkerState.Settings(
-                parallel: self.parallel,
-                jobLimit: self.jobLimit,
-                endsWhenIdle: self.isOnce
-            ),
+            settings: WorkerState.Settings(parallel: self.parallel, jobLimit: self.jobLimit, endsWhenIdle: self.isOnce),
             work: CommandWork(
                 rules: OutcomeRules(backoff: self.backoff.duration, outputLimitBytes: self.outputLimitBytes),
                 runner: CommandRunner(

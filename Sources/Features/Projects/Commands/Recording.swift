@@ -258,9 +258,7 @@ struct Recording {
         }
         let key = write.detail("variableKey")
         if history.events.last(where: { $0.detail("variableKey") == key })?.text("id") != write.text("id") {
-            warn(
-                "'\(write.detail("name"))' has more than 32 KiB, so only its last value is known and used."
-            )
+            warn("'\(write.detail("name"))' has more than 32 KiB, so only its last value is known and used.")
         }
         return history.longValues[key] ?? .null
     }

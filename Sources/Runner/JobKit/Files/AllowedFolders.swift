@@ -113,9 +113,7 @@ package struct FilePlace: Sendable {
             }
             guard name != ".", name != "..", isWanted(name) else { continue }
             guard isText else {
-                throw JobFailure.badContent(
-                    "The name \(quoted(name)) in \(quoted(path)) is not UTF-8. Rename it"
-                )
+                throw JobFailure.badContent("The name \(quoted(name)) in \(quoted(path)) is not UTF-8. Rename it")
             }
             guard names.count < limit else {
                 throw JobFailure.tooLarge("\(quoted(path)) has more than \(limit) entries")

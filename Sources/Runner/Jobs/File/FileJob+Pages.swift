@@ -65,9 +65,7 @@ extension FileJob {
             }
             guard count > 0 else { return JSONValue(members: ["count": .count(before), "pages": .array(pages)]) }
             guard pages.count < Self.pageLimit else {
-                throw JobFailure.tooLarge(
-                    "The file has more than \(Self.pageLimit) pages of rows. Split it"
-                )
+                throw JobFailure.tooLarge("The file has more than \(Self.pageLimit) pages of rows. Split it")
             }
             pages.append(
                 JSONValue(members: ["before": .count(before), "count": .count(count), "stamp": .string(stamp)])

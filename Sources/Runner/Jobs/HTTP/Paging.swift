@@ -26,11 +26,7 @@ struct Paging {
     /// - Returns: no address after the last page.
     func read(_ bytes: [UInt8], headers: HTTPHeaders, at url: URL, page: Int) throws -> ([JSONValue], next: URL?) {
         guard let body = try? JSONParser.parse(bytes), let list = Self.value(at: items, in: body)?.arrayValue else {
-            throw JobFailure(
-                "BAD_ANSWER",
-                "Page \(page) is not JSON with a list at \(quoted(items))",
-                isFinal: true
-            )
+            throw JobFailure("BAD_ANSWER", "Page \(page) is not JSON with a list at \(quoted(items))", isFinal: true)
         }
         if let next, let found = Self.value(at: next, in: body),
             found.objectValue?.members.isEmpty == false || found.arrayValue?.isEmpty == false

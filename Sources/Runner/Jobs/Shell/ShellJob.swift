@@ -52,9 +52,7 @@ struct ShellJob {
     /// Variables like `LD_PRELOAD` make an allowed program run any other, and no list of them is ever complete.
     private static func check(_ name: String, _ commands: AllowedCommands) throws {
         guard !name.isEmpty, name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }) else {
-            throw JobFailure.invalid(
-                "The name \(quoted(name)) in 'with.env' may have only letters, digits and '_'"
-            )
+            throw JobFailure.invalid("The name \(quoted(name)) in 'with.env' may have only letters, digits and '_'")
         }
         guard commands.allowsAll || name.hasPrefix("JOB_") else {
             throw JobFailure.notAllowed("The name \(quoted(name)) in 'with.env' must begin with JOB_")

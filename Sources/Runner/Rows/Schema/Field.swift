@@ -93,9 +93,7 @@ final class Field {
             guard (try? again.write(to: ByteStore(), decimal: other, isInteger: type == .integer)) != nil else {
                 throw .malformed
             }
-            throw .advice(
-                "If that is how the file writes numbers, set decimal: \"\(Unicode.Scalar(other))\""
-            )
+            throw .advice("If that is how the file writes numbers, set decimal: \"\(Unicode.Scalar(other))\"")
         }
         row.endCell(.number)
     }

@@ -178,12 +178,7 @@ final class SQLiteDisk: DiskBackend {
         let index = min(index, self.hardState.commit)
         guard index >= self.firstIndex else { return }
         try self.guarded {
-            try self.log?.compact(
-                Self.group,
-                incarnation: Self.incarnation,
-                through: index,
-                configuration: members
-            )
+            try self.log?.compact(Self.group, incarnation: Self.incarnation, through: index, configuration: members)
             if let log = self.log { self.status = try log.status(of: Self.group) }
         }
     }

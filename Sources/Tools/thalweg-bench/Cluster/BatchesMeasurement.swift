@@ -53,11 +53,7 @@ struct BatchesMeasurement {
         report.add(measurement)
     }
 
-    private func compare(
-        _ usual: [InstanceLoad.Result],
-        _ single: [InstanceLoad.Result],
-        _ report: inout Report
-    ) {
+    private func compare(_ usual: [InstanceLoad.Result], _ single: [InstanceLoad.Result], _ report: inout Report) {
         let ratios = zip(usual, single).map { $0.rate / $1.rate * 100 }
         var ratio = Measurement(
             id: "cluster.batches.default.ratio",

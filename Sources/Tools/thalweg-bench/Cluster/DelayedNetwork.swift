@@ -33,11 +33,7 @@ final class DelayedNetwork {
                 try namespace.run("ip addr add 10.213.1.\(number)/24 dev clients")
                 try namespace.run("ip link set clients up")
                 places.append(
-                    NodePlace(
-                        peerHost: "10.213.0.\(number)",
-                        clientHost: "10.213.1.\(number)",
-                        namespace: namespace
-                    )
+                    NodePlace(peerHost: "10.213.0.\(number)", clientHost: "10.213.1.\(number)", namespace: namespace)
                 )
             }
         } catch {

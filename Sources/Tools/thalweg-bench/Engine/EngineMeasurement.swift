@@ -109,11 +109,7 @@ struct EngineMeasurement {
 
     // MARK: Loops
 
-    private func measureLoops(
-        of kind: LoopKind,
-        _ folder: TemporaryFolder,
-        _ report: inout Report
-    ) throws {
+    private func measureLoops(of kind: LoopKind, _ folder: TemporaryFolder, _ report: inout Report) throws {
         let turns = try (0..<self.turns).map { _ in try self.loops.map { try self.run(kind, length: $0, folder) } }
         for (place, count) in self.loops.enumerated() {
             let results = turns.map { $0[place] }

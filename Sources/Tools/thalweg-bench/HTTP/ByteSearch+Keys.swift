@@ -9,11 +9,7 @@ extension ByteSearch {
 
     /// Calls `visit` with every integer that follows `pattern`, for example each key after `"jobKey":"`. A quote inside
     /// of a JSON string is escaped, so a pattern that begins and ends with one matches only members.
-    static func integers(
-        after pattern: StaticString,
-        in bytes: UnsafeRawBufferPointer,
-        _ visit: (Int64) -> Void
-    ) {
+    static func integers(after pattern: StaticString, in bytes: UnsafeRawBufferPointer, _ visit: (Int64) -> Void) {
         var position = 0
         while let hit = Self.first(pattern, in: bytes, from: position) {
             position = hit + pattern.utf8CodeUnitCount

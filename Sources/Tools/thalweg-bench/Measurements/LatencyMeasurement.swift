@@ -16,11 +16,7 @@ struct LatencyMeasurement {
         return emptyTime + 1.5 * syncTime + Self.allowanceMicroseconds
     }
 
-    func run(
-        _ launcher: ServerLauncher,
-        _ model: Model,
-        _ report: inout Report
-    ) throws {
+    func run(_ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         let server = try launcher.start()
         defer { server.stop() }
         let client = try SequentialClient(port: server.port)
@@ -77,12 +73,7 @@ struct LatencyMeasurement {
     }
 
     private func measurement(_ id: String, _ title: String, _ histogram: LatencyHistogram) -> Measurement {
-        var measurement = Measurement(
-            id: id,
-            title: title,
-            value: Double(histogram.median) / 1e3,
-            unit: .microseconds
-        )
+        var measurement = Measurement(id: id, title: title, value: Double(histogram.median) / 1e3, unit: .microseconds)
         measurement.add("p99", Double(histogram.p99) / 1e3, .microseconds)
         measurement.add("max", Double(histogram.max) / 1e3, .microseconds)
         measurement.add("requests", Double(histogram.count), .count)

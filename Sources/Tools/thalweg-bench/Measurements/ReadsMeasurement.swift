@@ -20,11 +20,7 @@ struct ReadsMeasurement {
         var searches: [(times: LatencyHistogram, perSecond: Double)] = []
     }
 
-    func run(
-        _ launcher: ServerLauncher,
-        _ model: Model,
-        _ report: inout Report
-    ) throws {
+    func run(_ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         let server = try launcher.start()
         defer { server.stop() }
         let definitionKey = try model.deploy(SequentialClient(port: server.port))
@@ -71,11 +67,7 @@ struct ReadsMeasurement {
         )
         get.add("", got.times)
         report.add(get)
-        let found = try readers.run(
-            NewestInstances.requests(writer),
-            port: server.port,
-            check: NewestInstances.check
-        )
+        let found = try readers.run(NewestInstances.requests(writer), port: server.port, check: NewestInstances.check)
         var search = Measurement(
             id: "reads.search",
             title: "searches of \(NewestInstances.pageSize) instances, \(Self.clients) clients",

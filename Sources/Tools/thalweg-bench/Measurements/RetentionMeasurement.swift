@@ -12,11 +12,7 @@ struct RetentionMeasurement {
     /// Seconds between two samples.
     let interval: Double
 
-    func run(
-        _ launcher: ServerLauncher,
-        _ model: Model,
-        _ report: inout Report
-    ) throws {
+    func run(_ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         let data = launcher.newPath("retention")
         let server = try launcher.start(data: data, arguments: ["--history-retention", "\(self.retention)s"])
         defer { server.stop() }

@@ -19,11 +19,7 @@ struct SoakMeasurement {
         let creationMilliseconds: Double
     }
 
-    func run(
-        _ launcher: ServerLauncher,
-        _ model: Model,
-        _ report: inout Report
-    ) throws {
+    func run(_ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         let data = launcher.newPath("soak")
         let server = try launcher.start(data: data, arguments: ["--history-retention", "\(self.retention)s"])
         defer { server.stop() }

@@ -6,11 +6,7 @@ struct StartMeasurement {
     let count: Int
 
     /// - Parameter filledFolder: a data folder that no server uses now; nil leaves that measurement out.
-    func run(
-        _ launcher: ServerLauncher,
-        _ filledFolder: String?,
-        _ report: inout Report
-    ) throws {
+    func run(_ launcher: ServerLauncher, _ filledFolder: String?, _ report: inout Report) throws {
         let empty = try StartUp.times(launcher, count: self.count) { launcher.newPath("empty") }
         let aim = Self.startAim
         report.add(Self.measurement("start.empty", "start to ready, empty folder, median", empty, aim: aim))

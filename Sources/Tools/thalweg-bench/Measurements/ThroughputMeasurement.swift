@@ -17,11 +17,7 @@ struct ThroughputMeasurement {
     let waiting: Int
 
     /// - Returns: the data folder, whose server has been stopped.
-    func run(
-        _ launcher: ServerLauncher,
-        _ model: Model,
-        _ report: inout Report
-    ) throws -> String {
+    func run(_ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws -> String {
         let data = launcher.newPath("throughput")
         let server = try launcher.start(data: data)
         defer { server.stop() }

@@ -16,11 +16,7 @@ struct WaitingMeasurement {
     /// Starts of which the median is taken.
     let starts: Int
 
-    func run(
-        _ launcher: ServerLauncher,
-        _ model: Model,
-        _ report: inout Report
-    ) throws {
+    func run(_ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         let data = launcher.newPath("waiting")
         let server = try launcher.start(data: data)
         defer { server.stop() }

@@ -103,12 +103,7 @@ struct LogMeasurement {
         }
     }
 
-    private func measurement(
-        _ id: String,
-        _ title: String,
-        _ series: Series,
-        _ one: Series
-    ) -> Measurement {
+    private func measurement(_ id: String, _ title: String, _ series: Series, _ one: Series) -> Measurement {
         let ratios = zip(series.rates, one.rates).map { $0 / $1 }
         var measurement = Measurement(
             id: id,

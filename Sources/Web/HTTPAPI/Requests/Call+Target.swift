@@ -23,9 +23,7 @@ extension Call {
         case "stale": return .stale
         case .some(let other):
             let found = Problem.quoted(other)
-            throw .invalid(
-                "The query parameter 'consistency' must be 'linearizable' or 'stale', not \(found)"
-            )
+            throw .invalid("The query parameter 'consistency' must be 'linearizable' or 'stale', not \(found)")
         }
     }
 

@@ -106,9 +106,7 @@ package struct MultipartBody {
             guard let lineBreak = bytes[position...].firstIndex(of: 0x0A) else { break }
             position = lineBreak + 1
         }
-        throw .invalid(
-            "A part's header must end with an empty line within \(Self.headerBytesLimit) bytes"
-        )
+        throw .invalid("A part's header must end with an empty line within \(Self.headerBytesLimit) bytes")
     }
 
     private static func part(headers: ArraySlice<UInt8>, content: Range<Int>) throws(Problem) -> Part {

@@ -156,17 +156,13 @@ package struct RequestObject {
             throw self.mismatch("an array of strings", name, range)
         }
         guard elements.count <= limit else {
-            throw .invalid(
-                "'\(self.path)\(name)' must have at most \(limit) elements, not \(elements.count)"
-            )
+            throw .invalid("'\(self.path)\(name)' must have at most \(limit) elements, not \(elements.count)")
         }
         var strings: [String] = []
         strings.reserveCapacity(elements.count)
         for element in elements {
             guard let text = element.stringValue else {
-                throw .invalid(
-                    "'\(self.path)\(name)' must be an array of strings, but it contains \(element.kindName)"
-                )
+                throw .invalid("'\(self.path)\(name)' must be an array of strings, but it contains \(element.kindName)")
             }
             strings.append(text)
         }
@@ -180,17 +176,13 @@ package struct RequestObject {
             throw self.mismatch("an array of objects", name, range)
         }
         guard elements.count <= limit else {
-            throw .invalid(
-                "'\(self.path)\(name)' must have at most \(limit) elements, not \(elements.count)"
-            )
+            throw .invalid("'\(self.path)\(name)' must have at most \(limit) elements, not \(elements.count)")
         }
         let shape = self.shape.element(name)
         var objects: [RequestObject] = []
         for (position, element) in elements.enumerated() {
             guard case .object = element else {
-                throw .invalid(
-                    "'\(self.path)\(name)' must be an array of objects, but it contains \(element.kindName)"
-                )
+                throw .invalid("'\(self.path)\(name)' must be an array of objects, but it contains \(element.kindName)")
             }
             let path = "\(self.path)\(name)[\(position)]."
             objects.append(try RequestObject(element.serialized(), shape: shape, depth: JSONLimits.deepest, path: path))

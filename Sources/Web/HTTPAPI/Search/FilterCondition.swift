@@ -107,9 +107,7 @@ struct FilterCondition {
         case .enumeration(let words):
             guard let text = value.stringValue else { throw self.mismatch("a string", value) }
             guard words.contains(text) else {
-                throw .invalid(
-                    "'\(self.name)' must be one of \(Self.list(words)), not \(Problem.quoted(text))"
-                )
+                throw .invalid("'\(self.name)' must be one of \(Self.list(words)), not \(Problem.quoted(text))")
             }
             return .text(text)
         case .serializedJSON:

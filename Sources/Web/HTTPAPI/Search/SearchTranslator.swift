@@ -77,11 +77,7 @@ package struct SearchTranslator {
         return object
     }
 
-    private static func checkProperties(
-        _ object: JSONObject,
-        _ allowed: [String],
-        _ path: String
-    ) throws(Problem) {
+    private static func checkProperties(_ object: JSONObject, _ allowed: [String], _ path: String) throws(Problem) {
         for member in object.members where !allowed.contains(member.key) {
             let names = allowed.map { "'\($0)'" }.joined(separator: ", ")
             throw .invalid("Unknown field \(Problem.quoted(path + member.key)). Use one of \(names)")
@@ -113,9 +109,7 @@ extension SearchTranslator {
                 let found = try self.compare(member.value, view.fields[field], field, path + member.key)
                 if !view.hasInstances, !found.allSatisfy(\.findsRows) {
                     // An instance may belong to several.
-                    throw .invalid(
-                        "'\(path + member.key)' takes only '$eq', '$in' or '$exists': true"
-                    )
+                    throw .invalid("'\(path + member.key)' takes only '$eq', '$in' or '$exists': true")
                 }
                 // An empty condition does not even require that a related row exists.
                 if found.isEmpty { continue }
@@ -203,10 +197,7 @@ extension SearchTranslator {
     private static let nothing = SearchFilter.compare(field: 0, .exists, values: [.integer(0)])
 
     /// Comparisons with null hold only if they ask for null.
-    private mutating func onAbsent(
-        _ value: JSONValue,
-        _ condition: FilterCondition
-    ) throws(Problem) -> [SearchFilter] {
+    private mutating func onAbsent(_ value: JSONValue, _ condition: FilterCondition) throws(Problem) -> [SearchFilter] {
         try self.count()
         for comparison in try condition.comparisons(value) {
             guard comparison.operator == .exists, comparison.values == [.integer(0)] else { return [Self.nothing] }
@@ -229,9 +220,7 @@ extension SearchTranslator {
             case .notEqual, .notIn: holds = !comparison.values.contains(.text(word))
             case .exists: holds = comparison.values == [.integer(1)]
             case .like, .less, .lessOrEqual, .greater, .greaterOrEqual:
-                throw .invalid(
-                    "'\(name)' takes only '$eq', '$neq', '$in', '$notIn' or '$exists'"
-                )
+                throw .invalid("'\(name)' takes only '$eq', '$neq', '$in', '$notIn' or '$exists'")
             }
             guard holds else { return [Self.nothing] }
         }

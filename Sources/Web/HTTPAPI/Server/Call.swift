@@ -131,10 +131,7 @@ extension Call {
     }
 
     /// Sends a command that may wait long; the wait ends when the client disconnects.
-    package func submitWaiting(
-        _ command: Command,
-        options: RequestOptions
-    ) async throws(Problem) -> Answer {
+    package func submitWaiting(_ command: Command, options: RequestOptions) async throws(Problem) -> Answer {
         let (commands, signed) = (self.backend.commands, self.signed(command))
         return try await self.wait(for: command) { await commands.submit(signed, options: options) }
     }

@@ -75,12 +75,7 @@ struct Lifecycle: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesAdHo
     }
 
     /// An element instance that is not yet in the state.
-    func newElement(
-        _ index: Int,
-        scope: Key,
-        instance: InstanceContext,
-        consumedFlows: Int32
-    ) -> ActiveElement {
+    func newElement(_ index: Int, scope: Key, instance: InstanceContext, consumedFlows: Int32) -> ActiveElement {
         let element = instance.element(index)
         let record = ElementInstanceRecord(
             key: newKey(),
@@ -169,9 +164,7 @@ struct Lifecycle: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesAdHo
         active.record.state = .activated
         active.record.waitsFor = target
         if active.isNew {
-            try emit(
-                ElementEntered(record: active.record, consumedFlows: active.consumedFlows, takenFlows: [])
-            )
+            try emit(ElementEntered(record: active.record, consumedFlows: active.consumedFlows, takenFlows: []))
             active.isNew = false
         } else {
             try emit(ElementChanged(key: active.key, state: .activated))

@@ -81,9 +81,7 @@ extension Lifecycle {
             var record = active.record
             record.state = .completing
             record.waitsFor = target
-            return try emit(
-                ElementEntered(record: record, consumedFlows: active.consumedFlows, takenFlows: [])
-            )
+            return try emit(ElementEntered(record: record, consumedFlows: active.consumedFlows, takenFlows: []))
         }
         if active.record.state != .completing {
             try emit(ElementChanged(key: active.key, state: .completing))
@@ -153,9 +151,7 @@ extension Lifecycle {
             record.endedAt = now
             try emit(ElementEntered(record: record, consumedFlows: active.consumedFlows, takenFlows: taken))
         } else {
-            try emit(
-                ElementCompleted(key: active.key, scope: active.record.scopeKey, time: now, takenFlows: taken)
-            )
+            try emit(ElementCompleted(key: active.key, scope: active.record.scopeKey, time: now, takenFlows: taken))
         }
         try regions.releaseVariables(of: active)
         if active.record.scopeKey != nil { try undo.unprotect(active) }

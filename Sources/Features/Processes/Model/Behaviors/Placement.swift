@@ -261,10 +261,7 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesLife
                 )
             }
         }
-        throw Rejection(
-            .invalidState,
-            "Process instance \(instance.key) is ending"
-        )
+        throw Rejection(.invalidState, "Process instance \(instance.key) is ending")
     }
 
     /// Enters an element with its local variables, without activating it yet.

@@ -158,10 +158,7 @@ extension UserTasks {
         try emit(UserTaskChangeEnded(active.key))
         guard let request = change.request else { return }
         let reason = given.isEmpty ? "it gave no reason" : given
-        let rejection = Rejection(
-            .invalidState,
-            "A listener of user task \(task.key) denied it: \(reason)"
-        )
+        let rejection = Rejection(.invalidState, "A listener of user task \(task.key) denied it: \(reason)")
         release(.answer(request, .rejected(rejection)))
     }
 

@@ -100,11 +100,7 @@ extension Answer {
 }
 
 extension Answer.ChangeForecast {
-    init(
-        from before: [ElementInstanceRecord],
-        to after: [ElementInstanceRecord],
-        in state: any GroupState
-    ) throws {
+    init(from before: [ElementInstanceRecord], to after: [ElementInstanceRecord], in state: any GroupState) throws {
         let former = Dictionary(uniqueKeysWithValues: before.map { ($0.key, $0) })
         let left = Set(after.lazy.filter { $0.state != .terminating }.map(\.key))
         for element in after where left.contains(element.key) {

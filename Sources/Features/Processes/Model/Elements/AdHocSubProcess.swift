@@ -179,10 +179,7 @@ struct AdHocSubProcesses: EnginePart, EmitsEvents, QueuesSteps, UsesExpressions,
         guard let record = try state.elementInstance(command.key), record.kind == .adHocSubProcess,
             !record.state.isFinal
         else {
-            throw Rejection(
-                .notFound,
-                "There is no active ad-hoc sub-process with key \(command.key)"
-            )
+            throw Rejection(.notFound, "There is no active ad-hoc sub-process with key \(command.key)")
         }
         guard record.letsInsideGoOn else {
             throw Rejection(

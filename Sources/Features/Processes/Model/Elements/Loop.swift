@@ -68,11 +68,7 @@ struct Loops: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressi
 {
     let core: Core<Self>
 
-    fileprivate func evaluateInput(
-        _ loop: LoopDefinition,
-        in active: ActiveElement,
-        chain: [Key]
-    ) throws -> LoopInput {
+    fileprivate func evaluateInput(_ loop: LoopDefinition, in active: ActiveElement, chain: [Key]) throws -> LoopInput {
         let limits = environment.limits
         switch loop.repetition {
         case .cardinality(let expression):

@@ -195,11 +195,7 @@ final class DefinitionCache {
     /// The process, if it is compiled already.
     func known(_ key: Key) -> CompiledProcess? { processes[key] }
 
-    func process(
-        _ key: Key,
-        state: any GroupState,
-        environment: EngineEnvironment
-    ) throws -> CompiledProcess {
+    func process(_ key: Key, state: any GroupState, environment: EngineEnvironment) throws -> CompiledProcess {
         if let known = processes[key] { return known }
         guard let definition = try state.definition(key), let resource = try state.resource(definition.resourceKey)
         else { throw ExecutionFault("The process definition \(key) is missing from the state") }

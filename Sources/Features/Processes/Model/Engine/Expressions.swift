@@ -88,10 +88,7 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
             do {
                 result = try run(parsed, lookup)
             } catch {
-                throw StepFailure(
-                    type: .extractValue,
-                    message: "The expression '\(source)' was stopped: \(error)"
-                )
+                throw StepFailure(type: .extractValue, message: "The expression '\(source)' was stopped: \(error)")
             }
             if let failure = lookup.failure { throw failure }
             memory.expressions.lastEvaluation = (source, result.warnings)
@@ -210,10 +207,7 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
     /// Evaluates, and counts the steps that it takes; one that a limit stops has taken all there are.
     func run(_ expression: FEELExpression, _ scope: some FEELScope) throws -> FEELResult {
         do {
-            let result = try expression.evaluate(
-                scope,
-                environment: expressionEnvironment(expression.usesRandomness)
-            )
+            let result = try expression.evaluate(scope, environment: expressionEnvironment(expression.usesRandomness))
             charge(expressionSteps: result.steps)
             return result
         } catch {

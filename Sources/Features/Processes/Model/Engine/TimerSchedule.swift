@@ -60,9 +60,7 @@ struct TimerSchedule {
 
     static func date(_ text: String, rules: any TimeZoneRules) throws -> GroupTime {
         guard let due = FEELDateTime(TimerDateSyntax.normalized(text))?.epochMilliseconds(rules) else {
-            throw Fault(
-                message: "'\(text.prefix(200))' is not a date and time such as '2027-01-31T12:00:00Z'"
-            )
+            throw Fault(message: "'\(text.prefix(200))' is not a date and time such as '2027-01-31T12:00:00Z'")
         }
         return GroupTime(due)
     }
@@ -145,9 +143,7 @@ struct TimerCycle {
             if interval.months == 0 {
                 let step = Int128(interval.milliseconds)
                 let missed = now > due ? (Int128(now.rawValue) - Int128(due.rawValue)) / step : 0
-                return GroupTime(
-                    try TimerCycle.checked(Int64(exactly: Int128(due.rawValue) + (missed + 1) * step))
-                )
+                return GroupTime(try TimerCycle.checked(Int64(exactly: Int128(due.rawValue) + (missed + 1) * step)))
             }
             var next = try TimerCycle.checked(interval.added(to: due))
             while next <= now {

@@ -94,10 +94,7 @@ struct Variables: EnginePart, UsesRegions, UsesVariableStore {
                 )
             }
             guard names.insert(Array(entry.name.utf8)).inserted else {
-                throw Rejection(
-                    .invalidArgument,
-                    "The variable '\(entry.name.prefix(100))' is given more than once"
-                )
+                throw Rejection(.invalidArgument, "The variable '\(entry.name.prefix(100))' is given more than once")
             }
         }
     }

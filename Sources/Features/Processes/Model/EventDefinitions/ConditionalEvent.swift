@@ -156,9 +156,7 @@ extension Conditions {
     }
 
     /// The start events of one definition, whichever version it is, or of the latest ones of the tenant.
-    private func startConditions(
-        of command: Command.EvaluateConditions
-    ) throws -> [ConditionStart] {
+    private func startConditions(of command: Command.EvaluateConditions) throws -> [ConditionStart] {
         guard let definition = command.definitionKey else {
             var known: Set<ConditionStart> = []
             // An event may have several conditions.

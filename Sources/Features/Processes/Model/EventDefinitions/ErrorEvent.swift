@@ -20,10 +20,7 @@ struct ErrorEvent: EventBehavior {
             let message = ErrorDescription.passedOn(in: payload, code: code)?.objectValue?["message"]?.stringValue ?? ""
             let text = message.isEmpty ? "" : " (\(message.prefix(1_000)))"
             try execution.incidents.raise(
-                StepFailure(
-                    type: .unhandledError,
-                    message: "No event catches the error with code '\(code)'\(text)"
-                ),
+                StepFailure(type: .unhandledError, message: "No event catches the error with code '\(code)'\(text)"),
                 at: active.record,
                 job: nil
             )

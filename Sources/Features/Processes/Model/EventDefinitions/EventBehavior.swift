@@ -31,11 +31,7 @@ protocol EventBehavior: Sendable {
     func endScope(of active: ActiveElement, in execution: Execution) throws
 
     /// Evaluates the start subscription of `element`, without any variables.
-    func prepareStart(
-        _ element: Element,
-        of process: CompiledProcess,
-        in execution: Execution
-    ) throws -> PreparedStart?
+    func prepareStart(_ element: Element, of process: CompiledProcess, in execution: Execution) throws -> PreparedStart?
 }
 
 /// A kind of event that defers work to a later step.

@@ -41,12 +41,7 @@ extension Triggers {
     /// once, with its latest variables.
     ///
     /// - Returns: the variables of all parts when this was the last one missing; otherwise nil.
-    func gather(
-        _ part: Key,
-        of event: Element,
-        host: Key,
-        variables: VariableDocument
-    ) throws -> VariableDocument? {
+    func gather(_ part: Key, of event: Element, host: Key, variables: VariableDocument) throws -> VariableDocument? {
         let kept = try state.rows(EventPartRecord.self).scan(EventPartRecord.element, [.key(host)])
             .filter { $0.elementID.hasSameBytes(as: event.id) }
         let others = kept.filter { $0.partKey != part }

@@ -185,11 +185,7 @@ struct Signals: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesMessage
         enqueue(.resume(event: SignalEvent.number, key))
     }
 
-    private func trigger(
-        _ subscription: SignalSubscriptionRecord,
-        variables: VariableDocument,
-        origin: Key?
-    ) throws {
+    private func trigger(_ subscription: SignalSubscriptionRecord, variables: VariableDocument, origin: Key?) throws {
         guard let elementInstance = subscription.elementInstanceKey, let instance = subscription.processInstanceKey
         else { return try remoteStarts.start(subscription, variables: variables, origin: origin) }
         guard try messages.isRunnable(instance) else { return try keep(variables, for: subscription, of: instance) }

@@ -16,9 +16,7 @@ package struct ConditionSubscriptionOpened: InsertsRow {
     package func apply(to state: any GroupState) throws {
         try state.insert(row)
         for scope in try state.innerScopes(around: row) {
-            try state.insert(
-                ConditionScopeRecord(scopeKey: scope, subscriptionKey: row.key, elementID: row.elementID)
-            )
+            try state.insert(ConditionScopeRecord(scopeKey: scope, subscriptionKey: row.key, elementID: row.elementID))
         }
     }
 }

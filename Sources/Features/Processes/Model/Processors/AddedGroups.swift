@@ -41,10 +41,7 @@ struct AddedGroups: EnginePart, EmitsEvents, UsesSharedSettings, UsesSlots, Uses
     private func checkInformed(_ groups: [GroupID]) throws {
         for target in groups
         where try state.outbox(targetGroup: target, limit: .max).contains(where: { try !state.isAwaited($0) }) {
-            throw Rejection(
-                .invalidState,
-                "Group \(target) does not have all definitions yet"
-            )
+            throw Rejection(.invalidState, "Group \(target) does not have all definitions yet")
         }
     }
 

@@ -119,10 +119,7 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
         guard command.items.count <= Command.AddBatchItems.itemLimit,
             Int(operation.itemCount) + command.items.count <= limit
         else {
-            throw Rejection(
-                .invalidArgument,
-                "A batch operation takes at most \(limit) items. Narrow the filter"
-            )
+            throw Rejection(.invalidArgument, "A batch operation takes at most \(limit) items. Narrow the filter")
         }
         if !command.items.isEmpty {
             try makeRoom(items: command.items.count)
@@ -258,9 +255,7 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
     }
 
     func end(_ row: BatchItemRecord, errorMessage: String?) throws {
-        try emit(
-            BatchItemEnded(key: row.key, operationKey: row.operationKey, time: now, errorMessage: errorMessage)
-        )
+        try emit(BatchItemEnded(key: row.key, operationKey: row.operationKey, time: now, errorMessage: errorMessage))
         try endBatchOperationIfDone(row.operationKey)
     }
 

@@ -29,10 +29,7 @@ struct SharedSettings: EnginePart, EmitsEvents, UsesTransaction, UsesTransfers {
             listener.key = try key(for: command, known: known?.key)
             let limit = environment.limits.globalListeners
             guard known != nil || all.count < limit else {
-                throw Rejection(
-                    .invalidState,
-                    "There can be at most \(limit) global task listeners. Delete one first"
-                )
+                throw Rejection(.invalidState, "There can be at most \(limit) global task listeners. Delete one first")
             }
             return .listener(listener)
         case .limit(var limit):

@@ -157,11 +157,7 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
         }
         // All groups of instances get the same transfer, so one sequence identifies it for all.
         let sequence = try state.lastSequence(sentTo: EngineGroups.instances) + 1
-        transaction.receipt = .deployment(
-            deployment.key,
-            definitions: deployment.keys,
-            transfer: sequence
-        )
+        transaction.receipt = .deployment(deployment.key, definitions: deployment.keys, transfer: sequence)
         for target in try state.instanceGroups() {
             let record = OutboxRecord(
                 targetGroup: target,

@@ -17,10 +17,7 @@ extension Instances {
                 )
             }
             guard record.state != .active else {
-                throw Rejection(
-                    .invalidState,
-                    "Process instance \(key) is still active. Cancel it first"
-                )
+                throw Rejection(.invalidState, "Process instance \(key) is still active. Cancel it first")
             }
         }
         if try !state.isDeleted(key) {

@@ -94,10 +94,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
             return found
         case .processID(let processID, let version?):
             guard let found = try state.definition(processID: processID, version: version, tenantID: tenantID) else {
-                throw Rejection(
-                    .notFound,
-                    "Process '\(processID)' has no version \(version) for tenant '\(tenantID)'"
-                )
+                throw Rejection(.notFound, "Process '\(processID)' has no version \(version) for tenant '\(tenantID)'")
             }
             return found
         case .processID(let processID, nil):
@@ -138,11 +135,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
 
     /// Creates the rows of an instance. It stays ACTIVATING if it has start listeners, or event sub-processes, whose
     /// triggers may read its first variables.
-    func beginInstance(
-        _ record: ProcessInstanceRecord,
-        process: CompiledProcess,
-        flows: Int
-    ) throws -> ActiveElement {
+    func beginInstance(_ record: ProcessInstanceRecord, process: CompiledProcess, flows: Int) throws -> ActiveElement {
         try layOut(process)
         let record = try record.traced(seed: environment.traceSeed, in: transaction)
         try emit(InstanceCreated(record))
@@ -272,19 +265,13 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
             return .done
         }
         if known.hasSameBytes(as: businessID) { return .done }
-        throw Rejection(
-            .invalidState,
-            "Instance \(key) already has the business id '\(known)', which is final"
-        )
+        throw Rejection(.invalidState, "Instance \(key) already has the business id '\(known)', which is final")
     }
 
     /// Sets variables for a client. The update listeners of a user task run first.
     func setVariables(_ command: Command.SetVariables, as request: RequestID) throws -> Answer? {
         guard let record = try state.elementInstance(command.scope), !record.state.isFinal else {
-            throw Rejection(
-                .notFound,
-                "No active element instance with key \(command.scope) exists. It may have ended"
-            )
+            throw Rejection(.notFound, "No active element instance with key \(command.scope) exists. It may have ended")
         }
         try variables.checkNames(command.variables)
         // The variables of a suspended instance may be repaired, but its user tasks cannot be changed.

@@ -315,10 +315,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         }
         if let timeout = change.timeoutMilliseconds {
             guard job.state == .activated else {
-                throw Rejection(
-                    .invalidState,
-                    "Job \(key) is not activated, so its timeout cannot be changed"
-                )
+                throw Rejection(.invalidState, "Job \(key) is not activated, so its timeout cannot be changed")
             }
             job.deadline = now.later(by: max(0, timeout))
             job.mark = .timeoutUpdated
@@ -368,20 +365,11 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         }
         switch job.state {
         case .completed, .canceled:
-            throw Rejection(
-                .notFound,
-                "Job \(key) was already \(job.state == .completed ? "completed" : "canceled")"
-            )
+            throw Rejection(.notFound, "Job \(key) was already \(job.state == .completed ? "completed" : "canceled")")
         case .failed, .errorThrown:
-            throw Rejection(
-                .invalidState,
-                "Job \(key) has an incident. Resolve it first"
-            )
+            throw Rejection(.invalidState, "Job \(key) has an incident. Resolve it first")
         case .backingOff:
-            throw Rejection(
-                .invalidState,
-                "Job \(key) has failed, and is offered again only when its back-off is over"
-            )
+            throw Rejection(.invalidState, "Job \(key) has failed, and is offered again only when its back-off is over")
         case .activatable, .activated, .held: break
         }
         try checkLease(lease, of: job)

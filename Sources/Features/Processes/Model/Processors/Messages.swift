@@ -295,10 +295,7 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
     func expireMessage(_ key: Key) throws {
         guard let message = try state.message(key), message.expiresAt <= now else { return }
         if let record = quarantine(under: QuarantineSubject.text(ofExpiry: key)) {
-            throw Rejection(
-                .invalidState,
-                "The expiry of the message is quarantined: \(record.reason)"
-            )
+            throw Rejection(.invalidState, "The expiry of the message is quarantined: \(record.reason)")
         }
         try emit(MessageRemoved(key))
     }

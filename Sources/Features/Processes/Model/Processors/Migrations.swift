@@ -83,11 +83,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
 
     /// Requires the instance to be quiescent. An element whose listeners delay its end also blocks its enclosing
     /// scopes.
-    func checkRests(
-        _ elements: ActiveElements,
-        in instance: InstanceContext,
-        _ faults: inout MigrationFaults
-    ) throws {
+    func checkRests(_ elements: ActiveElements, in instance: InstanceContext, _ faults: inout MigrationFaults) throws {
         let heldUp = try elements.records.filter { record in
             try record.state == .terminating && (record.incidentKey != nil || openListener(of: record) != nil)
         }

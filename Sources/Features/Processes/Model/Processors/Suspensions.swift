@@ -18,10 +18,7 @@ struct Suspensions: EnginePart, EmitsEvents, QueuesSteps, UsesConditions, UsesMe
     func suspend(_ key: Key, includesCalled: Bool = false, keepsSignals: Bool = false) throws -> Answer {
         let instance = try modifications.changeable(key)
         if try state.elementInstance(key)?.state == .terminating {
-            throw Rejection(
-                .invalidState,
-                "Process instance \(key) is being canceled"
-            )
+            throw Rejection(.invalidState, "Process instance \(key) is being canceled")
         }
         let limits = environment.limits
         var open = [instance]
@@ -144,9 +141,6 @@ struct Suspensions: EnginePart, EmitsEvents, QueuesSteps, UsesConditions, UsesMe
     }
 
     private static func suspended(_ instance: Key) -> Rejection {
-        Rejection(
-            .invalidState,
-            "Process instance \(instance) is suspended. Resume it first"
-        )
+        Rejection(.invalidState, "Process instance \(instance) is suspended. Resume it first")
     }
 }

@@ -17,11 +17,7 @@ package struct CorrelatedSubscriptionRecord: Hashable, Sendable {
 }
 
 extension CorrelatedSubscriptionRecord: Record {
-    package static let process = Index(
-        "correlated_subscription_process",
-        ["processInstanceKey"],
-        servesSearches: true
-    )
+    package static let process = Index("correlated_subscription_process", ["processInstanceKey"], servesSearches: true)
 
     package static let table = Table(
         number: 49,

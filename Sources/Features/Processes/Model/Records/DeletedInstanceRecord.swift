@@ -13,12 +13,7 @@ package struct DeletedInstanceRecord: Hashable, Sendable {
 
 extension DeletedInstanceRecord: Record {
     package static let instance = Index("deleted_instance_instance", ["processInstanceKey"])
-    package static let table = Table(
-        number: 47,
-        name: "deleted_instance",
-        key: ["deletionKey"],
-        indexes: [instance]
-    )
+    package static let table = Table(number: 47, name: "deleted_instance", key: ["deletionKey"], indexes: [instance])
     package static let blank = DeletedInstanceRecord()
     package var id: Key { key }
 

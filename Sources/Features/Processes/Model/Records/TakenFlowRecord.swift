@@ -58,9 +58,6 @@ extension RecordStore {
 
     /// Flows that wait at a joining gateway, by flow.
     package func takenFlows(scope: Key, gateway: Int32) throws -> [TakenFlowRecord] {
-        try rows(TakenFlowRecord.self).scan(
-            TakenFlowRecord.gateway,
-            [.key(scope), .integer(Int64(gateway))]
-        )
+        try rows(TakenFlowRecord.self).scan(TakenFlowRecord.gateway, [.key(scope), .integer(Int64(gateway))])
     }
 }

@@ -329,10 +329,7 @@ extension ServiceNodes {
         guard record.state == .activated, var search = try newSearch(at: active), !search.isBody, !search.node.isFixed,
             !search.isAssigned, let binding = try state.serviceBinding(of: record.key), binding.state != .asking
         else {
-            throw Rejection(
-                .invalidState,
-                "The service node '\(record.elementID)' has not chosen among providers"
-            )
+            throw Rejection(.invalidState, "The service node '\(record.elementID)' has not chosen among providers")
         }
         let selection: ServiceSelection
         do {

@@ -121,9 +121,7 @@ extension Rewinds {
             )
         case .repetition:
             try authorization.authorize(.repeatNode, on: instance)
-            try repeatNode(
-                try RewindPlan(to: command.elementID, in: try modifications.changeable(record.key), self)
-            )
+            try repeatNode(try RewindPlan(to: command.elementID, in: try modifications.changeable(record.key), self))
         case .rewind:
             try authorization.authorize(.rewind, on: instance)
             let plan = try RewindPlan(to: command.elementID, in: try modifications.changeable(record.key), self)

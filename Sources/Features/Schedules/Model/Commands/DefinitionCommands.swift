@@ -91,9 +91,7 @@ package struct SaveSchedule: ScheduleCommand {
             $0.name != target.name
         }
         guard others.count < Triggers.fanOut else {
-            throw Rejection.invalid(
-                "There can be at most \(Triggers.fanOut) schedules with '\(trigger.source)'"
-            )
+            throw Rejection.invalid("There can be at most \(Triggers.fanOut) schedules with '\(trigger.source)'")
         }
     }
 
@@ -146,10 +144,7 @@ package struct DeleteSchedule: ScheduleCommand {
         let key = schedule.row.key
         let following = AfterTrigger.source(following: target.name)
         if let next = try transaction.state.schedules(waitingFor: following, tenantID: tenantID).first {
-            throw Rejection(
-                .invalidState,
-                "'\(next.name)' runs after this schedule. Change or delete that first"
-            )
+            throw Rejection(.invalidState, "'\(next.name)' runs after this schedule. Change or delete that first")
         }
         for run in try transaction.state.runs(RunRecord.identified, of: key) {
             try schedule.forgetRemote(run)

@@ -169,8 +169,5 @@ extension Timetable {
 }
 
 extension Rejection {
-    static let needsTimes = Rejection(
-        .invalidState,
-        "This needs a schedule with 'cron', 'every' or 'at'"
-    )
+    static let needsTimes = Rejection(.invalidState, "This needs a schedule with 'cron', 'every' or 'at'")
 }

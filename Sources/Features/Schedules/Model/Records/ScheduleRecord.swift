@@ -136,10 +136,7 @@ extension RecordStore {
     /// - Throws: a rejection if there is none.
     func existingSchedule(_ name: String, tenantID: String) throws -> ScheduleRecord {
         if let found = try schedule(name, tenantID: tenantID) { return found }
-        throw Rejection(
-            .notFound,
-            "There is no schedule '\(name.prefix(80))' in tenant '\(tenantID)'"
-        )
+        throw Rejection(.notFound, "There is no schedule '\(name.prefix(80))' in tenant '\(tenantID)'")
     }
 
     func schedules(waitingFor source: String, tenantID: String) throws -> [ScheduleRecord] {
