@@ -169,7 +169,7 @@ package final class ThalwegNode: Sendable {
         let transfers = leading.map { runner in
             Task { await runner.requests.ask(.transferLeadership(to: nil), timeout: .seconds(2)) }
         }
-        for wish in transfers { _ = await wish.value }
+        for transfer in transfers { _ = await transfer.value }
     }
 
     /// Shuts down gracefully.
