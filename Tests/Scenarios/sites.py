@@ -8,7 +8,9 @@ from contextlib import closing, suppress
 from itertools import count
 from pathlib import Path
 
+from event_stream import read
 from harness import PROJECT, Api, Installation, binary_under_test, free_port, temporary_folder, wait_for
+from servers import CLUSTER_ID
 
 PLACEMENT = "/thalweg/v1/cluster/placement"
 MODEL = {"one-task.bpmn": (PROJECT / "docs/examples/one-task.bpmn").read_text()}
@@ -78,12 +80,13 @@ class Link:
 
 
 class Sites(Installation):
-    """The first half of the nodes founds the cluster at `north`. The others join as the standby site `south`."""
+    """The first nodes, by default half, found the cluster at `north`. The others join as the standby site `south`."""
 
-    def __init__(self, add_cleanup, nodes, groups):
+    def __init__(self, add_cleanup, nodes, groups, north=None):
         addresses = {node: ("127.0.0.1", free_port()) for node in range(1, nodes + 1)}
         super().__init__(binary_under_test(), temporary_folder(add_cleanup), nodes, addresses)
-        self.north, self.south = list(self.nodes[: nodes // 2]), list(self.nodes[nodes // 2 :])
+        north = north or nodes // 2
+        self.north, self.south = list(self.nodes[:north]), list(self.nodes[north:])
         self.link, self.apis = Link(self, add_cleanup), {}
         add_cleanup(self.kill)
         self.issue_certificates()
@@ -110,6 +113,10 @@ class Sites(Installation):
         self.launch(node, ["--site", self.site(node)])
         self.apis[node] = Api(wait_for(f"node {node}", lambda: self._url(node)))
 
+    def kill_node(self, node):
+        self.processes[node].kill()
+        self.processes[node].wait()
+
     def cluster(self, node, *arguments):
         return self.run("cluster", *arguments, "--server", self.apis[node].url)
 
@@ -118,8 +125,16 @@ class Sites(Installation):
         return [member["nodeId"] for member in members if member["isConnected"]]
 
     def take_over(self, node):
-        cluster = self.apis[node].call("GET", "/thalweg/v1/cluster/status")["clusterId"]
-        return json.loads(self.run("take-over", "--data", f"node{node}", "--confirm", cluster, "--json"))
+        return json.loads(self.run("take-over", "--data", f"node{node}", "--confirm", CLUSTER_ID, "--json"))
+
+    def wait_for_copies(self, standby, main):
+        """Waits until a standby node has all that a node of the main site has applied."""
+
+        def indexes(node):
+            return [group["appliedIndex"] for group in self.apis[node].call("GET", "/thalweg/v1/cluster/status")["groups"]]
+
+        reached = indexes(main)
+        wait_for("the standby", lambda: all(own >= goal for own, goal in zip(indexes(standby), reached, strict=True)))
 
     def wait_for_roles(self, voters, learners):
         """Waits until these nodes vote in all groups, and the others have caught up with all of them."""
@@ -170,6 +185,21 @@ class Load:
     def wait_for_more(self, more=10):
         goal = len(self.acknowledged) + more
         wait_for("more instances", lambda: len(self.acknowledged) >= goal)
+
+
+def announced_loss(api, cursor):
+    """The last index that each group has kept, from the event that a reader from before the loss must get first."""
+    types = ["thalweg.stream.restored", "thalweg.instance.created"]
+    events = [event for event in read(api, cursor, types=types)[0] if event["id"].count("-") == 4]
+    assert [event["type"] for event in events] == types[:1] + types[1:] * (len(events) - 1), events
+    return {part["group"]: part["lastIndex"] for part in events[0]["data"]["kept"] if part["group"]}
+
+
+def assert_has(api, *loads):
+    """The cluster has every acknowledged instance of these loads, and none of any other."""
+    acknowledged = set().union(*(load.acknowledged for load in loads))
+    found = business_ids(api).difference(*(load.unknown for load in loads))
+    assert found == acknowledged, f"missing: {acknowledged - found}, surplus: {found - acknowledged}"
 
 
 def business_ids(api):

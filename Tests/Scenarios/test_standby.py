@@ -4,16 +4,12 @@ import json
 import time
 import unittest
 
+from event_stream import latest
 from harness import LONG, free_port, start_thalweg, wait_for
-from sites import MODEL, PLACEMENT, Load, Sites, business_ids
+from sites import MODEL, PLACEMENT, Load, Sites, announced_loss, assert_has, business_ids
 
 
 class StandbyTests(unittest.TestCase):
-    def assert_has(self, api, *loads):
-        """The cluster has every acknowledged instance of these loads, and none of any other."""
-        acknowledged = set().union(*(load.acknowledged for load in loads))
-        self.assertEqual(business_ids(api).difference(*(load.unknown for load in loads)), acknowledged)
-
     def switch_over(self, sites, node, name):
         with Load(list(sites.apis.values())) as load:
             load.wait_for_more()
@@ -31,12 +27,7 @@ class StandbyTests(unittest.TestCase):
         with self.assertRaisesRegex(AssertionError, "not a standby node"):
             sites.take_over(sites.south[0])
 
-        def indexes(node):
-            groups = sites.apis[node].call("GET", "/thalweg/v1/cluster/status")["groups"]
-            return [group["appliedIndex"] for group in groups]
-
-        reached = indexes(sites.south[0])
-        wait_for("the standby", lambda: all(own >= goal for own, goal in zip(indexes(1), reached, strict=True)))
+        sites.wait_for_copies(1, sites.south[0])
         sites.link.is_cut = True
         with Load([south]) as lost:
             lost.wait_for_more()
@@ -45,22 +36,24 @@ class StandbyTests(unittest.TestCase):
             with Load([north]) as after:
                 after.wait_for_more()
             lost.wait_for_more()
+        kept = {group["group"]: group["index"] for group in report["groups"][1:]}
+        self.assertEqual(announced_loss(north, latest(south)), kept)
         self.assertEqual((report["lostNodes"], report["voters"]), (sites.south, sites.north))
-        self.assert_has(north, *before, after)
+        assert_has(north, *before, after)
 
         sites.link.is_cut = False
         sites.wait_for_roles(sites.north, sites.south)
-        self.assert_has(south, *before, after)
-        kept = f"node{sites.south[0]}/{report['keptIn']}"
+        assert_has(south, *before, after)
+        folder = f"node{sites.south[0]}/{report['keptIn']}"
         entries = "".join(
-            sites.run("log", "show", "--data", kept, "--group", str(group["group"]), "--from", str(group["index"] + 1), "--all", "--events")
-            for group in report["groups"][1:]
+            sites.run("log", "show", "--data", folder, "--group", str(group), "--from", str(index + 1), "--all", "--events")
+            for group, index in kept.items()
         )
         self.assertEqual({name for name in lost.acknowledged if f'"{name}"' not in entries}, set())
 
         back = self.switch_over(sites, 1, "south")
         sites.wait_for_roles(sites.south, sites.north)
-        self.assert_has(south, *before, after, back)
+        assert_has(south, *before, after, back)
 
     def test_four_groups(self):
         sites = Sites(self.addCleanup, nodes=6 if LONG else 2, groups=2)
@@ -73,7 +66,7 @@ class StandbyTests(unittest.TestCase):
         moved = self.switch_over(sites, sites.north[-1], "south")
         sites.cluster(sites.south[-1], "switch-over", "--to", "south")
         sites.wait_for_roles(sites.south, sites.north)
-        self.assert_has(sites.apis[sites.south[0]], growing, moved)
+        assert_has(sites.apis[sites.south[0]], growing, moved)
         self.lose_and_regain(sites, [growing, moved])
 
     def test_one_group_and_then_two(self):

@@ -19,7 +19,8 @@ enum ShortDrill {
         defer { try? FileManager.default.removeItem(atPath: folder) }
         try Data(text.utf8).write(to: URL(fileURLWithPath: "\(folder)/scenario.yaml"))
         let command = [Locations.binary, "drill", "\(folder)/scenario.yaml", "--report", "\(folder)/report"]
-        let result = try await run(command + options, seconds: 300)
+        // Replacing the nodes of a site takes a debug build a minute and a half of processor time.
+        let result = try await run(command + options, seconds: 900)
         let bytes = FileManager.default.contents(atPath: "\(folder)/report/report.json").map { Array($0) } ?? []
         let history = FileManager.default.contents(atPath: "\(folder)/report/history.jsonl").map { Array($0) } ?? []
         return (result, (try? JSONParser.parse(bytes)) ?? .null, history)
