@@ -82,12 +82,12 @@ class Link:
 class Sites(Installation):
     """The first nodes, by default half, found the cluster at `north`. The others join as the standby site `south`."""
 
-    def __init__(self, add_cleanup, nodes, groups, north=None):
+    def __init__(self, add_cleanup, nodes, groups, north=None, options=()):
         addresses = {node: ("127.0.0.1", free_port()) for node in range(1, nodes + 1)}
         super().__init__(binary_under_test(), temporary_folder(add_cleanup), nodes, addresses)
         north = north or nodes // 2
         self.north, self.south = list(self.nodes[:north]), list(self.nodes[north:])
-        self.link, self.apis = Link(self, add_cleanup), {}
+        self.link, self.apis, self.options = Link(self, add_cleanup), {}, options
         add_cleanup(self.kill)
         self.issue_certificates()
         founders = ",".join(f"{node}={self.address(node)}" for node in self.north)
@@ -110,7 +110,7 @@ class Sites(Installation):
         self.serve(node)
 
     def serve(self, node):
-        self.launch(node, ["--site", self.site(node)])
+        self.launch(node, ["--site", self.site(node), *self.options])
         self.apis[node] = Api(wait_for(f"node {node}", lambda: self._url(node)))
 
     def kill_node(self, node):

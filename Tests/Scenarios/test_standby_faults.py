@@ -7,8 +7,9 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
-from event_stream import latest
+from event_stream import latest, read
 from harness import SEED, TIMEOUT_SECONDS, long, wait_for
+from lakes import LAKE, flush, table_status
 from servers import CLUSTER_ID
 from sites import PLACEMENT, Load, Sites, announced_loss, assert_has
 
@@ -149,6 +150,25 @@ class FollowingTests(unittest.TestCase):
         wait_for("the silence", lambda: sites.connected(5) == [5])
         sites.take_over(5)
         assert_has(standby, load, meanwhile, loaded(standby))
+
+    def test_the_new_site_continues_a_shared_lake_and_the_old_one_cannot(self):
+        sites = Sites(self.addCleanup, nodes=2, groups=2, options=["--lake", "lake", "--lake-every", "1h"])
+        old, new = sites.apis[1], sites.apis[2]
+        sites.wait_for_roles([1], [2])
+        loaded(old)
+        sites.wait_for_copies(2, 1)
+        sites.link.is_cut = True
+        loaded(old)
+        flush(old)
+        wait_for("the silence", lambda: sites.connected(2) == [2])
+        sites.take_over(2)
+        loaded(new)
+        flush(new)
+
+        loaded(old)
+        wait_for("the refusal", lambda: "Another site has taken over" in str(old.send("POST", f"{LAKE}/flush", {})))
+        flush(new)
+        self.assertEqual(table_status(new, "events")["rows"], len(read(new, "earliest")[0]))
 
     def test_a_recovery_is_announced_to_readers_of_events(self):
         sites = Sites(self.addCleanup, nodes=2, groups=2)
