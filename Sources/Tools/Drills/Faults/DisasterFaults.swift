@@ -195,8 +195,16 @@ extension FaultInjector {
         try self.awaitWholeCluster(seenBy: founder, &record)
     }
 
+    private func awaitWholeCluster(seenBy node: Int, _ record: inout FaultRecord) throws {
+        self.awaitMembers(seenBy: node, &record)
+        if self.cluster.settings.groups > 1 {
+            self.awaitPlacement("every group has its replicas", &record) { _ in true }
+        }
+        try self.awaitReturn(self.cluster.present, &record)
+    }
+
     /// Waits until the cluster has the expected members, each with its expected role.
-    func awaitWholeCluster(seenBy node: Int, _ record: inout FaultRecord) throws {
+    func awaitMembers(seenBy node: Int, _ record: inout FaultRecord) {
         let members = self.cluster.present.map { self.cluster.member($0) }.sorted { $0.id < $1.id }
         let wanted = members.map { "\($0.id) \($0.isStandby ? "learner" : "voter")" }
         var found: [String] = []
@@ -211,9 +219,5 @@ extension FaultInjector {
             return found == wanted || self.isAborted.value ? true : nil
         }
         record.prove("the members are \(found.joined(separator: ", "))", found == wanted)
-        if self.cluster.settings.groups > 1 {
-            self.awaitPlacement("every group has its replicas", &record) { _ in true }
-        }
-        try self.awaitReturn(self.cluster.present, &record)
     }
 }

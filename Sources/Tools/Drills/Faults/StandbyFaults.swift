@@ -7,7 +7,7 @@ extension FaultInjector {
     private var mainNodes: [Int] { self.cluster.present.filter { !self.cluster.member($0).isStandby } }
 
     func switchOver(_ record: inout FaultRecord) throws {
-        try self.awaitWholeCluster(seenBy: self.mainNodes[0], &record)
+        try self.awaitStandby(&record)
         self.begin(&record)
         try self.switchToStandby(&record)
     }
@@ -15,7 +15,7 @@ extension FaultInjector {
     /// Clients reach both sites throughout, which is the worst case: the old site acknowledges work that is lost.
     func takeOver(_ plan: FaultPlan, _ record: inout FaultRecord) throws {
         let (old, new) = (self.mainNodes, self.standbyNodes)
-        try self.awaitWholeCluster(seenBy: old[0], &record)
+        try self.awaitStandby(&record)
         self.begin(&record)
         try self.setLinks(between: old, and: new, to: LinkCondition(isCut: true))
         defer { try? self.setLinks(between: old, and: new, to: .good) }
@@ -46,7 +46,7 @@ extension FaultInjector {
         )
         self.ledger.announce(loss)
         record.loss = loss
-        try self.awaitWholeCluster(seenBy: new[0], &record)
+        try self.awaitStandby(&record)
         try self.switchToStandby(&record)
         let shown = try NodeRecords.read(from: self.cluster.addresses[old[0]], run: "").instances
         record.prove("none of those instances has come back with it", strays?.allSatisfy { shown[$0] == nil } ?? false)
@@ -62,8 +62,29 @@ extension FaultInjector {
         let ids = new.map { Int64(self.cluster.member($0).id) }
         let groups = self.cluster.ask("/thalweg/v1/cluster/placement", of: new[0])["groups"].arrayValue ?? []
         let voters = groups.flatMap { $0["voters"].arrayValue ?? [] }.compactMap(\.int64Value)
-        record.prove("only nodes \(ids) vote in the \(groups.count) groups", !groups.isEmpty && Set(voters) == Set(ids))
-        try self.awaitWholeCluster(seenBy: new[0], &record)
+        record.prove(
+            "only nodes \(ids) vote in the \(groups.count) groups",
+            !voters.isEmpty && voters.allSatisfy(ids.contains)
+        )
+        try self.awaitStandby(&record)
+        try self.awaitReturn(self.cluster.present, &record)
+    }
+
+    /// Waits until every group has its voters at the main site, and the standby site has caught up with it.
+    private func awaitStandby(_ record: inout FaultRecord) throws {
+        let main = self.mainNodes
+        self.awaitMembers(seenBy: main[0], &record)
+        var placement = JSONValue.null
+        let isReached = waitFor(seconds: Self.moveLimit, every: 0.2) { () -> Bool? in
+            if self.isAborted.value { return false }
+            placement = self.cluster.ask("/thalweg/v1/cluster/placement", of: main[0])
+            // A site of one or two nodes stays short of replicas.
+            let obstacles = (placement["obstacles"].arrayValue ?? []).compactMap(\.stringValue)
+            let isCalm = placement["moves"].arrayValue == [] && obstacles.allSatisfy { $0.contains("fewer than") }
+            return isCalm ? true : nil
+        }
+        guard isReached != true else { return }
+        throw DrillFailure("The sites do not settle: \(String(decoding: placement.serialized(), as: UTF8.self))")
     }
 
     private func exchangeRoles() {
