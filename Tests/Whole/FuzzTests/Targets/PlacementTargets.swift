@@ -80,6 +80,7 @@ extension FuzzTarget {
             GroupQuery.quarantines, .resource(Key(1)), .row(.job, Key(2)),
             .search(SearchRequest(view: .processInstance, filter: filter, position: .before([.integer(1)]))),
             .search(SearchRequest(view: .job, sort: [SearchSort(field: 2, isDescending: true)], limit: 7)),
+            .tally(TallyRequest(SearchRequest(view: .processInstance, filter: filter), fields: [1, 11])),
         ],
         write: { $0.write(to: &$1) },
         read: { try GroupQuery(from: &$0, .installed) }

@@ -14,8 +14,8 @@ final class IndexFile {
         .elementInstance: ["elementId", "type", "state", "hasIncident"], .variable: ["name"],
     ]
 
-    /// A file of another format is rebuilt.
-    private static let format: Int32 = 1
+    /// A file of another format fails to open, because it has the tables already, and so is rebuilt.
+    private static let format: Int32 = 2
     /// Segments with fewer entries are small.
     private static let smallSegment = 65_536
     private static let mergedAtOnce = 8
@@ -24,11 +24,12 @@ final class IndexFile {
         CREATE TABLE kind(
             id INTEGER PRIMARY KEY, processDefinitionKey, processDefinitionId, tenantId, state, instances INTEGER);
         CREATE INDEX kind_definition ON kind(processDefinitionKey);
+        CREATE INDEX kind_process ON kind(processDefinitionId);
         CREATE TABLE instance(key INTEGER PRIMARY KEY, batch INTEGER, kind INTEGER, startDate INTEGER, endDate INTEGER);
         CREATE INDEX instance_key ON instance(kind);
         CREATE INDEX instance_startDate ON instance(startDate, kind);
         CREATE INDEX instance_endDate ON instance(endDate, kind);
-        CREATE TABLE segment(id INTEGER PRIMARY KEY, firstBatch INTEGER, entries INTEGER);
+        CREATE TABLE segment(id INTEGER PRIMARY KEY, firstBatch INTEGER, instances INTEGER, entries INTEGER);
         CREATE TABLE term(
             segment INTEGER, hash INTEGER, key INTEGER, PRIMARY KEY(segment, hash, key)) WITHOUT ROWID;
         CREATE TABLE counter(
@@ -39,8 +40,9 @@ final class IndexFile {
 
     private let database: Database
     private var statements: [String: Statement] = [:]
-    /// The batch that is being added, which is also its segment's id, and its entries so far.
+    /// The batch that is being added, which is also its segment's id, and what it has so far.
     private var batch: Int64 = 0
+    private var instancesByKind: [Int64: Int64] = [:]
     private var entries: Int64 = 0
 
     /// Creates the file if there is none. A power cut may undo its newest transactions, which the next survey finds.
@@ -92,9 +94,13 @@ final class IndexFile {
     func addBatch(_ fill: () throws -> Void) throws {
         try database.begin()
         batch = (try run("SELECT max(id) FROM segment").first ?? 0) + 1
-        entries = 0
+        (instancesByKind, entries) = ([:], 0)
         try fill()
-        try run("INSERT INTO segment VALUES(?1, ?1, ?2)", [.integer(batch), .integer(entries)])
+        for (kind, count) in instancesByKind {
+            try run("UPDATE kind SET instances = instances + ? WHERE id = ?", [.integer(count), .integer(kind)])
+        }
+        let segment = [batch, batch, instancesByKind.values.reduce(0, +), entries]
+        try run("INSERT INTO segment VALUES(?, ?, ?, ?)", segment.map { .integer($0) })
         try mergeSmallSegments()
         try database.commit()
     }
@@ -113,7 +119,7 @@ final class IndexFile {
         let values: [ViewValue] = [.integer(key), .integer(batch), .integer(kind)]
         try run("INSERT OR IGNORE INTO instance VALUES(?, ?, ?, ?, ?)", values + dates.map { .integer($0.rank) })
         guard database.changes > 0 else { return false }
-        try run("UPDATE kind SET instances = instances + 1 WHERE id = ?", [.integer(kind)])
+        instancesByKind[kind, default: 0] += 1
         entries += 1
         return true
     }
@@ -148,7 +154,8 @@ final class IndexFile {
             INSERT INTO term SELECT \(merged), hash, key FROM term WHERE segment >= \(first) ORDER BY hash, key;
             INSERT INTO counter SELECT \(merged), view, kind, fields, min(firstKey), sum(count) FROM counter
                 WHERE segment >= \(first) GROUP BY view, kind, fields;
-            INSERT INTO segment SELECT \(merged), min(firstBatch), sum(entries) FROM segment WHERE id >= \(first);
+            INSERT INTO segment SELECT \(merged), min(firstBatch), sum(instances), sum(entries) FROM segment
+                WHERE id >= \(first);
             """
         )
         try removeSegments(first, through: batch)

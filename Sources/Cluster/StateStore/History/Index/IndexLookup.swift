@@ -21,7 +21,7 @@ struct IndexLookup {
         try database.query(sql.text, sql.values) { try $0.integers() }
     }
 
-    private func instanceCount() throws -> Int { Int(try integers(SQLText("SELECT sum(instances) FROM kind"))[0]) }
+    private func instanceCount() throws -> Int { Int(try integers(SQLText("SELECT sum(instances) FROM segment"))[0]) }
 
     private func mostCandidates() throws -> Int { min(Self.candidateLimit, try instanceCount() / 4) }
 
