@@ -63,5 +63,8 @@ import Testing
     @Test func `variables are written in one place`() throws {
         let writers = try Self.files(with: "VariableCreated(", "VariableUpdated(", "VariableRemoved(")
         #expect(writers == ["VariableStore.swift"])
+        // Anything else could bypass the locks and access lists that `Variables` applies.
+        let users = try Self.files(with: "UsesVariableStore")
+        #expect(users == ["PartAccess.swift", "RegionVariables.swift", "Variables.swift"])
     }
 }

@@ -112,7 +112,7 @@ struct ClusterView: Equatable, Sendable {
             }
         }
         for member in members where member.role == "joining" || member.role == "leaving" {
-            mild.append("a change of the members is under way: node \(member.node) is \(member.role)")
+            mild.append("a change of the members is in progress: node \(member.node) is \(member.role)")
         }
         for member in members where member.isDivided {
             let roles = member.roles.map { "\($0.role) in group \($0.group)" }.joined(separator: ", ")

@@ -105,10 +105,8 @@ extension [MappingInstruction] {
     fileprivate var renamed: [String] { filter { !$0.sourceID.hasSameBytes(as: $0.targetID) }.map(\.sourceID) }
 }
 
-/// Checks a caller against the authorization rules of an instance's model.
-///
-/// Permissions that depend on the state of an instance. They are checked in the transaction that makes the change, in
-/// addition to the caller's ordinary permissions.
+/// Checks a caller against the authorization rules of an instance's model, which depend on its state. They are checked
+/// in the transaction that makes the change, in addition to the caller's ordinary permissions.
 struct InstanceAuthorization: EnginePart, EmitsEvents, UsesTransaction, UsesChangeCache, UsesExpressions, UsesInstances,
     UsesMappings, UsesPlacements
 {

@@ -22,7 +22,7 @@ extension Lifecycle {
         } else if !result.isEmpty {
             let chain = try scopeChain(active.record)
             if active.element.outputMappings.isEmpty {
-                try regions.deliver(result, of: active, chain: chain[...])
+                try variables.deliver(result, of: active, chain: chain[...])
             } else {
                 try variables.setAllLocal(result, of: active)
             }

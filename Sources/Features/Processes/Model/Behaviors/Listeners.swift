@@ -1,10 +1,8 @@
 import BPMNModel
 
-/// Runs the execution listeners of an element.
-///
-/// Execution listeners: jobs that run in sequence before an element starts its own work, or before it is left
+/// Runs execution listeners: jobs that run in sequence before an element starts its own work, or before it is left
 /// (camunda8.md, section 2.1).
-struct ExecutionListeners: EnginePart, EmitsEvents, UsesIncidents, UsesJobs, UsesLifecycle, UsesRegions, UsesVariables {
+struct ExecutionListeners: EnginePart, EmitsEvents, UsesIncidents, UsesJobs, UsesLifecycle, UsesVariables {
     let core: Core<Self>
 
     /// Creates the job of the next listener, if there is one. The element waits in ACTIVATING or COMPLETING, and this
@@ -53,8 +51,7 @@ struct ExecutionListeners: EnginePart, EmitsEvents, UsesIncidents, UsesJobs, Use
     /// Handles a completed listener job. A start listener's variables stay local, and an end listener's propagate.
     func listenerAnswered(_ role: JobRole, at active: ActiveElement, variables: VariableDocument) throws {
         guard role != .endListener else {
-            let chain = try scopeChain(active.record)
-            try regions.deliver(variables, of: active, chain: chain.dropFirst())
+            try self.variables.deliver(listenerResult: variables, of: active)
             return try lifecycle.complete(active)
         }
         try self.variables.setAllLocal(variables, of: active)

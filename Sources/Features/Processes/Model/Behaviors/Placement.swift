@@ -109,7 +109,7 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesLife
         } else if model.flows.contains(where: { $0.id.hasSameBytes(as: id) }) {
             problem = "is a sequence flow"
         } else {
-            problem = "is not there"
+            problem = "does not exist. Check the id in the model"
         }
         throw Rejection(
             .invalidArgument,

@@ -1,9 +1,7 @@
 import BPMNModel
 import Records
 
-/// Terminates an instance after the elements that its creator named.
-///
-/// Instances that run only up to a chosen element, which is how modelling tools try out a single task.
+/// Terminates an instance after the elements that its creator named, which is how modelling tools try a single task.
 struct RuntimeInstructions: EnginePart, EmitsEvents, QueuesSteps {
     let core: Core<Self>
 

@@ -2,7 +2,7 @@ import BPMNModel
 
 /// Opens and closes the events that an element waits for, and continues when one occurs.
 struct Triggers: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesDataTypes, UsesJobs, UsesLifecycle,
-    UsesRegions, UsesRuntimeInstructions, UsesServiceNodes, UsesVariables
+    UsesRuntimeInstructions, UsesServiceNodes, UsesVariables
 {
     let core: Core<Self>
 
@@ -62,7 +62,7 @@ struct Triggers: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesDataT
         try lifecycle.enterActivated(&event, waitsFor: event.element.event == .cancel ? host.key : nil)
         let chain = try scopeChain(event.record)
         if event.element.outputMappings.isEmpty {
-            try regions.deliver(variables, of: event, chain: chain[...], isEarly: true)
+            try self.variables.deliver(variables, of: event, chain: chain[...], isEarly: true)
         } else {
             try self.variables.setAllLocal(variables, of: event)
         }

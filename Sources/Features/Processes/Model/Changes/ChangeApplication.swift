@@ -2,11 +2,9 @@ import BPMNModel
 import ChangeRules
 import Records
 
-/// Applies a checked change to a running instance, and records it.
-///
-/// Applies a checked change, using a migration.
+/// Applies a checked change to a running instance, and records it. It uses a migration.
 struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesChangeChecks, UsesDataTypes,
-    UsesExpressions, UsesLifecycle, UsesMappings, UsesMigrations, UsesTriggers, UsesVariableStore
+    UsesExpressions, UsesLifecycle, UsesMappings, UsesMigrations, UsesTriggers, UsesVariables
 {
     let core: Core<Self>
 
@@ -65,15 +63,19 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
         }
         let ended = change.dropped + change.dissolved
         guard !ended.isEmpty else { return }
-        var variables: [(scope: Key, record: VariableRecord)] = []
+        let instance = change.instance.key
+        var moved: [(anchor: Key, locals: VariableDocument)] = []
         for scope in change.dissolved {
             guard let anchor = change.anchors[scope.key] else { continue }
             if let outer = scope.scopeKey, change.elements[outer]?.interruptedBy == scope.key {
                 try triggers.endInterruption(of: outer)
             }
-            variables += try state.variables(scope: scope.key, processInstance: change.instance.key).map {
-                (anchor, $0)
+            var locals = try variables.visibleLocals(of: try located(scope))
+            // The check has shown that those that exist outside have the same value.
+            try locals.entries.removeAll {
+                try state.variable($0.name, scope: anchor, processInstance: instance) != nil
             }
+            if !locals.isEmpty { moved.append((anchor, locals)) }
             for var record in try state.compensations(scope: scope.key) {
                 record.scopeKey = anchor
                 try emit(CompensationMigrated(record))
@@ -92,8 +94,8 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
             throw Rejection(.invalidState, Violation(.notQuiescent, record.elementID, message).text)
         }
         _ = try changeChecks.activeInstance(change.instance.key)
-        for (scope, variable) in variables {
-            try variableStore.setLocal(variable.name, variable.value, scope: scope, instance: change.instance.key)
+        for (anchor, locals) in moved {
+            try variables.setForClient(locals, at: try located(anchor).record, isLocal: true)
         }
     }
 

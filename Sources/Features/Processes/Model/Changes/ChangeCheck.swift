@@ -2,10 +2,10 @@ import BPMNModel
 import ChangeRules
 import Records
 
-/// Checks whether a running instance can take a changed model.
-///
-/// Decides whether an instance can continue with another model. Nothing is written.
-struct ChangeChecks: EnginePart, UsesDataFlowCheck, UsesDataTypes, UsesMigrations, UsesPlacements, UsesRewinds {
+/// Checks whether a running instance can take a changed model. Nothing is written.
+struct ChangeChecks: EnginePart, UsesDataFlowCheck, UsesDataTypes, UsesMigrations, UsesPlacements, UsesRegions,
+    UsesRewinds
+{
     let core: Core<Self>
 
     /// - Throws: a rejection for an instance that has ended, is quarantined or is too large, and for wrong options.

@@ -40,7 +40,16 @@ extension ChangeChecks {
         var hoisted: [Key: [TextID: [UInt8]]] = [:]
         for scope in change.dissolved {
             guard let anchor = change.anchors[scope.key] else { continue }
-            for variable in try state.variables(scope: scope.key, processInstance: instance) {
+            let locals = try state.variables(scope: scope.key, processInstance: instance)
+            // A region inside would lose its lock on a variable that moves, and one outside would see it appear.
+            let names = locals.map(\.name)
+            let added = try names.filter { try state.variable($0, scope: anchor, processInstance: instance) == nil }
+            if let lock = try regions.lock(on: names, in: scope) ?? regions.lock(on: added, in: located(anchor).record)
+            {
+                let message = "'\(scope.elementID)' cannot be removed now. \(lock). Try again when that has ended"
+                change.violations.add(.scope, scope.elementID, message)
+            }
+            for variable in locals {
                 let other =
                     try hoisted[anchor, default: [:]].updateValue(variable.value, forKey: TextID(variable.name))
                     ?? state.variable(variable.name, scope: anchor, processInstance: instance)?.value

@@ -3,11 +3,9 @@ import JSON
 import JSONSchema
 import Records
 
-/// Checks values against the types of variables.
-///
 /// Keeps invalid values out of typed variables. A mismatch is a `StepFailure`, which becomes an incident if a step
 /// catches it, and otherwise rejects the client's command.
-struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariableStore, UsesVariables {
+struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariables {
     let core: Core<Self>
 
     struct Memory {
@@ -201,7 +199,11 @@ struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariableStore, U
             let chain = try scopeChain(active.record).dropFirst()
             guard let local = try state.variable(name, scope: active.key, processInstance: instance) else { continue }
             do {
-                try variableStore.propagate(name, local.value, chain: chain, instance: instance)
+                try variables.writeAtExit(
+                    VariableDocument([.init(name: name, value: local.value)]),
+                    of: active,
+                    chain: chain
+                )
             } catch var failure as StepFailure {
                 failure.message += ". Set the variable in element instance \(active.key), then resolve the incident"
                 throw failure

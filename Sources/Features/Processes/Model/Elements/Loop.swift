@@ -64,7 +64,7 @@ private struct LoopInput {
 
 /// Runs standard and multi-instance loops.
 struct Loops: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressions, UsesLifecycle,
-    UsesOutputCollections, UsesServiceNodes, UsesVariableStore, UsesVariables
+    UsesOutputCollections, UsesServiceNodes, UsesVariables
 {
     let core: Core<Self>
 
@@ -298,7 +298,8 @@ struct Loops: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressi
             // An ad-hoc sub-process in a loop keeps the list if it is the result of that iteration.
             let isOwn = isAdHoc && active.element.loop?.output?.variable?.hasSameBytes(as: output.collection) ?? false
             let targets = isOwn ? chain[...] : chain.dropFirst()
-            try variableStore.propagate(output.collection, json, chain: targets, instance: active.instance.key)
+            let list = VariableDocument([.init(name: output.collection, value: json)])
+            try variables.writeAtExit(list, of: active, chain: targets)
         }
         try emit(LoopEnded(active.key))
         return true

@@ -1,11 +1,9 @@
 import BPMNModel
 import Records
 
-/// Collects the results of the inner instances of a loop or an ad-hoc sub-process.
-///
-/// The output collection as a local variable of the loop or ad-hoc sub-process that collects it. The rows of the inner
-/// instances hold the results. The variable is a copy, which is null when rewriting it for each result would cost too
-/// much; expressions then read the rows.
+/// Collects the results of the inner instances of a loop or an ad-hoc sub-process. Their rows hold the results. The
+/// local variable is a copy, which is null when rewriting it for each result would cost too much; expressions then read
+/// the rows.
 struct OutputCollections: EnginePart, UsesVariables {
     let core: Core<Self>
 

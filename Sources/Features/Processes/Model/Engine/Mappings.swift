@@ -3,9 +3,7 @@ import FEEL
 import Records
 
 /// Runs the input and output mappings of elements.
-struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, UsesUndoLog, UsesVariableStore,
-    UsesVariables
-{
+struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, UsesUndoLog, UsesVariables {
     let core: Core<Self>
 
     /// Runs the input mappings: variables local to the element, in order, later sources see earlier targets. A nested
@@ -56,7 +54,7 @@ struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, Us
             try dataTypes.checkType(of: entry.name, entry.value, along: targets, instance: active.instance.key)
         }
         try undoLog.note(document, for: active)
-        try variableStore.propagateAll(document, chain: targets, instance: active.instance.key)
+        try variables.writeAtExit(document, of: active, chain: targets)
     }
 
     /// The output element of a loop instance may be one of its local variables (camunda8.md, section 2.13).

@@ -132,8 +132,6 @@ extension Receipt {
 }
 
 /// Answers a repeated request from its receipt.
-///
-/// Results for retried requests.
 struct Receipts: EnginePart, UsesDeployments, UsesJobs, UsesTransfers, UsesUserTasks, UsesVariables {
     let core: Core<Self>
 

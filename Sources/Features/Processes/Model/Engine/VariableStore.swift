@@ -3,7 +3,7 @@ import Records
 
 /// The only part that emits variable events, so that every write is seen by type checks, snapshots and conditions.
 ///
-/// It does not look at locks. Write through `Variables` or `Regions.deliver`, unless the locks are already held.
+/// It does not look at locks, so only `Variables` uses it, and `RegionVariables` for a region that holds them.
 struct VariableStore: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, UsesRegionVariables, UsesUndoLog {
     let core: Core<Self>
 

@@ -2,9 +2,9 @@ import BPMNModel
 import FEEL
 import Records
 
-/// Reads variables, and writes them for a client or for the element that owns them. An element's result leaves its
-/// scope through `Regions.deliver`.
-struct Variables: EnginePart, UsesRegions, UsesVariableStore {
+/// Reads variables, and is the only way for the rest of the engine to write them. Each kind of writer has an entry,
+/// which applies its access list and locks; `VariableStore` then checks the types.
+struct Variables: EnginePart, UsesDataTypes, UsesRegions, UsesServiceData, UsesVariableStore {
     let core: Core<Self>
 
     /// Writes for a client: exactly at an element instance, or where the variables are seen from it.
@@ -15,6 +15,53 @@ struct Variables: EnginePart, UsesRegions, UsesVariableStore {
         let instance = record.processInstanceKey
         if isLocal { return try variableStore.setAllLocal(document, scope: record.key, instance: instance) }
         try variableStore.propagateAll(document, chain: try scopeChain(record)[...], instance: instance)
+    }
+
+    /// Writes an element's result, or keeps it until the element completes if a region has locked some of it. Values
+    /// of the wrong type stay with the element.
+    ///
+    /// - Parameter isEarly: whether the element completes only after what it interrupts has ended, which may be a
+    ///   region that restores these variables.
+    /// - Throws: `StepFailure` if a service node's write list does not have one of them.
+    func deliver(_ result: VariableDocument, of active: ActiveElement, chain: ArraySlice<Key>, isEarly: Bool = false)
+        throws
+    {
+        if active.element.isServiceNode, let binding = try state.serviceBinding(of: active.key) {
+            try serviceData.checkWritable(result, by: binding, at: active)
+        }
+        let fitting = try dataTypes.holdingMisfits(of: result, at: active, chain: chain)
+        try writeWhenUnlocked(fitting, of: active, chain: chain, isEarly: isEarly)
+    }
+
+    /// Writes the result of an element's end listener. Access lists restrict only its provider.
+    func deliver(listenerResult result: VariableDocument, of active: ActiveElement) throws {
+        let chain = try scopeChain(active.record).dropFirst()
+        try writeWhenUnlocked(
+            try dataTypes.holdingMisfits(of: result, at: active, chain: chain),
+            of: active,
+            chain: chain
+        )
+    }
+
+    /// Writes what the model sets while an element is active, such as a service node's `out`. Locked variables wait
+    /// until the element completes.
+    func writeWhenUnlocked(
+        _ document: VariableDocument,
+        of active: ActiveElement,
+        chain: ArraySlice<Key>,
+        isEarly: Bool = false
+    ) throws {
+        guard try !regions.defers(document, of: active, chain: chain, isEarly: isEarly) else { return }
+        try variableStore.propagateAll(document, chain: chain, instance: active.instance.key)
+    }
+
+    /// Writes what the model sets when an element completes, such as its output mappings. `Regions.locksExit` has
+    /// waited for their locks.
+    ///
+    /// - Throws: `StepFailure` if one of them is locked all the same.
+    func writeAtExit(_ document: VariableDocument, of active: ActiveElement, chain: ArraySlice<Key>) throws {
+        try regions.requireUnlocked(document, of: active, chain: chain)
+        try variableStore.propagateAll(document, chain: chain, instance: active.instance.key)
     }
 
     /// Writes an element's own variable, which takes no lock.

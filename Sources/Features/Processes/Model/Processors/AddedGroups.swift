@@ -1,9 +1,7 @@
 import Identifiers
 import Records
 
-/// Changes the number of groups.
-///
-/// Brings a group that is added to a running cluster up to date (`docs/internals/placement.md`).
+/// Changes the number of groups, and brings an added one up to date (`docs/internals/placement.md`).
 struct AddedGroups: EnginePart, EmitsEvents, UsesSharedSettings, UsesSlots, UsesTransfers {
     let core: Core<Self>
 

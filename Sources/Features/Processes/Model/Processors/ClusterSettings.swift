@@ -1,9 +1,7 @@
 import Identifiers
 import Records
 
-/// Changes settings that all groups share.
-///
-/// Cluster variables, global task listeners and the engine's options (`docs/internals/engine.md`).
+/// Changes the settings that all groups share: cluster variables, global task listeners and the engine's options.
 struct SharedSettings: EnginePart, EmitsEvents, UsesTransaction, UsesTransfers {
     let core: Core<Self>
 

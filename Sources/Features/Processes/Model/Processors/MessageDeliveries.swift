@@ -1,10 +1,8 @@
 import Identifiers
 import Records
 
-/// Correlates messages with subscriptions in other groups.
-///
-/// Messages for instances in other groups (`docs/internals/groups.md`). A slot's group buffers its messages and tracks
-/// its subscriptions. Other groups announce their subscriptions to it, and it sends them matching messages.
+/// Correlates messages with instances in other groups (`docs/internals/groups.md`). A slot's group buffers its messages
+/// and tracks its subscriptions. Other groups announce their subscriptions to it, and it sends them matching messages.
 struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesMessageCursors, UsesMessages,
     UsesSlots, UsesTransfers
 {

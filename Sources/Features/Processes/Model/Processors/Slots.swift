@@ -1,9 +1,8 @@
 import Identifiers
 import Records
 
-/// Routes correlation keys and business ids to the group that owns their slot, and moves slots.
-///
-/// Which slots a group serves, and how it reaches the others (`docs/internals/groups.md`).
+/// Routes correlation keys and business ids to the group that owns their slot, and moves slots
+/// (`docs/internals/groups.md`).
 struct Slots: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, UsesMessageCursors, UsesMessageDeliveries,
     UsesMessages, UsesRemoteStarts, UsesSlotCache, UsesTransfers
 {

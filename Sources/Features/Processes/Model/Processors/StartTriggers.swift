@@ -2,8 +2,6 @@ import BPMNModel
 import Records
 
 /// Opens and closes the start events of a definition.
-///
-/// The start subscriptions of a definition.
 struct StartTriggers: EnginePart, CallsBehaviors {
     let core: Core<Self>
 

@@ -135,7 +135,15 @@ struct VariableLocks: EnginePart, EmitsEvents, QueuesSteps, UsesRegions {
         return false
     }
 
-    func lockedText(_ claim: LockRequest.Claim, by lock: VariableLockRecord) throws -> String {
+    /// Describes the first claim that cannot be granted now; nil if all can.
+    func firstConflict(of request: LockRequest) throws -> String? {
+        for case (let claim, let blocker?) in zip(request.claims, try blockers(of: request)) {
+            return try lockedText(claim, by: blocker)
+        }
+        return nil
+    }
+
+    private func lockedText(_ claim: LockRequest.Claim, by lock: VariableLockRecord) throws -> String {
         let name = claim.name == VariableLockRecord.all ? lock.name : claim.name
         let holder = try lock.regionKey.flatMap { try state.elementInstance($0) }
             .map { "region '\($0.elementID)' (\($0.key))" }

@@ -1,12 +1,11 @@
 import BPMNModel
 import Records
 
-/// Opens, commits and aborts transactional regions.
-///
-/// The hooks for regions and locks in an element's life cycle. Each returns immediately in a process without regions.
+/// Opens, commits and aborts transactional regions, and takes the locks of elements. Each function returns immediately
+/// in a process without regions.
 struct Regions: EnginePart, EmitsEvents, QueuesSteps, UsesCompensations, UsesDataTypes, UsesIncidents, UsesLifecycle,
     UsesOutputCollections, UsesRegionVariables, UsesTriggers, UsesUndo, UsesUndoLog, UsesVariableLocks,
-    UsesVariableStore, UsesVariables
+    UsesVariables
 {
     let core: Core<Self>
 
@@ -115,55 +114,76 @@ struct Regions: EnginePart, EmitsEvents, QueuesSteps, UsesCompensations, UsesDat
         for row in try state.regionVariables(of: active.key) { try emit(RegionVariableDropped(row.key)) }
     }
 
-    /// Propagates the result of an element, or keeps it until the element completes if a region has locked some of it.
+    /// Takes the locks for an element's write, or else keeps the values until the element completes.
     ///
-    /// - Parameter isEarly: whether the element completes only after what it interrupts has ended, which may be a
-    ///   region that restores these variables.
-    func deliver(
-        _ result: VariableDocument,
-        of active: ActiveElement,
-        chain: ArraySlice<Key>,
-        isEarly: Bool = false
-    ) throws {
-        let instance = active.instance.key
-        let result = try dataTypes.holdingMisfits(of: result, at: active, chain: chain)
-        guard active.instance.process.regions != nil, !result.isEmpty else {
-            return try variableStore.propagateAll(result, chain: chain, instance: instance)
-        }
+    /// - Parameter isEarly: keeps them even if they are not locked.
+    /// - Returns: whether they were kept, and so must not be written now.
+    func defers(_ values: VariableDocument, of active: ActiveElement, chain: ArraySlice<Key>, isEarly: Bool) throws
+        -> Bool
+    {
+        guard active.instance.process.regions != nil, !values.isEmpty else { return false }
         if !isEarly {
-            let leaving = try result.entries.map(\.name).filter {
-                try chain.first != active.key || state.variable($0, scope: active.key, processInstance: instance) == nil
-            }
-            var request = try variableLocks.lockRequest(by: active)
-            try variableLocks.claim(VariableUse(writes: Set(leaving)), writing: .write, in: &request)
-            if try variableLocks.blockers(of: request).allSatisfy({ $0 == nil }) {
+            let request = try writeRequest(for: values, of: active, chain: chain)
+            if try variableLocks.firstConflict(of: request) == nil {
                 try variableLocks.grant(request)
-                return try variableStore.propagateAll(result, chain: chain, instance: instance)
+                return false
             }
         }
-        for entry in result.entries {
+        for entry in values.entries {
             var row = RegionVariableRecord(key: newKey(), elementInstanceKey: active.key, name: entry.name)
-            (row.role, row.scopeKey, row.value) = (.deferred, chain.first ?? instance, entry.value)
+            (row.role, row.scopeKey, row.value) = (.deferred, chain.first ?? active.instance.key, entry.value)
             try emit(RegionVariableNoted(row))
         }
+        return true
+    }
+
+    /// Fails the step of an element that would write a locked variable.
+    func requireUnlocked(_ values: VariableDocument, of active: ActiveElement, chain: ArraySlice<Key>) throws {
+        guard active.instance.process.regions != nil,
+            let conflict = try variableLocks.firstConflict(of: try writeRequest(for: values, of: active, chain: chain))
+        else { return }
+        throw StepFailure(type: .extractValue, message: conflict + ". Resolve the incident when that has ended")
+    }
+
+    /// Claims the variables that a write would change outside of the element.
+    private func writeRequest(for values: VariableDocument, of active: ActiveElement, chain: ArraySlice<Key>) throws
+        -> LockRequest
+    {
+        let leaving = try values.entries.map(\.name).filter {
+            try chain.first != active.key
+                || state.variable($0, scope: active.key, processInstance: active.instance.key) == nil
+        }
+        var request = try variableLocks.lockRequest(by: active)
+        try variableLocks.claim(VariableUse(writes: Set(leaving)), writing: .write, in: &request)
+        return request
     }
 
     /// Refuses a client's write of variables that a region has locked. A write inside a region takes its locks.
     func checkUnlocked(_ names: [String], at record: ElementInstanceRecord, isLocal: Bool) throws {
+        guard let request = try clientRequest(for: names, at: record, isLocal: isLocal) else { return }
+        if let conflict = try variableLocks.firstConflict(of: request) {
+            throw Rejection(.invalidState, conflict + ". Try again when that has ended")
+        }
+        try variableLocks.grant(request)
+    }
+
+    /// Describes the first lock that keeps a client from writing these local variables of a scope.
+    func lock(on names: [String], in scope: ElementInstanceRecord) throws -> String? {
+        try clientRequest(for: names, at: scope, isLocal: true).flatMap(variableLocks.firstConflict)
+    }
+
+    /// Nil in a process without regions.
+    private func clientRequest(for names: [String], at record: ElementInstanceRecord, isLocal: Bool) throws
+        -> LockRequest?
+    {
         let instance = try instance(record.processInstanceKey)
-        guard instance.process.regions != nil else { return }
+        guard instance.process.regions != nil else { return nil }
         var request = try variableLocks.lockRequest(by: Key(0), "", in: try scopeChain(record), of: instance)
         try variableLocks.claim(VariableUse(writes: Set(names)), writing: .write, in: &request)
         if isLocal {
             request.claims = request.claims.map { LockRequest.Claim(scope: record.key, name: $0.name, mode: $0.mode) }
         }
-        for case (let claim, let blocker?) in zip(request.claims, try variableLocks.blockers(of: request)) {
-            throw Rejection(
-                .invalidState,
-                try variableLocks.lockedText(claim, by: blocker) + ". Try again when that has ended"
-            )
-        }
-        try variableLocks.grant(request)
+        return request
     }
 
     /// An element instance has been migrated: its rows get its new id, or are removed if the new process has no

@@ -1,10 +1,8 @@
 import Records
 
-/// Isolates, publishes and restores the variables of regions.
-///
-/// What regions do with variables. An isolated region keeps what it writes as local variables of its own scope, where
-/// everything inside sees them and nothing outside does. A region without isolation writes through, and keeps the
-/// values from before.
+/// Isolates, publishes and restores the variables of regions. An isolated region keeps what it writes as local
+/// variables of its own scope, where everything inside sees them and nothing outside does. A region without isolation
+/// writes through, and keeps the values from before.
 struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariableStore {
     let core: Core<Self>
 

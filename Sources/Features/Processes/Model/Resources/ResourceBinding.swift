@@ -3,8 +3,6 @@ import Identifiers
 import JSON
 import Records
 
-/// Finds the version of a form or another resource that an element refers to.
-///
 /// Finds the version of a decision, form or file that an element is bound to.
 struct LinkedResources: EnginePart, UsesExpressions {
     let core: Core<Self>

@@ -3,10 +3,8 @@ import FEEL
 import JSONSchema
 import Records
 
-/// Migrates many instances by rules.
-///
-/// Migrations by rule. Each instance is matched, checked, authorized and migrated in one transaction, so none is ever
-/// suspended and the condition sees the state that is migrated.
+/// Migrates many instances by rules. Each is matched, checked, authorized and migrated in one transaction, so none is
+/// ever suspended and the condition sees the state that is migrated.
 struct RuleMigrations: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations, UsesChangeCache, UsesChangeChecks,
     UsesExpressions, UsesInstanceAuthorization, UsesModelChanges, UsesTransfers
 {

@@ -73,7 +73,7 @@ extension ServiceNodes {
                 [element.loop?.output?.variable, element.loop?.inputElement]
                 + element.inputMappings.map { $0.target[0] }
             let leaving = ruleOutputs.entries.filter { !isShared || !ownNames.contains($0.name) }
-            try variableStore.propagateAll(VariableDocument(leaving), chain: chain, instance: active.instance.key)
+            try variables.writeWhenUnlocked(VariableDocument(leaving), of: active, chain: chain)
             if isShared { try variables.setAllLocal(ruleOutputs, of: active) }
         } catch let rejection as Rejection {
             throw StepFailure.service("INVALID_OUTPUT", rejection.reason)

@@ -5,11 +5,9 @@ import JSON
 import Records
 import ServiceDescriptions
 
-/// Decides what a provider may read and write: access lists and parameter mappings.
-///
-/// What passes between a process and a provider: only what is mapped, has the declared type and is on the node's lists.
-/// The node's own local variables are on both lists.
-struct ServiceData: EnginePart, UsesTransaction, UsesDataTypes, UsesNodeOverrides, UsesRegions, UsesServiceNodes,
+/// Decides what a provider may read and write: only what is mapped, has the declared type and is on the node's access
+/// lists. The node's own local variables are on both lists.
+struct ServiceData: EnginePart, UsesTransaction, UsesDataTypes, UsesNodeOverrides, UsesServiceNodes,
     UsesServiceSelector, UsesUndoLog, UsesVariables
 {
     let core: Core<Self>
@@ -191,10 +189,7 @@ struct ServiceData: EnginePart, UsesTransaction, UsesDataTypes, UsesNodeOverride
     ) throws -> VariableDocument {
         let who = "'\(binding.provider ?? "")'"
         guard !binding.isFixed else {
-            let writable = try writableNames(at: active)
-            for entry in answer.entries where writable?.contains(entry.name) == false {
-                throw Self.violation("The worker of \(who) returned", entry.name, list: "write", at: active)
-            }
+            try checkWritable(answer, by: binding, at: active)
             return answer
         }
         let ports = try ServicePort.all(in: try JSONParser.parse(binding.outputs))
@@ -216,7 +211,17 @@ struct ServiceData: EnginePart, UsesTransaction, UsesDataTypes, UsesNodeOverride
             guard let given = answer.entries.first(where: { $0.name == pair.port }) else { continue }
             entries.append(.init(name: pair.variable, value: given.value))
         }
+        // The mapping was checked before the call, but a migration may have changed the list since.
+        try checkWritable(VariableDocument(entries), by: binding, at: active)
         return VariableDocument(entries)
+    }
+
+    /// - Throws: `StepFailure` for the first variable of a provider's result that is not on the node's write list.
+    func checkWritable(_ result: VariableDocument, by binding: ServiceBindingRecord, at active: ActiveElement) throws {
+        guard let writable = try writableNames(at: active),
+            let name = result.entries.first(where: { !writable.contains($0.name) })?.name
+        else { return }
+        throw Self.violation("The worker of '\(binding.provider ?? "")' returned", name, list: "write", at: active)
     }
 
     /// An answer under the names of the process's variables, unchecked, with null for each output that it lacks.
@@ -256,11 +261,8 @@ struct ServiceData: EnginePart, UsesTransaction, UsesDataTypes, UsesNodeOverride
         where try state.variable(name, scope: active.key, processInstance: instance.key) == nil {
             let entry = given.entries.first { $0.name == name }
             if let entry, element.outputMappings.isEmpty {
-                try regions.deliver(
-                    VariableDocument([entry]),
-                    of: active,
-                    chain: try scopeChain(active.record).dropFirst()
-                )
+                let chain = try scopeChain(active.record).dropFirst()
+                try variables.deliver(VariableDocument([entry]), of: active, chain: chain)
             }
             try variables.setLocal(name, entry?.value ?? Self.null, of: active)
         }

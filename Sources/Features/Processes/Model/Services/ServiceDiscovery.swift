@@ -31,7 +31,7 @@ struct ServiceSearch {
 /// for a broker, a provider, or the resolution of an incident.
 struct ServiceNodes: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesDataTypes, UsesErrors, UsesExpressions,
     UsesIncidents, UsesInstances, UsesJobs, UsesLifecycle, UsesLoops, UsesMappings, UsesNodeOverrides, UsesServiceData,
-    UsesServiceSelector, UsesSuspensions, UsesTriggers, UsesUndo, UsesUndoLog, UsesVariableStore, UsesVariables
+    UsesServiceSelector, UsesSuspensions, UsesTriggers, UsesUndo, UsesUndoLog, UsesVariables
 {
     let core: Core<Self>
 

@@ -76,7 +76,7 @@ private struct Move {
 /// Carries out `RetryRun`.
 struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesIncidentResolution, UsesInstanceAuthorization,
     UsesInstances, UsesLifecycle, UsesMappings, UsesMigrations, UsesModelChanges, UsesModifications, UsesPlacements,
-    UsesVariableStore, UsesVariables
+    UsesVariables
 {
     let core: Core<Self>
 
@@ -97,7 +97,7 @@ struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesIncidentResolut
         _ = try migrations.migrate(
             Command.MigrateInstance(key: run.key, definitionKey: target, mappings: move.instructions)
         )
-        try variableStore.setAllLocal(inputs, scope: run.key, instance: run.key)
+        try variables.setForClient(inputs, at: try located(run.key).record, isLocal: true)
         try addLocals(of: move)
         var seen: Set<String> = []
         let steps = failed.map(\.elementID).filter { seen.insert($0).inserted }

@@ -1,10 +1,8 @@
 import BPMNModel
 import Records
 
-/// Rolls an instance back to an earlier element, or repeats one.
-///
-/// Rewinds a running instance. The target is entered at once and stays ACTIVATING, which keeps its scope alive, until
-/// the interrupted work has ended and the compensation handlers have run inside it.
+/// Rolls an instance back to an earlier element, or repeats one. The target is entered at once and stays ACTIVATING,
+/// which keeps its scope alive, until the interrupted work has ended and the compensation handlers have run inside it.
 struct Rewinds: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesChangeCache, UsesCompensations,
     UsesInstanceAuthorization, UsesInstances, UsesLifecycle, UsesModelChanges, UsesModifications, UsesNodeOverrides,
     UsesPlacements,

@@ -7,7 +7,7 @@ struct RunPosition {
     private let active: Set<Int>
     /// The elements that a sequence flow from an active one leads to, directly or not.
     private var reached: Set<Int> = []
-    /// The elements that are active or may still start, leaving out further items of the loops that are under way.
+    /// The elements that are active or may still start, leaving out further items of running loops.
     private var ahead: Set<Int> = []
 
     /// - Parameter records: the run's active elements. All of them exist in the model.
@@ -41,7 +41,7 @@ struct RunPosition {
             if old.loop?.inputElement != new.loop?.inputElement
                 || old.loop?.output?.collection != new.loop?.output?.collection
             {
-                found.append("The loop '\(new.id)' is under way, so it must keep its 'as', and its 'collect' or none")
+                found.append("The loop '\(new.id)' is running, so it must keep its 'as', and its 'collect' or none")
             }
             if let action = Self.action(ofUnnamed: new.id), unnamed(action) != earlier.unnamed(action) {
                 found.append(
@@ -50,7 +50,7 @@ struct RunPosition {
             }
         }
         if openJoins != earlier.openJoins || ids(overtaken) != earlier.ids(earlier.overtaken) {
-            found.append("The branches of a 'parallel' that is under way were changed")
+            found.append("The branches of a running 'parallel' were changed")
         }
         return found
     }

@@ -5,7 +5,7 @@ import Records
 /// Runs the handlers of an abort: that of a region, of a canceled instance, or of a provider that is given up
 /// (docs/internals/engine.md).
 struct Undo: EnginePart, EmitsEvents, QueuesSteps, UsesCompensations, UsesInstances, UsesLifecycle, UsesRegions,
-    UsesUndoLog, UsesVariableLocks, UsesVariables
+    UsesUndoLog, UsesVariables
 {
     let core: Core<Self>
 
