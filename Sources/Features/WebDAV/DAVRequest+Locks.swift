@@ -70,10 +70,10 @@ extension DAVRequest {
 
     /// The first value of the header `Timeout`, within the limits.
     private var lockSeconds: Int64 {
-        guard let wish = header("Timeout")?.prefix(while: { $0 != "," }).lowercased() else {
+        guard let requested = header("Timeout")?.prefix(while: { $0 != "," }).lowercased() else {
             return Self.defaultLockSeconds
         }
-        let seconds = wish.hasPrefix("second-") ? Int64(wish.dropFirst(7)) : nil
+        let seconds = requested.hasPrefix("second-") ? Int64(requested.dropFirst(7)) : nil
         return min(max(seconds ?? .max, ObjectLimits.lockSeconds.lowerBound), ObjectLimits.lockSeconds.upperBound)
     }
 

@@ -75,9 +75,9 @@ package struct RemoteFileWatcher: TriggerWatcher {
         let now = Attempt.now
         let unusable: RemoteFile?
         (observations, unusable) = try await onOwnThread { [self] in try listFiles() }
-        let present = observations.values.map { (sighting: $0, mark: Self.mark($0.file)) }
+        let present = observations.values.map { (observation: $0, mark: Self.mark($0.file)) }
         forgetMarks(otherThan: present.map(\.mark), now: now)
-        let waiting = present.filter { moveTo != nil || !marks.contains($0.mark) }.map(\.sighting)
+        let waiting = present.filter { moveTo != nil || !marks.contains($0.mark) }.map(\.observation)
         let stable = waiting.filter { stableMilliseconds == 0 || now - $0.stableSince >= stableMilliseconds }
         var failure: JobFailure?
         for file in stable.map(\.file).sorted(by: { ($0.modified ?? 0, $0.name) < ($1.modified ?? 0, $1.name) }) {
@@ -135,12 +135,12 @@ package struct RemoteFileWatcher: TriggerWatcher {
             }
             let asked = Attempt.now
             guard let file = try client.completing(listed, in: folder) else { continue }
-            var sighting =
+            var observation =
                 old ?? FileObservation(listed: listed, listedSince: asked, file: file, stableSince: Attempt.now)
-            if sighting.file != file { (sighting.file, sighting.stableSince) = (file, Attempt.now) }
+            if observation.file != file { (observation.file, observation.stableSince) = (file, Attempt.now) }
             // Some listings show only the minute of a change.
-            sighting.isListingEnough = asked - sighting.listedSince > 61_000
-            found[listed.name] = sighting
+            observation.isListingEnough = asked - observation.listedSince > 61_000
+            found[listed.name] = observation
         }
         return (found, matching.first { !$0.isUsable || isMislisted($0) })
     }

@@ -107,7 +107,7 @@ struct JobRunner: Sendable {
             work: work,
             now: { Attempt.now },
             onReport: self.onReport,
-            onNote: { notes.say($0) }
+            onNote: { notes.report($0) }
         )
     }
 
@@ -138,7 +138,7 @@ struct JobRunner: Sendable {
 private final class SharedNotes: Sendable {
     private let hasServer = Mutex(true)
 
-    func say(_ note: WorkerState.Note) {
+    func report(_ note: WorkerState.Note) {
         if case .ending = note { return }
         let isBack = note == .foundServer
         if self.hasServer.withLock({ exchange(&$0, with: isBack) }) != isBack {

@@ -94,13 +94,13 @@ import Testing
         _ = state.step(.started)
         #expect(
             state.step(.pollFailed("gone", jitter: 1)) == [
-                .say(.lostServer("gone; trying again until it is back")), .wait(.milliseconds(200)),
+                .report(.lostServer("gone; trying again until it is back")), .wait(.milliseconds(200)),
             ]
         )
         #expect(state.step(.waited) == [.poll(count: 2, isLong: true)])
         #expect(state.step(.pollFailed("gone", jitter: 0)) == [.wait(.milliseconds(200))])
         #expect(state.step(.waited) == [.poll(count: 2, isLong: true)])
-        #expect(state.step(.polled([])) == [.say(.foundServer), .poll(count: 2, isLong: true)])
+        #expect(state.step(.polled([])) == [.report(.foundServer), .poll(count: 2, isLong: true)])
     }
 
     @Test func `a worker that is to end by itself gives up on a server that stays away`() {
@@ -146,7 +146,7 @@ import Testing
         _ = state.step(.started)
         _ = state.step(.polled([one]))
         #expect(
-            state.step(.interrupted) == [.say(.ending(running: 1)), .cancelPoll]
+            state.step(.interrupted) == [.report(.ending(running: 1)), .cancelPoll]
         )
         #expect(state.step(.polled([two])) == [.handBack(two)])
         #expect(state.step(self.ended("1")) == [.finish(nil)])
@@ -158,7 +158,7 @@ import Testing
 
         _ = state.step(.started)
 
-        #expect(state.step(.interrupted) == [.say(.ending(running: 0)), .cancelPoll, .finish(nil)])
+        #expect(state.step(.interrupted) == [.report(.ending(running: 0)), .cancelPoll, .finish(nil)])
     }
 
     @Test func `a second interrupt kills the running jobs`() throws {
@@ -180,7 +180,7 @@ import Testing
         _ = state.step(.started)
         _ = state.step(.pollFailed("gone", jitter: 0))
 
-        #expect(state.step(.interrupted) == [.say(.ending(running: 0)), .finish(nil)])
+        #expect(state.step(.interrupted) == [.report(.ending(running: 0)), .finish(nil)])
         #expect(state.step(.waited) == [])
     }
 

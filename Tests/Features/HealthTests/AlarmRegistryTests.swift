@@ -7,7 +7,7 @@ import StateMachine
 import Testing
 
 @Suite struct AlarmRegistryTests {
-    @Test func `the book stays bounded, and its events rebuild it on a follower`() throws {
+    @Test func `the registry stays bounded, and its events rebuild it on a follower`() throws {
         let machine = GroupMachine(group: .cluster, catalogue: Catalogue([.alarms]), runtimes: [])
         let (leader, follower) = (PlainState(), PlainState())
         for state in [leader, follower] { try state.begin() }

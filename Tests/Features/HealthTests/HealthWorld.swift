@@ -4,7 +4,7 @@ import Identifiers
 import Randomness
 
 /// Monitors of several nodes in simulated time. Consensus is reduced to its promise: a node that reaches a majority
-/// leads, and changes one book for all that reach it.
+/// leads, and changes one registry for all that reach it.
 final class HealthWorld {
     enum Condition { case running, crashed, stopped, frozen }
 

@@ -14,12 +14,14 @@ import Testing
         private let machine = GroupMachine(group: .cluster, catalogue: Catalogue([.identity]), runtimes: [])
         private var counter: Int64 = 0
 
-        var book: IdentityRegistry { get throws { try IdentityRegistry(reading: follower) } }
+        var registry: IdentityRegistry { get throws { try IdentityRegistry(reading: follower) } }
 
         /// - Returns: the code of the rejection, if there is one.
         @discardableResult
         func run(_ content: some CommandKind, as user: String? = nil) throws -> Rejection.Code? {
-            let requester = try user.map { Requester(try book.access(of: [.user($0)], subject: $0, hasTenants: true)) }
+            let requester = try user.map {
+                Requester(try registry.access(of: [.user($0)], subject: $0, hasTenants: true))
+            }
             let id = RequestID.gateway(GatewayID(.local, incarnation: 1), sequence: 1)
             let request = RequestedCommand(id: id, command: Command(content, by: requester ?? Requester()))
             do {
@@ -82,7 +84,7 @@ import Testing
 
     @Test func `a table takes 20,000 rows and no more`() throws {
         let group = try Group([])
-        for number in try group.book.entities.count..<19_999 {
+        for number in try group.registry.entities.count..<19_999 {
             var row = EntityRecord(.user("u\(number)"))
             row.key = Key(Int64(1_000_000 + number))
             try group.state.insert(row)
@@ -102,7 +104,7 @@ import Testing
             ]
         )
 
-        let access = try group.book.access(of: [.user("ada")], subject: "ada", hasTenants: true)
+        let access = try group.registry.access(of: [.user("ada")], subject: "ada", hasTenants: true)
 
         #expect(access.tenants == ["shop"] && access.groups == ["sales"])
         #expect(access.allows(.readInstance) && access.allows(.publish, on: "caf\u{E9}"))
@@ -145,8 +147,8 @@ import Testing
             ] + Self.create(ada)
         )
 
-        #expect(try group.book.access(of: [ada], subject: "ada", hasTenants: true).grants == [:])
-        #expect(try group.book.tokens == [])
+        #expect(try group.registry.access(of: [ada], subject: "ada", hasTenants: true).grants == [:])
+        #expect(try group.registry.tokens == [])
     }
 
     @Test func `the last administrator, the ready roles and the form of ids are kept`() throws {

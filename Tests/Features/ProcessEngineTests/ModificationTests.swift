@@ -122,7 +122,7 @@ import Testing
             let rules = [
                 (race, "on-message", "event-based gateway"), (race, "start", "start event"),
                 (nested, "inner-start", "start event"), (nested, "late", "boundary event"),
-                (nested, "start.first", "sequence flow"), (nested, "nothing", "not there"),
+                (nested, "start.first", "sequence flow"), (nested, "nothing", "does not exist"),
                 (nested, "nested", "process itself"),
             ]
             for (instance, element, rule) in rules {

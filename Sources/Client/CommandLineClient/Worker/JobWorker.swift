@@ -77,7 +77,7 @@ package struct JobWorker: Sendable {
                             try? await Task.sleep(for: duration)
                             feed.yield(.waited)
                         }
-                    case .say(let note): self.onNote(note)
+                    case .report(let note): self.onNote(note)
                     case .killAll: group.cancelAll()
                     case .finish(let failure): return (state.tally, failure)
                     }

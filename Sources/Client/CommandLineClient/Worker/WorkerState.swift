@@ -46,7 +46,7 @@ package struct WorkerState: Equatable, Sendable {
         /// Return a job unprocessed, so that other workers can take it immediately.
         case handBack(ActivatedJob)
         case wait(Duration)
-        case say(Note)
+        case report(Note)
         /// Kill the running commands.
         case killAll
         /// Exit, with a failure unless the work is done.
@@ -154,7 +154,7 @@ package struct WorkerState: Equatable, Sendable {
         self.asking = .idle
         if self.failures > 0 {
             self.failures = 0
-            actions.append(.say(.foundServer))
+            actions.append(.report(.foundServer))
         }
         self.hasBacklog = jobs.count >= self.asked
         self.isDrained = jobs.isEmpty && !self.hasEndedWhilePolling
@@ -184,7 +184,7 @@ package struct WorkerState: Equatable, Sendable {
         self.asking = .waiting
         let wait = Action.wait(RetryDelay.worker.wait(after: self.failures, jitter: jitter))
         let until = self.settings.endsWhenIdle ? "" : " until it is back"
-        return self.failures == 1 ? [.say(.lostServer("\(reason); trying again\(until)")), wait] : [wait]
+        return self.failures == 1 ? [.report(.lostServer("\(reason); trying again\(until)")), wait] : [wait]
     }
 
     private mutating func interrupt() -> [Action] {
@@ -196,7 +196,7 @@ package struct WorkerState: Equatable, Sendable {
             ]
         }
         self.isStopping = true
-        return [.say(.ending(running: self.running))] + (self.asking == .polling ? [.cancelPoll] : [])
+        return [.report(.ending(running: self.running))] + (self.asking == .polling ? [.cancelPoll] : [])
     }
 
     private mutating func count(_ report: JobReport) {

@@ -189,7 +189,7 @@ package struct AlarmRegistry: Hashable, Sendable {
 
     // MARK: Bounds
 
-    /// - Returns: false if the book is full of open alarms.
+    /// - Returns: false if the registry is full of open alarms.
     @discardableResult
     private mutating func put(_ alarm: AlarmRecord) -> Bool {
         alarms.removeAll { $0.name == alarm.name }

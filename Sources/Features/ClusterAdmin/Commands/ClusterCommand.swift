@@ -206,7 +206,7 @@ struct JoinOptions: ParsableArguments {
         let own = try NodeAddress.argument(address, "--address")
         let listen = try format.listenAddress()
         try usage { try ClusterSettings.checkUnused(format.data) }
-        var wish = ClusterJoin(
+        var request = ClusterJoin(
             node: identity.nodeID,
             clusterID: identity.clusterID.description,
             address: own.description,
@@ -217,8 +217,8 @@ struct JoinOptions: ParsableArguments {
                 "This certificate is for the lost node \(identity.nodeID). Create one with a new node id."
             )
         }
-        (wish.promotesItself, wish.isStandby, wish.replaces) = (asVoter, asStandby, lost)
-        try await common.join(wish, dataFolder: format.data) { members, groups, epoch in
+        (request.promotesItself, request.isStandby, request.replaces) = (asVoter, asStandby, lost)
+        try await common.join(request, dataFolder: format.data) { members, groups, epoch in
             var settings = try ClusterSettings(
                 joiner: identity.nodeID,
                 clusterID: identity.clusterID.description,

@@ -33,13 +33,13 @@ extension CommonOptions {
     ///   - dataFolder: for the advice how to start the node.
     ///   - format: gets the members the cluster has, and its number of groups and its epoch; makes the data folder.
     func join(
-        _ wish: ClusterJoin,
+        _ request: ClusterJoin,
         dataFolder: String,
         format: (_ members: [(node: UInt64, address: String)], _ groups: Int, _ epoch: Int64) throws -> Void
     ) async throws {
         try await perform { session in
-            guard let node = NodeArgument(String(wish.node)) else {
-                throw ClientFailure.usage("The node id must be from 1 to \(Int32.max), not \(wish.node)")
+            guard let node = NodeArgument(String(request.node)) else {
+                throw ClientFailure.usage("The node id must be from 1 to \(Int32.max), not \(request.node)")
             }
             var view = try await session.clusterView()
             // A server that has just been opened as a cluster takes a moment to have an address.
@@ -47,14 +47,14 @@ extension CommonOptions {
                 try await Task.sleep(for: .milliseconds(200))
                 view = try await session.clusterView()
             }
-            var members = try Self.checked(wish, view, at: session.connection.address.base)
+            var members = try Self.checked(request, view, at: session.connection.address.base)
             // A cluster with one group does not tell standby nodes from other learners.
-            let isPlacedStandby = wish.isStandby && Self.instanceGroups(view) > 1
+            let isPlacedStandby = request.isStandby && Self.instanceGroups(view) > 1
             if isPlacedStandby { try await Self.awaitStandbyLevel(session) }
-            try await Self.removeReplaced(by: wish, from: &members, session)
+            try await Self.removeReplaced(by: request, from: &members, session)
             if !members.contains(where: { $0.node == node.number && $0.role == "learner" }) {
                 _ = try await session.withProgress({ "asking the cluster to add node \(node)" }) {
-                    try await session.connection.send(.addMember(node, address: wish.address))
+                    try await session.connection.send(.addMember(node, address: request.address))
                 }
             }
             if isPlacedStandby {
@@ -69,12 +69,12 @@ extension CommonOptions {
                 throw ClientFailure.usage("\(error)")
             }
             let start = "thalweg serve --data \(dataFolder)"
-            if wish.promotesItself {
+            if request.promotesItself {
                 let text = "node \(node) has joined, and becomes a voter once it has caught up. Start it with: \(start)"
                 return try session.confirm(node, "added", text)
             }
-            guard let timeout = wish.promotionTimeout else {
-                let text = Self.learnerText(wish, view, start: start, at: session.connection.address.base)
+            guard let timeout = request.promotionTimeout else {
+                let text = Self.learnerText(request, view, start: start, at: session.connection.address.base)
                 return try session.confirm(node, "added", text)
             }
             Console.note("node \(node) is a learner now; start it with: \(start)")
@@ -93,35 +93,35 @@ extension CommonOptions {
     }
 
     /// Describes a node that has joined as a learner, and what to do next.
-    private static func learnerText(_ wish: ClusterJoin, _ view: ClusterView, start: String, at server: String)
+    private static func learnerText(_ request: ClusterJoin, _ view: ClusterView, start: String, at server: String)
         -> String
     {
-        let getsVotes = instanceGroups(view) > 1 && !wish.isStandby
+        let getsVotes = instanceGroups(view) > 1 && !request.isStandby
         let replicas = getsVotes ? " in group 0; it will be given voting replicas of other groups" : ""
-        let text = "node \(wish.node) is a learner now\(replicas). Start it with: \(start)"
-        guard !wish.isStandby, wish.replaces.isEmpty else { return text }
-        return "\(text), then promote it with: thalweg cluster promote \(wish.node) --server \(server)"
+        let text = "node \(request.node) is a learner now\(replicas). Start it with: \(start)"
+        guard !request.isStandby, request.replaces.isEmpty else { return text }
+        return "\(text), then promote it with: thalweg cluster promote \(request.node) --server \(server)"
     }
 
     /// Removes the lost members before the new one joins: a dead voter among more voters only raises the quorum.
     private static func removeReplaced(
-        by wish: ClusterJoin,
+        by request: ClusterJoin,
         from members: inout [ClusterView.Member],
         _ session: Session
     ) async throws {
-        let lost = members.filter { wish.replaces.contains($0.node) }
+        let lost = members.filter { request.replaces.contains($0.node) }
         if let member = lost.first(where: \.isConnected) {
             throw ClientFailure.refused("node \(member.node) is still connected; check the id, or stop it first")
         }
-        if wish.promotesItself, let member = lost.first(where: { !$0.hasVote }) {
+        if request.promotesItself, let member = lost.first(where: { !$0.hasVote }) {
             throw ClientFailure.refused("node \(member.node) is a learner, not a voter; add --learner")
         }
-        for node in wish.replaces.compactMap({ NodeArgument(String($0)) }) {
+        for node in request.replaces.compactMap({ NodeArgument(String($0)) }) {
             let isMember = lost.contains { $0.node == node.number }
             if isMember { try await session.remove(node) }
             if !session.isJSON { Console.note("node \(node) is \(isMember ? "removed" : "not a member")") }
         }
-        members.removeAll { wish.replaces.contains($0.node) }
+        members.removeAll { request.replaces.contains($0.node) }
     }
 
     /// How many groups keep instances: all but the cluster's own.
@@ -132,25 +132,25 @@ extension CommonOptions {
 
     /// The cluster's members, if it is the right cluster and the node can join it.
     private static func checked(
-        _ wish: ClusterJoin,
+        _ request: ClusterJoin,
         _ view: ClusterView,
         at server: String
     ) throws(ClientFailure) -> [ClusterView.Member] {
         let clusterID = view.status.text("clusterId")
-        guard clusterID == wish.clusterID else {
+        guard clusterID == request.clusterID else {
             throw .refused(
-                "the certificate is for cluster \(wish.clusterID), but \(server) belongs to cluster "
+                "the certificate is for cluster \(request.clusterID), but \(server) belongs to cluster "
                     + "\(TerminalText.sanitized(clusterID)); use another server or certificate folder"
             )
         }
         guard view.members.contains(where: { $0.hasVote && !$0.address.isEmpty }) else {
             throw .refused("\(server) is a single node, not a cluster; run 'thalweg cluster open' there first")
         }
-        guard let known = view.members.first(where: { $0.node == Int(wish.node) }) else { return view.members }
+        guard let known = view.members.first(where: { $0.node == Int(request.node) }) else { return view.members }
         // An interrupted attempt may have added it to one group, so that it has no role in the other.
-        guard ["learner", "none"].contains(known.role), known.address == wish.address else {
+        guard ["learner", "none"].contains(known.role), known.address == request.address else {
             throw .refused(
-                "node \(wish.node) is already a \(known.role) at \(known.address); create a certificate with another "
+                "node \(request.node) is already a \(known.role) at \(known.address); create a certificate with another "
                     + "id (an id is never used twice)"
             )
         }

@@ -69,7 +69,7 @@ enum AuthorizationRoutes {
         ) { call in
             try call.authorize { try $0.require(read) }
             let key = try call.key("authorizationKey")
-            guard let found = try await call.book().authorizations.first(where: { $0.key == key }) else {
+            guard let found = try await call.identityRegistry().authorizations.first(where: { $0.key == key }) else {
                 throw unknown(key)
             }
             return .item(row(found), view)
@@ -83,7 +83,7 @@ enum AuthorizationRoutes {
             takes: searchShape,
             gives: pageShape
         ) { call in
-            let all = call.access?.allows(read) ?? true ? try await call.book().authorizations : []
+            let all = call.access?.allows(read) ?? true ? try await call.identityRegistry().authorizations : []
             return try call.search(all.map(row), view, body: searchBody(call))
         },
         Route(
@@ -95,7 +95,9 @@ enum AuthorizationRoutes {
             takes: searchShape,
             gives: pageShape.and(["authorizationsEnabled": .boolean])
         ) { call in
-            let own = (call.login?.principal.entities ?? []).flatMap(try await call.book().authorizations(of:))
+            let own = (call.login?.principal.entities ?? []).flatMap(
+                try await call.identityRegistry().authorizations(of:)
+            )
             return try call.search(own.map(row), view, body: searchBody(call)) {
                 $0.member("authorizationsEnabled", call.caller != nil)
             }

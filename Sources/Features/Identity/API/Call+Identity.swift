@@ -26,8 +26,8 @@ extension Call {
     }
 
     /// The identities that requests are checked against.
-    package func book() async throws(Problem) -> IdentityRegistry {
-        try await self.identities().book(isStrict: self.gatekeeper?.settings.isStrict ?? false)
+    package func identityRegistry() async throws(Problem) -> IdentityRegistry {
+        try await self.identities().registry(isStrict: self.gatekeeper?.settings.isStrict ?? false)
     }
 
     /// Makes a change, and responds once it is in effect on every node that serves. An `Idempotency-Key` is not used: a
@@ -75,9 +75,9 @@ extension Call {
 
 extension IdentityGateway {
     /// What requests are checked against; 503 if the node cannot be sure.
-    func book(isStrict: Bool) async throws(Problem) -> IdentityRegistry {
-        guard let book = await self.inForce(isStrict: isStrict) else { throw .identitiesUnsure }
-        return book
+    func registry(isStrict: Bool) async throws(Problem) -> IdentityRegistry {
+        guard let registry = await self.inForce(isStrict: isStrict) else { throw .identitiesUnsure }
+        return registry
     }
 }
 

@@ -23,7 +23,7 @@ enum EntityRoutes {
             takes: .search(.of(EntityKind.role.view)),
             gives: .page(EntityKind.role.view)
         ) { call in
-            try await search(.role, call) { book, group in book.memberships(of: group).map(\.container) }
+            try await search(.role, call) { registry, group in registry.memberships(of: group).map(\.container) }
         },
         Route(
             .PUT,
@@ -86,7 +86,9 @@ enum EntityRoutes {
                 takes: .search(.of(kind.view)),
                 gives: .page(kind.view)
             ) { call in
-                let rows = try await call.book().entities.filter { $0.entity.kind == kind && call.mayRead($0.entity) }
+                let rows = try await call.identityRegistry().entities.filter {
+                    $0.entity.kind == kind && call.mayRead($0.entity)
+                }
                 return try call.search(rows.map(\.row), kind.view)
             },
             Route(.GET, "\(base)/{id}", "Get a \(noun)", needs: need("READ"), audit: audit, gives: item) { call in
@@ -144,8 +146,8 @@ enum EntityRoutes {
                     takes: .search(.of(member.memberView)),
                     gives: .page(member.memberView)
                 ) { call in
-                    try await search(member, call) { book, id in
-                        book.members.filter { $0.container == id }.map(\.member)
+                    try await search(member, call) { registry, id in
+                        registry.members.filter { $0.container == id }.map(\.member)
                     }
                 },
             ]
@@ -156,7 +158,7 @@ enum EntityRoutes {
 
     private static func existing(_ id: EntityID, _ call: Call) async throws -> EntityRecord {
         try call.authorize { try $0.require(id.kind.permission("READ"), on: id.name) }
-        guard let record = try await call.book()[id] else {
+        guard let record = try await call.identityRegistry()[id] else {
             throw Problem.notFound("There is no \(id)")
         }
         return record
@@ -169,17 +171,17 @@ enum EntityRoutes {
         _ call: Call,
         related: (IdentityRegistry, EntityID) -> [EntityID]
     ) async throws -> Response {
-        let (book, segments) = (try await call.book(), call.segments)
+        let (registry, segments) = (try await call.identityRegistry(), call.segments)
         var ids: [EntityID] = []
         if let own = Self.kinds.first(where: { $0.collection == segments[1] }), call.mayRead(EntityID(own, segments[2]))
         {
-            ids = related(book, EntityID(own, segments[2])).filter { $0.kind == kind }
+            ids = related(registry, EntityID(own, segments[2])).filter { $0.kind == kind }
         }
         guard kind != .role, kind != .mappingRule else {
-            return try call.search(ids.filter(call.mayRead).compactMap { book[$0]?.row }, kind.view)
+            return try call.search(ids.filter(call.mayRead).compactMap { registry[$0]?.row }, kind.view)
         }
         let rows = ids.map { id in
-            let key = book[id]?.key ?? book.memberships(of: id).first?.key ?? Key(0)
+            let key = registry[id]?.key ?? registry.memberships(of: id).first?.key ?? Key(0)
             return ViewRow(values: [.key(key), .text(id.name)])
         }
         return try call.search(rows, kind.memberView)

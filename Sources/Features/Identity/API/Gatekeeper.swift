@@ -41,7 +41,7 @@ package final class Gatekeeper: Gate {
     private let audit: AuditWriter
     private let identities: any IdentityGateway
     /// Principals derived from one registry.
-    private let principals = Mutex<(book: IdentityRegistry, byName: [String: Principal])>((.empty, [:]))
+    private let principals = Mutex<(registry: IdentityRegistry, byName: [String: Principal])>((.empty, [:]))
     private let tenantRates = RateLimiter()
     private let userRates = RateLimiter()
 
@@ -74,9 +74,9 @@ package final class Gatekeeper: Gate {
     /// - Throws: `Problem`: 401, 403, 429 or 503.
     package func admit(_ call: Call, to need: RouteNeed) async throws -> (any Caller)? {
         guard need != .open || self.settings.runner != nil else { return nil }
-        let book = try await self.book()
-        let proof = try await self.proof(of: call, book)
-        guard let principal = self.principal(proof, book) else {
+        let registry = try await self.identityRegistry()
+        let proof = try await self.proof(of: call, registry)
+        guard let principal = self.principal(proof, registry) else {
             throw Problem.unauthorized("The token has expired. Create a new one, or log in again")
         }
         call.note?.set(principal.access, isClient: principal.isClient)
@@ -87,11 +87,11 @@ package final class Gatekeeper: Gate {
         return Login(proof: proof, principal: principal, gate: self)
     }
 
-    private func book() async throws(Problem) -> IdentityRegistry {
-        try await self.identities.book(isStrict: self.settings.isStrict)
+    private func identityRegistry() async throws(Problem) -> IdentityRegistry {
+        try await self.identities.registry(isStrict: self.settings.isStrict)
     }
 
-    private func proof(of call: Call, _ book: IdentityRegistry) async throws -> Proof {
+    private func proof(of call: Call, _ registry: IdentityRegistry) async throws -> Proof {
         if let runner = self.settings.runner {
             guard SecretHash.areEqual(call.request.header("Authorization") ?? "", "Bearer \(runner.token)") else {
                 throw Problem.unauthorized("This port is only for the node's own runner. Use the server's API port")
@@ -106,7 +106,7 @@ package final class Gatekeeper: Gate {
             guard call.request.method == .GET || call.request.headers.contains(name: "X-Requested-With") else {
                 throw Problem.forbidden("A request with a session cookie needs the header 'X-Requested-With'")
             }
-            return try await self.proof(token: cookie, isSession: true, book)
+            return try await self.proof(token: cookie, isSession: true, registry)
         }
         let (scheme, value) = Request.credentials(in: field)
         if scheme == "basic", let bytes = Base64.decode(value), let colon = bytes.firstIndex(of: UInt8(ascii: ":")) {
@@ -114,18 +114,18 @@ package final class Gatekeeper: Gate {
             let password = Array(bytes[(colon + 1)...])
             // Clients of file shares can send a token only in the place of a password.
             if password.starts(with: Self.tokenPrefix.utf8), case let token = String(decoding: password, as: UTF8.self),
-                Self.record(of: token, in: book)?.username == username
+                Self.record(of: token, in: registry)?.username == username
             {
                 call.note?.set(related: username)
-                return try await self.proof(token: token, isSession: false, book)
+                return try await self.proof(token: token, isSession: false, registry)
             }
-            return try await self.proof(username: username, password: password, call, book)
+            return try await self.proof(username: username, password: password, call, registry)
         }
         guard scheme == "bearer" else {
             throw Problem.unauthorized("The 'Authorization' header must contain Basic or Bearer credentials")
         }
         guard let provider = self.settings.provider, !value.hasPrefix(Self.tokenPrefix) else {
-            return try await self.proof(token: value, isSession: false, book)
+            return try await self.proof(token: value, isSession: false, registry)
         }
         do {
             return .provider(try await provider.claims(of: value))
@@ -136,8 +136,8 @@ package final class Gatekeeper: Gate {
         }
     }
 
-    func proof(username: String, password: [UInt8], _ call: Call, _ book: IdentityRegistry) async throws -> Proof {
-        let user = book[EntityID(.user, username)]
+    func proof(username: String, password: [UInt8], _ call: Call, _ registry: IdentityRegistry) async throws -> Proof {
+        let user = registry[EntityID(.user, username)]
         // An unknown name may be a password in the wrong field.
         if user != nil { call.note?.set(related: username) }
         let hash = user?.passwordHash ?? []
@@ -145,7 +145,7 @@ package final class Gatekeeper: Gate {
         if hash.isEmpty, let directory = self.settings.directory {
             switch await directory.check(password: password, of: username, from: call.peer.network) {
             // Another spelling must not lead to the tasks of a local user.
-            case .right(let claims) where book[EntityID(.user, claims.name)]?.passwordHash.isEmpty != false:
+            case .right(let claims) where registry[EntityID(.user, claims.name)]?.passwordHash.isEmpty != false:
                 return .provider(claims)
             case .right, .wrong: throw Problem.unauthorized(Self.wrongPassword)
             case .throttled: throw Problem.tooManyLogins
@@ -166,17 +166,17 @@ package final class Gatekeeper: Gate {
     }
 
     /// A token is `thw_`, its id, `_` and its secret. A scoped one has a longer prefix.
-    private static func record(of token: String, in book: IdentityRegistry) -> TokenRecord? {
+    private static func record(of token: String, in registry: IdentityRegistry) -> TokenRecord? {
         let prefix = token.hasPrefix(TokenScope.prefix) ? TokenScope.prefix : Self.tokenPrefix
         let tokenID = token.utf8.dropFirst(prefix.utf8.count).prefix { $0 != UInt8(ascii: "_") }
-        return book.token(String(decoding: tokenID, as: UTF8.self))
+        return registry.token(String(decoding: tokenID, as: UTF8.self))
     }
 
-    private func proof(token: String, isSession: Bool, _ book: IdentityRegistry) async throws -> Proof {
+    private func proof(token: String, isSession: Bool, _ registry: IdentityRegistry) async throws -> Proof {
         let refusal =
             isSession
             ? "The session has ended. Log in again" : "The token is invalid, revoked or expired. Create a new one"
-        guard let record = Self.record(of: token, in: book), record.isSession == isSession,
+        guard let record = Self.record(of: token, in: registry), record.isSession == isSession,
             !record.hasExpired(at: SystemClock.now)
         else { throw Problem.unauthorized(refusal) }
         try Self.check(await self.secrets.check(token: token, against: record.secretHash), refusal)
@@ -200,19 +200,19 @@ package final class Gatekeeper: Gate {
     // MARK: Permissions
 
     /// - Returns: nil if the proof does not hold any more.
-    private func principal(_ proof: Proof, _ book: IdentityRegistry) -> Principal? {
-        guard proof.holds(in: book, at: SystemClock.now) else { return nil }
+    private func principal(_ proof: Proof, _ registry: IdentityRegistry) -> Principal? {
+        guard proof.holds(in: registry, at: SystemClock.now) else { return nil }
         let added = self.settings.addedJobTypes()
         let name = added.isEmpty ? proof.cacheName : "\(added.count)"
-        if let known = self.principals.withLock({ $0.book === book ? $0.byName[name] : nil }) { return known }
+        if let known = self.principals.withLock({ $0.registry === registry ? $0.byName[name] : nil }) { return known }
         let hasTenants = self.settings.hasTenants
         let principal =
             self.settings.runner.map {
-                Principal(runnerOf: book, jobTypes: $0.jobTypes + added, hasTenants: hasTenants)
+                Principal(runnerOf: registry, jobTypes: $0.jobTypes + added, hasTenants: hasTenants)
             }
-            ?? Principal(proof, book, hasTenants: hasTenants)
+            ?? Principal(proof, registry, hasTenants: hasTenants)
         self.principals.withLock { cache in
-            if cache.book !== book || cache.byName.count >= Self.principalLimit { cache = (book, [:]) }
+            if cache.registry !== registry || cache.byName.count >= Self.principalLimit { cache = (registry, [:]) }
             cache.byName[name] = principal
         }
         return principal
@@ -221,8 +221,8 @@ package final class Gatekeeper: Gate {
     /// Whether a caller that was admitted earlier has lost none of its permissions since.
     func stillAdmits(_ caller: Login) async -> Bool {
         // A client that has disconnected gets no response, but a server that shuts down cancels the wait and responds.
-        let book = Task.isCancelled ? self.identities.lastKnown : try? await self.book()
-        return book.flatMap { self.principal(caller.proof, $0) }?.access.covers(caller.access) ?? false
+        let registry = Task.isCancelled ? self.identities.lastKnown : try? await self.identityRegistry()
+        return registry.flatMap { self.principal(caller.proof, $0) }?.access.covers(caller.access) ?? false
     }
 
     // MARK: Quotas

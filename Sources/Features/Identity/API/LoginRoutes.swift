@@ -102,7 +102,7 @@ enum LoginRoutes {
 
     @Sendable
     private static func setUp(_ call: Call) async throws -> Response {
-        guard try await !call.book().isSetUp else {
+        guard try await !call.identityRegistry().isSetUp else {
             throw Problem.forbidden("This cluster already has an administrator. Log in as that user to create others")
         }
         if let token = call.gatekeeper?.settings.setupToken {
@@ -122,8 +122,8 @@ enum LoginRoutes {
     /// Without login, all callers are one user who may do everything.
     @Sendable
     private static func user(_ call: Call) async throws -> Response {
-        let book = call.caller == nil ? IdentityRegistry.empty : try await call.book()
-        let user = call.login?.proof.username.flatMap { book[EntityID(.user, $0)] }
+        let registry = call.caller == nil ? IdentityRegistry.empty : try await call.identityRegistry()
+        let user = call.login?.proof.username.flatMap { registry[EntityID(.user, $0)] }
         let components = call.access?.resources(Permission("COMPONENT", "ACCESS"))
         let claims = call.login?.proof.claims?.claims.objectValue
         return .object { writer in
@@ -133,7 +133,7 @@ enum LoginRoutes {
             writer.stringsMember("authorizedComponents", components ?? ["*"])
             writer.key("tenants")
             writer.beginArray()
-            for tenant in (call.access?.tenants ?? [defaultTenantID]).compactMap({ book[EntityID(.tenant, $0)] }) {
+            for tenant in (call.access?.tenants ?? [defaultTenantID]).compactMap({ registry[EntityID(.tenant, $0)] }) {
                 writer.beginObject()
                 writer.optionalMember("name", tenant.title)
                 writer.member("tenantId", tenant.entity.name)
@@ -227,7 +227,7 @@ enum LoginRoutes {
     @Sendable
     private static func searchTokens(_ call: Call) async throws -> Response {
         let (now, own) = (SystemClock.now, call.login?.proof.username)
-        let tokens = try await call.book().tokens.filter { token in
+        let tokens = try await call.identityRegistry().tokens.filter { token in
             !token.hasExpired(at: now)
                 && (token.username == own
                     || call.access?.allows(EntityKind.user.permission("READ"), on: token.username) ?? true)
@@ -244,7 +244,12 @@ enum LoginRoutes {
         }
         let body = try call.object()
         let (username, password) = (try body.requiredString("username"), try body.requiredString("password"))
-        let proof = try await gate.proof(username: username, password: Array(password.utf8), call, call.book())
+        let proof = try await gate.proof(
+            username: username,
+            password: Array(password.utf8),
+            call,
+            call.identityRegistry()
+        )
         if let claims = proof.claims {
             let text = String(decoding: claims.claims.serialized(), as: UTF8.self)
             return try await Self.beginSession(of: claims.subject, claims: text, call)

@@ -53,14 +53,14 @@ enum Proof: Sendable {
         }
     }
 
-    func holds(in book: IdentityRegistry, at now: GroupTime) -> Bool {
+    func holds(in registry: IdentityRegistry, at now: GroupTime) -> Bool {
         switch self {
-        case .password(let username, let hash): book[EntityID(.user, username)]?.passwordHash == hash
+        case .password(let username, let hash): registry[EntityID(.user, username)]?.passwordHash == hash
         case .token(let record), .signOn(let record, _):
-            book.token(record.tokenID)?.key == record.key && !record.hasExpired(at: now)
+            registry.token(record.tokenID)?.key == record.key && !record.hasExpired(at: now)
         case .scoped(let proof, let scope):
-            proof.holds(in: book, at: now)
-                && (scope.parentID.map { book.token($0)?.hasExpired(at: now) == false } ?? true)
+            proof.holds(in: registry, at: now)
+                && (scope.parentID.map { registry.token($0)?.hasExpired(at: now) == false } ?? true)
         case .provider(let claims): claims.isValid(at: Double(now.rawValue) / 1_000)
         case .runner: true
         }
@@ -83,7 +83,7 @@ struct Principal: Sendable {
 
     /// A provider's user is never the cluster's user of the same name: whoever can choose a name there would get that
     /// user's permissions.
-    init(_ proof: Proof, _ book: IdentityRegistry, hasTenants: Bool) {
+    init(_ proof: Proof, _ registry: IdentityRegistry, hasTenants: Bool) {
         var subject = proof.username ?? ""
         var (roots, userName) = ([EntityID(.user, subject)], proof.username)
         if let claims = proof.claims {
@@ -91,29 +91,29 @@ struct Principal: Sendable {
             userName = claims.isClient ? nil : claims.name
             roots = claims.isClient ? [EntityID(.client, claims.name)] : []
             roots += claims.groups.map { EntityID(.group, $0) }
-            for rule in book.entities {
+            for rule in registry.entities {
                 guard let name = rule.claimName, let value = rule.claimValue, claims.has(name, value) else { continue }
                 roots.append(rule.entity)
             }
         }
-        let entities = book.closure(of: roots)
-        let access = book.access(ofClosure: entities, subject: subject, userName: userName, hasTenants: hasTenants)
+        let entities = registry.closure(of: roots)
+        let access = registry.access(ofClosure: entities, subject: subject, userName: userName, hasTenants: hasTenants)
         self.access = access.with(roles: entities.filter { $0.kind == .role }.map(\.name))
-            .with(accountKey: proof.username.flatMap { book[EntityID(.user, $0)]?.accountKey })
+            .with(accountKey: proof.username.flatMap { registry[EntityID(.user, $0)]?.accountKey })
         self.routeAccess = access.with(grants: access.grantsWithFoldersApart)
         self.entities = entities
         self.isClient = userName == nil
         self.quotas = (access.isConfined ? access.tenants : []).compactMap { tenant in
-            book[EntityID(.tenant, tenant)]?.quota?.requestsPerSecond.map { (tenant, $0) }
+            registry[EntityID(.tenant, tenant)]?.quota?.requestsPerSecond.map { (tenant, $0) }
         }
     }
 }
 
 extension Principal {
     /// The node's own runner: it does built-in jobs in every tenant, and reads nothing but objects.
-    init(runnerOf book: IdentityRegistry, jobTypes: [String], hasTenants: Bool) {
+    init(runnerOf registry: IdentityRegistry, jobTypes: [String], hasTenants: Bool) {
         let all = [Access.everything]
-        let tenants = book.entities.map(\.entity).filter { $0.kind == .tenant }.map(\.name)
+        let tenants = registry.entities.map(\.entity).filter { $0.kind == .tenant }.map(\.name)
         self.access = Access(
             subject: "node:runner",
             grants: [

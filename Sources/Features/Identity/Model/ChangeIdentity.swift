@@ -29,9 +29,9 @@ extension ChangeIdentity: CommandKind {
     package var culprit: Culprit { .command(.command, name: "a change of identities") }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
-        let book = try IdentityRegistry(reading: transaction.state)
-        if let access = transaction.access, !access.isAdministrator { try checkReach(of: access, book) }
-        return try IdentityEditor(book: book, transaction: transaction).apply(self)
+        let registry = try IdentityRegistry(reading: transaction.state)
+        if let access = transaction.access, !access.isAdministrator { try checkReach(of: access, registry) }
+        return try IdentityEditor(registry: registry, transaction: transaction).apply(self)
     }
 
     /// The permission. What depends on the identities is checked by `execute`, which has to read all of them anyway.
@@ -59,26 +59,28 @@ extension ChangeIdentity: CommandKind {
 
     /// Prevents privilege escalation: nobody may grant or obtain more than they have. Anybody who could reset an
     /// administrator's password, or assign the role, would be an administrator.
-    private func checkReach(of access: Access, _ book: IdentityRegistry) throws {
+    private func checkReach(of access: Access, _ registry: IdentityRegistry) throws {
         switch self {
         case .setUp, .create, .setQuota: break
-        case .update(let row): if !access.isOwn(row.entity) { try access.requireCover(row.entity, book) }
-        case .delete(let id): try access.requireCover(id, book)
+        case .update(let row): if !access.isOwn(row.entity) { try access.requireCover(row.entity, registry) }
+        case .delete(let id): try access.requireCover(id, registry)
         case .assign(let row), .unassign(let row):
-            for id in [row.container, row.member] { try access.requireCover(id, book) }
+            for id in [row.container, row.member] { try access.requireCover(id, registry) }
         case .grant(let row):
-            for row in [row] + book.authorizations.filter({ $0.key == row.key }) { try access.requireCover(row, book) }
+            for row in [row] + registry.authorizations.filter({ $0.key == row.key }) {
+                try access.requireCover(row, registry)
+            }
         case .withdraw(let key):
-            for row in book.authorizations where row.key == key { try access.requireCover(row, book) }
+            for row in registry.authorizations where row.key == key { try access.requireCover(row, registry) }
         case .issue(let token, _):
             let user = EntityID(.user, token.username)
-            if !access.isOwn(user) { try access.requireCover(user, book) }
+            if !access.isOwn(user) { try access.requireCover(user, registry) }
         case .revoke(let tokenID):
-            guard let user = book.token(tokenID).map({ EntityID(.user, $0.username) }), !access.isOwn(user) else {
+            guard let user = registry.token(tokenID).map({ EntityID(.user, $0.username) }), !access.isOwn(user) else {
                 return
             }
             try access.require(EntityKind.user.permission("UPDATE"), on: user.name)
-            try access.requireCover(user, book)
+            try access.requireCover(user, registry)
         }
     }
 }
@@ -86,14 +88,14 @@ extension ChangeIdentity: CommandKind {
 extension Access {
     fileprivate func isOwn(_ id: EntityID) -> Bool { id.kind == .user && id.name == subject }
 
-    fileprivate func requireCover(_ id: EntityID, _ book: IdentityRegistry) throws {
-        guard !covers(book.access(of: [id], subject: id.name, hasTenants: true)) else { return }
+    fileprivate func requireCover(_ id: EntityID, _ registry: IdentityRegistry) throws {
+        guard !covers(registry.access(of: [id], subject: id.name, hasTenants: true)) else { return }
         throw refusal("every permission and tenant that \(id) has")
     }
 
-    fileprivate func requireCover(_ row: AuthorizationRecord, _ book: IdentityRegistry) throws {
+    fileprivate func requireCover(_ row: AuthorizationRecord, _ registry: IdentityRegistry) throws {
         for permission in row.permissions { try require(permission, on: row.resourceID) }
-        try requireCover(row.owner, book)
+        try requireCover(row.owner, registry)
     }
 }
 

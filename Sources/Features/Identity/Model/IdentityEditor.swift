@@ -11,13 +11,13 @@ struct IdentityEditor {
     private static let tokenLimit = 100
     private static let sessionLimit = 20
 
-    let book: IdentityRegistry
+    let registry: IdentityRegistry
     let transaction: Transaction
 
     func apply(_ change: ChangeIdentity) throws -> Answer {
         switch change {
         case .setUp(let row):
-            guard !book.isSetUp, row.entity.kind == .user else {
+            guard !registry.isSetUp, row.entity.kind == .user else {
                 throw Rejection(
                     .forbidden,
                     "This cluster already has an administrator. Log in as that user to create others"
@@ -34,7 +34,8 @@ struct IdentityEditor {
             try transaction.emit(EntitySaved(tenant))
         case .assign(let row): try assign(row)
         case .unassign(let row):
-            guard let known = book.memberships(of: row.member).first(where: { $0.container == row.container }) else {
+            guard let known = registry.memberships(of: row.member).first(where: { $0.container == row.container })
+            else {
                 throw Rejection(.notFound, "The \(row.member) is not a member of \(row.container)")
             }
             try remove([known])
@@ -42,7 +43,7 @@ struct IdentityEditor {
         case .withdraw(let key): try transaction.emit(IdentityRemoved(changeable(authorization: key)))
         case .issue(let token, let passwordHash): try issue(token, passwordHash)
         case .revoke(let tokenID):
-            guard let token = book.token(tokenID) else {
+            guard let token = registry.token(tokenID) else {
                 throw Rejection(.notFound, "There is no token with the id '\(tokenID.prefix(64))'")
             }
             try transaction.emit(IdentityRemoved(token.key))
@@ -54,10 +55,10 @@ struct IdentityEditor {
 
     private func create(_ row: EntityRecord) throws {
         try Self.check(id: row.entity)
-        guard book[row.entity] == nil else {
+        guard registry[row.entity] == nil else {
             throw Rejection(.alreadyExists, "The \(row.entity) exists already. Choose another id")
         }
-        try Self.checkRoom(book.entities.count, "users, groups, roles, tenants and mapping rules")
+        try Self.checkRoom(registry.entities.count, "users, groups, roles, tenants and mapping rules")
         var row = row
         row.key = transaction.newKey()
         row.accountKey = row.entity.kind == .user && transaction.featureLevel >= 3 ? row.key : nil
@@ -78,7 +79,7 @@ struct IdentityEditor {
 
     private func save(_ row: EntityRecord) throws {
         try Self.check(texts: [row.title, row.details, row.email, row.claimName, row.claimValue])
-        let twin = book.entities.first {
+        let twin = registry.entities.first {
             row.claimName != nil && $0.key != row.key
                 && ($0.claimName, $0.claimValue) == (row.claimName, row.claimValue)
         }
@@ -91,14 +92,14 @@ struct IdentityEditor {
     /// Also deletes everything that refers to it, so that a later entity with the same id inherits nothing.
     private func delete(_ id: EntityID) throws {
         let known = try changeable(id)
-        try remove(book.members.filter { $0.member == id || $0.container == id })
+        try remove(registry.members.filter { $0.member == id || $0.container == id })
         try remove(tokens: tokens(of: id))
-        for row in book.authorizations(of: id) { try transaction.emit(IdentityRemoved(row.key)) }
+        for row in registry.authorizations(of: id) { try transaction.emit(IdentityRemoved(row.key)) }
         try transaction.emit(IdentityRemoved(known.key))
     }
 
     private func existing(_ id: EntityID) throws -> EntityRecord {
-        guard let row = book[id] else { throw Rejection(.notFound, "There is no \(id)") }
+        guard let row = registry[id] else { throw Rejection(.notFound, "There is no \(id)") }
         return row
     }
 
@@ -119,14 +120,14 @@ struct IdentityEditor {
         _ = try existing(row.container)
         try Self.check(texts: [row.container.name, row.member.name])
         if row.member.kind == .client { try Self.check(id: row.member) } else { _ = try existing(row.member) }
-        guard !book.memberships(of: row.member).contains(where: { $0.container == row.container }) else {
+        guard !registry.memberships(of: row.member).contains(where: { $0.container == row.container }) else {
             throw Rejection(.alreadyExists, "The \(row.member) is in \(row.container) already")
         }
         try add(row)
     }
 
     private func add(_ row: MemberRecord) throws {
-        try Self.checkRoom(book.members.count, "memberships")
+        try Self.checkRoom(registry.members.count, "memberships")
         var row = row
         row.key = transaction.newKey()
         try transaction.emit(MemberAdded(row))
@@ -135,7 +136,7 @@ struct IdentityEditor {
     /// One user with a password stays an administrator, whatever becomes of groups and identity providers.
     private func remove(_ rows: [MemberRecord]) throws {
         func isAdmin(_ row: MemberRecord) -> Bool { row.container == ReadyRoles.admin && row.member.kind == .user }
-        if let last = rows.first(where: isAdmin), book.members.count(where: isAdmin) == 1 {
+        if let last = rows.first(where: isAdmin), registry.members.count(where: isAdmin) == 1 {
             throw Rejection(
                 .invalidState,
                 "The \(last.member) is the last with the role 'admin'. Give it to another user first"
@@ -151,7 +152,7 @@ struct IdentityEditor {
         if row.owner.kind == .client { try Self.check(id: row.owner) } else { _ = try changeable(row.owner) }
         var row = row
         if row.key == Key(0) {
-            try Self.checkRoom(book.authorizations.count, "authorizations")
+            try Self.checkRoom(registry.authorizations.count, "authorizations")
             row.key = transaction.newKey()
         } else {
             _ = try changeable(authorization: row.key)
@@ -161,7 +162,7 @@ struct IdentityEditor {
     }
 
     private func changeable(authorization key: Key) throws -> Key {
-        guard book.authorizations.contains(where: { $0.key == key }) else {
+        guard registry.authorizations.contains(where: { $0.key == key }) else {
             throw Rejection(.notFound, "There is no authorization with key \(key)")
         }
         guard !ReadyRoles.isReady(key) else {
@@ -191,7 +192,7 @@ struct IdentityEditor {
     // MARK: Tokens
 
     private func tokens(of id: EntityID) -> [TokenRecord] {
-        id.kind == .user ? book.tokens.filter { $0.username == id.name } : []
+        id.kind == .user ? registry.tokens.filter { $0.username == id.name } : []
     }
 
     private func remove(tokens: some Sequence<TokenRecord>) throws {
@@ -205,18 +206,18 @@ struct IdentityEditor {
             throw Rejection(.forbidden, "The user's password has just been changed. Log in again")
         }
         try Self.check(texts: [token.title])
-        guard book.token(token.tokenID) == nil else {
+        guard registry.token(token.tokenID) == nil else {
             throw Rejection(.alreadyExists, "The token id is in use")
         }
         let now = token.createdAt
-        let expired = book.tokens.filter { $0.hasExpired(at: now) }
+        let expired = registry.tokens.filter { $0.hasExpired(at: now) }
         let own = tokens(of: user).filter { $0.isSession == token.isSession && !$0.hasExpired(at: now) }
         if token.isSession {
             try remove(tokens: own.dropLast(Self.sessionLimit - 1))
         } else if own.count >= Self.tokenLimit {
             throw Rejection(.invalidState, "A user can have at most \(Self.tokenLimit) tokens. Revoke one first")
         }
-        try Self.checkRoom(book.tokens.count - expired.count, "tokens and sessions")
+        try Self.checkRoom(registry.tokens.count - expired.count, "tokens and sessions")
         try remove(tokens: expired)
         var token = token
         token.key = transaction.newKey()

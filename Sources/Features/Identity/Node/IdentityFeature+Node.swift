@@ -45,9 +45,9 @@ private final class IdentityObserver: StateObserver {
         // The scan reports what cannot be read. Until then nothing is confirmed.
         guard let version = try? IdentityRegistry.version(in: replica.state) else { return }
         if read != (version, replica.generation) {
-            guard !replica.hasOpenBatch, let book = try? IdentityRegistry(reading: replica.state) else { return }
+            guard !replica.hasOpenBatch, let registry = try? IdentityRegistry(reading: replica.state) else { return }
             read = (version, replica.generation)
-            identities.committed.withLock { $0.book = book }
+            identities.committed.withLock { $0.registry = registry }
         }
         identities.committed.withLock { [applied = replica.appliedIndex] in $0.index = applied }
     }

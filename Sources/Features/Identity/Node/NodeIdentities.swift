@@ -31,7 +31,7 @@ final class NodeIdentities: IdentityGateway {
     private let link: ClusterLink?
     private let state = Mutex(State())
     /// The committed identities, and the entry that they are up to date with.
-    let committed = Mutex<(book: IdentityRegistry, index: LogIndex)>((.empty, .zero))
+    let committed = Mutex<(registry: IdentityRegistry, index: LogIndex)>((.empty, .zero))
 
     init(runner: GroupRunner, node: NodeID, link: ClusterLink?) {
         self.runner = runner
@@ -39,7 +39,7 @@ final class NodeIdentities: IdentityGateway {
         self.link = link
     }
 
-    var lastKnown: IdentityRegistry { committed.withLock { $0.book } }
+    var lastKnown: IdentityRegistry { committed.withLock { $0.registry } }
 
     func inForce(isStrict: Bool) async -> IdentityRegistry? {
         let start = ContinuousClock.now

@@ -109,7 +109,7 @@ enum TaskNoteRoutes {
 
     /// Users of an identity provider, and all on a server without login, have no account. Their tasks name them.
     private static func isKnown(_ name: String, beside task: ViewRow, _ call: Call) async throws -> Bool {
-        if call.access != nil, try await call.book()[EntityID(.user, name)] != nil { return true }
+        if call.access != nil, try await call.identityRegistry()[EntityID(.user, name)] != nil { return true }
         let view = View.userTask
         let names = SearchFilter.any([
             .all([view.equals("assignee", .text(name)), view.equals("state", .text("COMPLETED"))]),

@@ -275,7 +275,7 @@ enum DocumentRoutes {
         guard let name = call.access?.subject, await call.backend.status.clusterStatus().featureLevel >= 3 else {
             return nil
         }
-        return try await call.book()[EntityID(.user, name)]?.key
+        return try await call.identityRegistry()[EntityID(.user, name)]?.key
     }
 
     @Sendable
@@ -306,7 +306,9 @@ enum DocumentRoutes {
         guard let object = row.map(FoundObject.init),
             SecretHash.areEqual(given, signature(object, until: until, issuer: issuer))
         else { throw refusal }
-        if let issuer, try await !call.book().entities.contains(where: { $0.key == issuer }) { throw refusal }
+        if let issuer, try await !call.identityRegistry().entities.contains(where: { $0.key == issuer }) {
+            throw refusal
+        }
         return try await call.content(of: object)
     }
 }

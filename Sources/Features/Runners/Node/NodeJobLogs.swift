@@ -12,7 +12,7 @@ struct NodeJobLogs: JobLogGateway, NodeService {
     private static let diskPatience = Duration.seconds(10)
 
     let base: NodeContext
-    let shelf: JobLogStore
+    let store: JobLogStore
 
     func register(in services: inout Services) { services[(any JobLogGateway).self] = self }
 
@@ -30,7 +30,7 @@ struct NodeJobLogs: JobLogGateway, NodeService {
     func append(_ frames: [UInt8], at place: JobLogPart, length: Int64) async throws(JobLogRefusal) {
         var place = place
         place.node = base.node.rawValue
-        if let refusal = await shelf.append(frames, at: place, length: length) { throw refusal }
+        if let refusal = await store.append(frames, at: place, length: length) { throw refusal }
     }
 
     func parts(of key: Int64?) async -> (parts: [JobLogPart], silent: [UInt64]) {
@@ -44,7 +44,7 @@ struct NodeJobLogs: JobLogGateway, NodeService {
                     return (node, parts)
                 }
             }
-            var (parts, silent) = (await shelf.parts(of: key), [UInt64]())
+            var (parts, silent) = (await store.parts(of: key), [UInt64]())
             for await (node, theirs) in group {
                 if let theirs { parts += theirs } else { silent.append(node.rawValue) }
             }
@@ -55,7 +55,7 @@ struct NodeJobLogs: JobLogGateway, NodeService {
     func read(_ name: String, of node: UInt64, from start: Int64) async throws(InspectionFailure) -> (
         part: JobLogPart, bytes: [UInt8]
     )? {
-        if NodeID(node) == base.node { return await shelf.read(name, from: start) }
+        if NodeID(node) == base.node { return await store.read(name, from: start) }
         let request = LogPartRequest(name: name, start: start).encoded()
         return try await base.ask(NodeID(node), request, timeout: Self.diskPatience) {
             try $0.optional { (part: try JobLogPart(from: &$0), bytes: try $0.byteArray()) }
@@ -64,7 +64,7 @@ struct NodeJobLogs: JobLogGateway, NodeService {
 
     /// For another node.
     func partsAnswer(of key: Int64?) async -> [UInt8] {
-        let parts = await shelf.parts(of: key)
+        let parts = await store.parts(of: key)
         var writer = ByteWriter()
         writer.write(UInt64(parts.count))
         for part in parts { part.write(to: &writer) }
@@ -74,7 +74,7 @@ struct NodeJobLogs: JobLogGateway, NodeService {
     /// For another node.
     func partAnswer(_ name: String, from start: Int64) async -> [UInt8] {
         var writer = ByteWriter()
-        writer.write(await shelf.read(name, from: start)) { writer, found in
+        writer.write(await store.read(name, from: start)) { writer, found in
             found.part.write(to: &writer)
             writer.write(found.bytes)
         }

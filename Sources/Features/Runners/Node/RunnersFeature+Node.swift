@@ -5,12 +5,12 @@ package import Node
 extension RunnersFeature {
     package func nodeService(on node: NodeContext) -> (any NodeService)? {
         let options = node.configuration.options[JobLogOptions.self]
-        let shelf = JobLogStore(
+        let store = JobLogStore(
             folder: "\(node.folder.path)/job-logs",
             retention: node.configuration.historyRetention,
             room: Int64(options?.jobLogMegabytes ?? JobLogOptions.defaultMegabytes) << 20
         )
-        return NodeJobLogs(base: node, shelf: shelf)
+        return NodeJobLogs(base: node, store: store)
     }
 }
 

@@ -65,7 +65,7 @@ enum SubscriptionRequest {
         // The group refuses another name from them, so they do not learn which users exist.
         if let access = call.access, !access.isAdministrator { return access.accountKey }
         guard !owner.hasPrefix("client:"), !EventSubscriptions.isOutsideUser(owner) else { return nil }
-        guard let user = try await call.book()[EntityID(.user, owner)] else {
+        guard let user = try await call.identityRegistry()[EntityID(.user, owner)] else {
             throw Problem.invalid("There is no user \(Problem.quoted(owner)). Create the owner first")
         }
         return user.accountKey

@@ -98,7 +98,7 @@ final class OwnerAccess: Sendable {
     private let row: EventSubscriptionRecord
     private let identities: (any IdentityGateway)?
     private let hasTenants: Bool
-    private let known = Mutex<(book: IdentityRegistry, access: Access)?>(nil)
+    private let known = Mutex<(registry: IdentityRegistry, access: Access)?>(nil)
 
     init(_ row: EventSubscriptionRecord, _ context: DeliveryContext) {
         self.row = row
@@ -114,19 +114,19 @@ final class OwnerAccess: Sendable {
         if row.settings.webhookURL == nil, EventSubscriptions.isOutsideUser(owner) || owner.hasPrefix("client:") {
             return row.savedAccess.first
         }
-        guard let book = await identities?.inForce(isStrict: true) else {
+        guard let registry = await identities?.inForce(isStrict: true) else {
             throw DeliveryFailure("the owner's permissions cannot be confirmed")
         }
         let client = "client:"
         let root =
             owner.hasPrefix(client) ? EntityID(.client, String(owner.dropFirst(client.count))) : EntityID(.user, owner)
-        guard root.kind == .client || book[root].map({ $0.accountKey == row.ownerAccountKey }) == true else {
+        guard root.kind == .client || registry[root].map({ $0.accountKey == row.ownerAccountKey }) == true else {
             throw DeliveryFailure("the owner '\(owner)' was deleted. Have an administrator name a new owner")
         }
         let access = known.withLock { known in
-            if let known, known.book === book { return known.access }
-            let access = book.access(of: [root], subject: owner, hasTenants: hasTenants)
-            known = (book, access)
+            if let known, known.registry === registry { return known.access }
+            let access = registry.access(of: [root], subject: owner, hasTenants: hasTenants)
+            known = (registry, access)
             return access
         }
         guard access.isAdministrator || !access.grants.isEmpty && access.belongs(to: row.address.tenantID) else {

@@ -52,8 +52,8 @@ struct LocalCluster: Sendable {
     /// A 0 in what is wanted fits any port.
     private static func fits(_ wanted: LocalClusterDefinition, _ found: LocalClusterDefinition) -> Bool {
         guard wanted.nodes.count == found.nodes.count, wanted.serveOptions == found.serveOptions else { return false }
-        return zip(wanted.nodes, found.nodes).allSatisfy { wish, node in
-            wish.nodeID == node.nodeID && (wish.httpPort == 0 || wish.httpPort == node.httpPort)
+        return zip(wanted.nodes, found.nodes).allSatisfy { wantedNode, node in
+            wantedNode.nodeID == node.nodeID && (wantedNode.httpPort == 0 || wantedNode.httpPort == node.httpPort)
         }
     }
 

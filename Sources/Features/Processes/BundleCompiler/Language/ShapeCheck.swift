@@ -123,8 +123,8 @@ extension Findings {
         case .step: return "Write what it does, like '- shell: ./run.sh'."
         case .text where node.entries != nil: return "Put the text in quotes."
         case .pattern(let pattern):
-            let mended = String((node.scalar ?? "").map { $0 == "-" || $0 == " " ? "_" : $0 })
-            return pattern.matches(mended) ? "Did you mean \(quoted(mended))? \(pattern.advice)" : pattern.advice
+            let corrected = String((node.scalar ?? "").map { $0 == "-" || $0 == " " ? "_" : $0 })
+            return pattern.matches(corrected) ? "Did you mean \(quoted(corrected))? \(pattern.advice)" : pattern.advice
         default: return nil
         }
     }
