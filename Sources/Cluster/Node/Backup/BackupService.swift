@@ -142,8 +142,9 @@ final class BackupService: Sendable {
         let isInPieces = !storage.isLocal || !settings.keys.isEmpty
         let staging = "\(work)/staging"
         let (earlier, folder) = try await offload { [self] in
-            let earlier = try prune(sparesShared: status.failure != nil).last
+            let earlier = try prune(sparesShared: true).last
             if verifier?.failure != nil { storage.distrustSharedFiles() }
+            // A folder's draft needs no name yet.
             return (earlier, isInPieces ? staging : storage.root + (try storage.begin("")))
         }
         let pace = BackupThrottle(bytesPerSecond: settings.bytesPerSecond, beside: access.base.folder) { bytes in
