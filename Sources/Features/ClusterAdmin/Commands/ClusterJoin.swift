@@ -150,8 +150,8 @@ extension CommonOptions {
         // An interrupted attempt may have added it to one group, so that it has no role in the other.
         guard ["learner", "none"].contains(known.role), known.address == request.address else {
             throw .refused(
-                "node \(request.node) is already a \(known.role) at \(known.address); create a certificate with another "
-                    + "id (an id is never used twice)"
+                "node \(request.node) is already a \(known.role) at \(known.address); create a certificate with "
+                    + "another id (an id is never used twice)"
             )
         }
         return view.members
