@@ -141,7 +141,8 @@ extension AlarmKind {
         case .nodeDown, .nodeAway, .linkDown, .siteLost, .quorumLost, .noLeader, .singleCopy, .replicaLag: false
         case .diskStalled, .diskSpace, .memoryHigh, .clockSkew, .certificateExpiry, .stateMismatch, .fileDamage: false
         case .featureLevel, .backupOld, .incidents, .timersOverdue, .schedulesOverdue, .runsMissed: false
-        case .backupUnrestorable, .channelFailing, .channelsDiffer, .alarmStorm, .lakeStalled, .objectStore, .test: false
+        case .backupUnrestorable, .channelFailing, .channelsDiffer, .alarmStorm, .lakeStalled, .objectStore, .test:
+            false
         }
     }
 }

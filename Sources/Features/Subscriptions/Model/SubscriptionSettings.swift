@@ -2,6 +2,7 @@ package import EventStream
 import FEEL
 import Identifiers
 import JSON
+import ProcessEngine
 import Records
 package import StateMachine
 
@@ -94,21 +95,10 @@ package struct EventFilter: Sendable {
         if let subject, event.subject.map({ Self.matches($0, subject) }) != true { return false }
         guard let condition else { return true }
         let parsed = try? JSONParser.parse(json(), limits: JSONLimits(depth: JSONLimits.deepest))
-        guard case .context(let attributes)? = parsed.map(Self.value) else { return false }
+        guard case .context(let attributes)? = parsed.map(VariableConversion.value) else { return false }
         // With the event's own time, the verdict is the same whenever the event is read.
         let environment = FEELEnvironment(nowEpochMilliseconds: event.time.rawValue, stepLimit: Self.stepLimit)
         return (try? condition.evaluate(attributes, environment: environment))?.value == .boolean(true)
-    }
-
-    private static func value(_ json: JSONValue) -> FEELValue {
-        switch json {
-        case .null: .null
-        case .bool(let flag): .boolean(flag)
-        case .number(let number): Decimal(number.text).map { .number($0) } ?? .null
-        case .string(let text): .string(text)
-        case .array(let items): .list(items.map(value))
-        case .object(let object): .context(FEELContext(object.members.map { ($0.key, value($0.value)) }))
-        }
     }
 
     /// `*` stands for any text. Only the last one is ever tried again, so the time is at most quadratic.
