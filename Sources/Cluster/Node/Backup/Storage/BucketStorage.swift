@@ -40,15 +40,14 @@ final class BucketStorage: BackupStorage {
     static func pool(of owner: UInt64) -> String { "shared/\(String(owner, radix: 16))" }
 
     func names() throws -> [String] {
-        try store.folders("").filter { try BackupFolder.isName($0) && !isUnfinished($0) }
+        try store.folders("").filter(BackupFolder.isName).filter { name in
+            if try store.read("\(name)/\(BackupFolder.manifestName)") != nil { return true }
+            // Files with neither manifest nor marker are a damaged backup, which must not be passed over. Some stores
+            // also list a folder whose files are all gone.
+            let files = try store.list(name)
+            return !files.isEmpty && !files.contains(Self.marker)
+        }
     }
-
-    /// A backup that has neither manifest nor marker is damaged, and must not be passed over or deleted.
-    private func isUnfinished(_ name: String) throws -> Bool {
-        try has(Self.marker, in: name) && !has(BackupFolder.manifestName, in: name)
-    }
-
-    private func has(_ file: String, in backup: String) throws -> Bool { try store.read("\(backup)/\(file)") != nil }
 
     func read(_ path: String, limit: Int) throws -> [UInt8]? {
         let bytes = try store.read(path)
@@ -157,7 +156,7 @@ final class BucketStorage: BackupStorage {
     /// - Returns: whether nothing is left of the backup.
     private func clear(_ backup: String) throws -> Bool {
         let files = try store.list(backup)
-        guard try isUnfinished(backup) else { return files.isEmpty }
+        guard files.contains(Self.marker), !files.contains(BackupFolder.manifestName) else { return files.isEmpty }
         try remove(files: files.filter { $0 != Self.marker }.map { "\(backup)/\($0)" })
         try store.remove("\(backup)/\(Self.marker)")
         return true
