@@ -163,6 +163,7 @@ class Storing(Case):
         status, problem = thalweg.apis[node].send("PUT", path, bytes(50_000), "image/png")
         self.assertEqual((status, bucket.keys("another/chunks/")), (503, []), problem)
 
+    @long
     def test_a_slow_upload_outlives_sweeps_and_a_failed_one_leaves_nothing(self):
         thalweg = self.boot(*self.store)
         api, first, content = thalweg.api, self.put(thalweg.api, "first"), self.chance.randbytes(2 * CHUNK)
@@ -244,6 +245,7 @@ class Storing(Case):
         self.assertLessEqual(hashes(content, package), self.stored())
         self.assertEqual(self.local(nodes), set())
 
+    @long
     def test_wrong_options_are_refused(self):
         thalweg = self.server()
         for options, words in [
@@ -307,7 +309,8 @@ class Sharing(Case):
         self.wait_for_stage(api, later["later"], "1")
         self.outlast_sweeps(api)
         self.assertEqual(self.stored(), hashes(*objects.values(), *later.values()))
-        for point, expected, in_store in zip(points, [objects, objects | later, objects | later], [0, 1, 0], strict=True):
+        cases = [(points[1], objects | later, 1), (points[2], objects | later, 0), (points[0], objects, 0)]
+        for point, expected, in_store in cases[: 3 if LONG else 2]:
             report, copy = self.restore(backups, point)
             self.assertEqual(report["lostObjects"], [])
             self.expect(copy.boot().api, **expected)
