@@ -28,6 +28,8 @@ struct IncrementMeasurement {
                 data: data,
                 arguments: ["--backup-dir", backups, "--backup-every", "never"] + key
             )
+            // A start adds a log entry, which changes the state and the newest partition once it is saved.
+            try pause(seconds: 5)
             let sizes = try (1...2).map { _ in
                 try CommandResult.require(BackupMeasurement.backup(launcher, server), seconds: Self.limitSeconds)
                 return Double(try Self.bytes(in: backups))
