@@ -20,7 +20,7 @@ expectations:
   detection: 15s
   recovery: {max: 5s}
   alarms:
-    - metric: 'thalweg_alarm{kind="site-lost",source="site-north"}'
+    - metric: 'thalweg_alarm{kind="quorum-lost"}'
   finishAll: 90s
 short:
   duration: 6s

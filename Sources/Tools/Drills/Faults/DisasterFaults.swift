@@ -114,7 +114,11 @@ extension FaultInjector {
     /// Waits until one of the other nodes has an alarm about each of these, with or without a quorum.
     func awaitAlarm(about targets: [Int], _ record: inout FaultRecord) {
         let wanted = Set(targets.map { "node-down:node-\(self.cluster.member($0).id)" })
-        let witnesses = self.cluster.present.filter { !targets.contains($0) }
+        self.awaitAlarms(wanted, on: self.cluster.present.filter { !targets.contains($0) }, &record)
+    }
+
+    /// Waits until one of the witnesses has the alarms with these ids.
+    func awaitAlarms(_ wanted: Set<String>, on witnesses: [Int], _ record: inout FaultRecord) {
         let raised: [String]? = waitFor(seconds: Self.returnLimit, every: 0.01) {
             for node in witnesses {
                 let alarms = self.cluster.ask("/thalweg/v1/alarms", of: node)["items"].arrayValue ?? []

@@ -19,7 +19,8 @@ extension FaultInjector {
         self.begin(&record)
         try self.setLinks(between: old, and: new, to: LinkCondition(isCut: true))
         defer { try? self.setLinks(between: old, and: new, to: .good) }
-        self.awaitAlarm(about: old, &record)
+        // Without a quorum, a node cannot tell whether silent peers are down.
+        self.awaitAlarms(["quorum-lost:cluster"], on: [new[0]], &record)
         let probes = try self.cluster.network.measure(from: old[0], to: new[0])
         record.prove("between the sites: \(probes.text)", probes.received == 0)
 
