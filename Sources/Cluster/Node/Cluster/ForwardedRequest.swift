@@ -191,10 +191,8 @@ enum ForwardedRequest: Hashable, Sendable {
             let id = try RequestID(from: &reader)
             let node = try reader.unsigned()
             let operation = LeaderRequest.transferLeadership(to: node == 0 ? nil : NodeID(node))
-            self = .toLeader(
-                group: group,
-                ForwardedLeaderRequest(id: id, operation: operation, timeout: try reader.int64())
-            )
+            let timeout = try reader.int64()
+            self = .toLeader(group: group, ForwardedLeaderRequest(id: id, operation: operation, timeout: timeout))
         case 13: self = .snapshotAnnounced(group: group, draft: try reader.byteArray())
         case 4: self = .snapshotFailed(group: group)
         case 5:
@@ -214,10 +212,8 @@ enum ForwardedRequest: Hashable, Sendable {
         case 8:
             let id = try RequestID(from: &reader)
             let operation = LeaderRequest.chooseState(NodeID(try reader.unsigned()))
-            self = .toLeader(
-                group: group,
-                ForwardedLeaderRequest(id: id, operation: operation, timeout: try reader.int64())
-            )
+            let timeout = try reader.int64()
+            self = .toLeader(group: group, ForwardedLeaderRequest(id: id, operation: operation, timeout: timeout))
         case 9:
             self = .compareState(group: group, session: try reader.unsigned(), try ComparisonQuestion(from: &reader))
         case 187: self = .signOfLife
