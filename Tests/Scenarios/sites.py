@@ -13,6 +13,7 @@ from harness import PROJECT, Api, Installation, binary_under_test, free_port, te
 from servers import CLUSTER_ID
 
 PLACEMENT = "/thalweg/v1/cluster/placement"
+STATUS = "/thalweg/v1/cluster/status"
 MODEL = {"one-task.bpmn": (PROJECT / "docs/examples/one-task.bpmn").read_text()}
 
 
@@ -131,7 +132,7 @@ class Sites(Installation):
         """Waits until a standby node has all that a node of the main site has applied."""
 
         def indexes(node):
-            return [group["appliedIndex"] for group in self.apis[node].call("GET", "/thalweg/v1/cluster/status")["groups"]]
+            return [group["appliedIndex"] for group in self.apis[node].call("GET", STATUS)["groups"]]
 
         reached = indexes(main)
         wait_for("the standby", lambda: all(own >= goal for own, goal in zip(indexes(standby), reached, strict=True)))

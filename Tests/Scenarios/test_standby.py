@@ -6,7 +6,7 @@ import unittest
 
 from event_stream import latest
 from harness import LONG, free_port, start_thalweg, wait_for
-from sites import MODEL, PLACEMENT, Load, Sites, announced_loss, assert_has, business_ids
+from sites import MODEL, PLACEMENT, STATUS, Load, Sites, announced_loss, assert_has, business_ids
 
 
 class StandbyTests(unittest.TestCase):
@@ -28,6 +28,7 @@ class StandbyTests(unittest.TestCase):
             sites.take_over(sites.south[0])
 
         sites.wait_for_copies(1, sites.south[0])
+        wait_for("the standby's digests", lambda: all(group.get("digest") for group in north.call("GET", STATUS)["groups"]))
         sites.link.is_cut = True
         with Load([south]) as lost:
             lost.wait_for_more()

@@ -11,7 +11,7 @@ from event_stream import latest, read
 from harness import SEED, TIMEOUT_SECONDS, long, wait_for
 from lakes import LAKE, flush, table_status
 from servers import CLUSTER_ID
-from sites import PLACEMENT, Load, Sites, announced_loss, assert_has
+from sites import PLACEMENT, STATUS, Load, Sites, announced_loss, assert_has
 
 
 def loaded(*apis):
@@ -55,7 +55,7 @@ class InterruptionTests(unittest.TestCase):
                 return sites.cluster(new[-1], "switch-over", "--to", sites.site(new[0]))
 
         for role in ("the command's node", "the old leader", "a new voter"):
-            leader = sites.apis[old[0]].call("GET", "/thalweg/v1/cluster/status")["groups"][0]["leader"]
+            leader = sites.apis[old[0]].call("GET", STATUS)["groups"][0]["leader"]
             victim = {"the command's node": new[0], "the old leader": leader, "a new voter": new[1]}[role]
             with Load([api for node, api in sites.apis.items() if node != victim]) as load:
                 command = self.begin_switch_over(sites, new[0], sites.site(new[0]))

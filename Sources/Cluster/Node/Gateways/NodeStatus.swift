@@ -48,11 +48,15 @@ package struct NodeStatus: StatusGateway {
     }
 
     private func status(of runner: GroupRunner) -> GroupStatus {
-        if runner.isElsewhere {
+        let view = runner.view.withLock { $0 }
+        // A learner forwards its queries, but a standby site's operator needs to see its lag and its state.
+        let isLearner = [view.membership.configuration, runner.topology.members].allSatisfy {
+            $0.learners.contains(node)
+        }
+        if runner.isElsewhere, !(runner.isHosted && isLearner) {
             let report = groups.placement.directory.withLock { $0[runner.group] }
             return Self.status(ofOthers: runner, report: report, node: node)
         }
-        let view = runner.view.withLock { $0 }
         var status = GroupStatus(
             group: runner.group,
             isLeader: view.isLeader,
