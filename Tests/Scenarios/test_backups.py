@@ -88,11 +88,13 @@ class EncryptionTests(unittest.TestCase):
                 with self.subTest(path=path, kind=kind), replaced(path, changes[kind]):
                     self.assert_refused(f"{path.name}|some objects")
 
+    @long
     def test_files_of_another_backup_do_not_fit(self):
         for name in ["manifest", "options", "1/state.db.pieces", "log/00000001"]:
             with self.subTest(name), replaced(self.backup / name, (self.older / name).read_bytes()):
                 self.assert_refused("is not what the backup wrote", "--from", self.backup)
 
+    @long
     def test_a_damaged_object_need_not_cost_the_rest(self):
         piece = max(
             (path for path in files_in(self.backup / "pieces") if 100_000 < path.stat().st_size < 101_000),
@@ -103,6 +105,7 @@ class EncryptionTests(unittest.TestCase):
             found = self.site.restored("backups", "--allow-lost-objects")
         self.assertEqual([name for name, value in self.site.holdings.items() if found[name] != value], ["file-6"])
 
+    @long
     def test_the_server_refuses_a_key_that_others_could_get(self):
         def refusal(*options):
             result = self.site.attempt("serve", "--data", "unused", "--port", "0", *options)
@@ -116,6 +119,7 @@ class EncryptionTests(unittest.TestCase):
         self.assertIn("chmod o=", refusal("--backup-dir", "backups", *key))
 
 
+@long
 class RotationTests(unittest.TestCase):
     def test_from_no_key_to_a_first_and_a_second(self):
         site, first, second = Site(self.addCleanup).serve(log="1s"), secrets.token_hex(32), secrets.token_hex(32)

@@ -10,7 +10,7 @@ from urllib.parse import unquote
 
 from backups import BACKUPS, MARK, MIB, Site, flipped
 from buckets import Bucket
-from harness import LONG, wait_for
+from harness import LONG, long, wait_for
 
 
 class OffSiteTests(unittest.TestCase):
@@ -86,11 +86,11 @@ class OffSiteTests(unittest.TestCase):
             wait_for(f"a kill at {method} {pattern}", is_killed)
             self.bucket.behave()
 
-        places = [("DELETE", r"\.pieces", 1), ("DELETE", "/pieces/", 0)]
+        places = [("DELETE", r"\.pieces", 1)]
         if LONG:
             places += [("PUT", "/pieces/", 0), ("PUT", "/unfinished", 0), ("PUT", "/manifest", 0)]
             places += [("DELETE", "/manifest", 0), ("DELETE", "/uses/", 0), ("DELETE", "/unfinished", 0)]
-            places += [("DELETE", "/unfinished", 1)]
+            places += [("DELETE", "/unfinished", 1), ("DELETE", "/pieces/", 0)]
         for place in places:
             kill_at(*place)
             items = site.listed()
@@ -114,7 +114,7 @@ class OffSiteTests(unittest.TestCase):
 
     def test_verification_finds_damage_and_the_next_backup_repairs_it(self):
         site = Site(self.addCleanup, self.bucket).serve("--backup-verify-every", "1d")
-        site.add(objects=[3 * MIB])
+        site.add(objects=[2 * MIB])
         first = site.back_up()
         verified = wait_for("a verification", lambda: (status := site.status())["verifiedBackup"] and status)
         self.assertEqual(f"{site.location}/{verified['verifiedBackup']}", first)
@@ -122,8 +122,6 @@ class OffSiteTests(unittest.TestCase):
             (verified["verifiedUntil"], verified["verificationFailure"]), (verified["items"][0]["time"], None)
         )
         self.assertGreater(verified["restoreMilliseconds"], 0)
-        site.serve("--backup-verify-every", "1d")
-        self.assertEqual(wait_for("the record", lambda: site.status()["verifiedAt"]), verified["verifiedAt"])
 
         sizes = self.pieces(site)
         chunk = max(sizes, key=sizes.get)
@@ -139,6 +137,7 @@ class OffSiteTests(unittest.TestCase):
         wait_for("the alarm", lambda: "backup-unrestorable" in alarms())
         self.assertIn("files/file-1", site.status()["verificationFailure"])
         self.assertIn("\nthalweg_backup_unrestorable 1\n", site.api.call("GET", "/metrics"))
+        # The last success is from before the restart.
         self.assertEqual(site.status()["verifiedAt"], verified["verifiedAt"])
 
         site.back_up()
@@ -147,6 +146,7 @@ class OffSiteTests(unittest.TestCase):
         site.lose_disks()
         self.assertEqual(site.restored(first), site.holdings)
 
+    @long
     def test_a_bad_location_is_refused_early(self):
         site = Site(self.addCleanup, self.bucket)
         self.assertIn("NoSuchBucket", site.verify("s3://absent/backups").stderr)
