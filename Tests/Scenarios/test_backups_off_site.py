@@ -59,6 +59,7 @@ class OffSiteTests(unittest.TestCase):
         self.bucket.remove(f"{site.prefix}/{newest}/manifest")
         self.assertIn(f"{newest}/manifest' is missing", site.verify(site.location).stderr)
 
+    @long
     def test_a_kill_while_writing_or_pruning_breaks_no_backup(self):
         site, options = Site(self.addCleanup, self.bucket), ["--backup-retention", "1s"]
         site.serve(*options).add(objects=[100_000])
@@ -86,11 +87,9 @@ class OffSiteTests(unittest.TestCase):
             wait_for(f"a kill at {method} {pattern}", is_killed)
             self.bucket.behave()
 
-        places = [("DELETE", r"\.pieces", 1)]
-        if LONG:
-            places += [("PUT", "/pieces/", 0), ("PUT", "/unfinished", 0), ("PUT", "/manifest", 0)]
-            places += [("DELETE", "/manifest", 0), ("DELETE", "/uses/", 0), ("DELETE", "/unfinished", 0)]
-            places += [("DELETE", "/unfinished", 1), ("DELETE", "/pieces/", 0)]
+        places = [("PUT", part, 0) for part in ("/unfinished", "/pieces/", "/manifest")]
+        places += [("DELETE", part, 0) for part in ("/manifest", "/unfinished", "/uses/", "/pieces/")]
+        places += [("DELETE", r"\.pieces", 1), ("DELETE", "/unfinished", 1)]
         for place in places:
             kill_at(*place)
             items = site.listed()
