@@ -34,12 +34,9 @@ struct NodeParts: Sendable {
         undo.keep()
     }
 
-    private init(
-        _ base: NodeBase,
-        _ settings: ClusterSettings?,
-        _ ticker: RequestTicker,
-        _ undo: StartupRollback
-    ) throws {
+    private init(_ base: NodeBase, _ settings: ClusterSettings?, _ ticker: RequestTicker, _ undo: StartupRollback)
+        throws
+    {
         let (folder, groups, logger) = (base.folder, base.groups, base.logger)
         let starter = Self.starter(base, settings)
         // Before executing anything: work that is already due may be what crashed the process.
