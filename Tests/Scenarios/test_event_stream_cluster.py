@@ -91,7 +91,10 @@ class Cluster(unittest.TestCase):
             # A job whose activation was lost with the leader is activated again.
             steps = [step for step in steps if step[0] != "job.timed-out"]
             self.assertEqual([step for step, last in zip(steps, [None, *steps]) if step != last], ONE_TASK_EVENTS)
+        statistics = f"/v2/process-definitions/{instances[0]['processDefinitionKey']}/statistics/element-instances"
         for api in thalweg.apis.values():
+            counts = api.call("POST", statistics, {})["items"]
+            self.assertEqual([item["completed"] for item in counts], [len(instances)] * 3)
             again, _ = read(api, "earliest", types=TYPES)
             self.assertEqual({event["id"]: event for event in again}, {event["id"]: event for event in self.events})
 
