@@ -48,6 +48,18 @@ class Changes(unittest.TestCase):
         (room,) = instance.search("/v2/variables", scopeKey=instance.key)
         self.assertEqual(room["value"], "2")
 
+    def test_a_region_without_isolation_keeps_the_scope_that_its_abort_would_restore(self):
+        head = tag("extensionElements", own("region", isolation="none"))
+        booking = scope("booking", "start2 reserve confirm end2", kind="transaction", head=head)
+        inner = scope("inner", "start3 booking bill end3", booking, head=self.LOCAL)
+        after = definitions(process("open", "start booking bill end", booking))
+        instance = Instance.start(self.thalweg.api, definitions(process("open", "start inner end", inner)))
+        instance.complete("reserve", room=2)
+
+        self.assertEqual(instance.refusal(model=after), ["SCOPE(inner)"])
+        instance.complete("confirm")
+        instance.change(model=after)
+
 
 class Services(ServiceCase):
     def values(self, instance):

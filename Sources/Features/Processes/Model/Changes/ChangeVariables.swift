@@ -38,6 +38,8 @@ extension ChangeChecks {
     private func checkHoistedVariables(_ change: inout CheckedChange) throws {
         let instance = change.instance.key
         var hoisted: [Key: [TextID: [UInt8]]] = [:]
+        // Where regions would restore old values, or write results that wait for a lock.
+        let pending = try change.dissolved.isEmpty ? [] : change.anchors.keys.flatMap(state.regionVariables(of:))
         for scope in change.dissolved {
             guard let anchor = change.anchors[scope.key] else { continue }
             let locals = try state.variables(scope: scope.key, processInstance: instance)
@@ -48,6 +50,9 @@ extension ChangeChecks {
             {
                 let message = "'\(scope.elementID)' cannot be removed now. \(lock). Try again when that has ended"
                 change.violations.add(.scope, scope.elementID, message)
+            } else if let name = pending.filter({ $0.scopeKey == scope.key }).map(\.name).min() {
+                let message = "'\(scope.elementID)' cannot be removed while an open region affects '\(name)'"
+                change.violations.add(.scope, scope.elementID, message + ". Try again when that has ended")
             }
             for variable in locals {
                 let other =
