@@ -31,7 +31,7 @@ class DoctorTests(unittest.TestCase):
     def test_job_types_that_nobody_serves(self):
         backups = temporary_folder(self.addCleanup)
         thalweg = start_thalweg(self.addCleanup, options=["--backup-dir", str(backups)])
-        wait_for("a backup", lambda: thalweg.api.call("GET", "/thalweg/v1/backups")["items"])
+        wait_for("a verified backup", lambda: thalweg.api.call("GET", "/thalweg/v1/backups")["verifiedAt"])
         wait_for("the runner", lambda: thalweg.api.search("/thalweg/v1/runners"))
         self.assertEqual([finding for finding in examine(thalweg) if finding["check"] != "space"], [])
         self.check_descriptors(thalweg.processes[1].pid)
