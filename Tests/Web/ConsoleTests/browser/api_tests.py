@@ -165,9 +165,9 @@ class FleetTests(unittest.TestCase):
         operator = self.ada.user("otto", "roles/operator")
         self.assertEqual([operator.status("GET", FLEET), operator.status(*self.relayed("GET /v2/topology"))], [403] * 2)
         for address, status in [
-            ("http://169.254.169.254", 403),
+            ("http://127.0.0.2:80", 403),
             ("http://localhost:80", 403),
-            ("http://127.0.0.1:80@169.254.169.254", 400),
+            ("http://127.0.0.1:80@127.0.0.2", 400),
             ("http://127.0.0.1:80/path", 400),
             ("file:///etc/passwd", 400),
         ]:

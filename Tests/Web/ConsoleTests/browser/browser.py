@@ -29,7 +29,7 @@ expect.set_options(timeout=PATIENCE * 1_000)
 
 @functools.cache
 def chromium():
-    path = os.environ.get("CHROMIUM", "/usr/bin/chromium")
+    path = os.environ.get("CHROMIUM", "/usr/bin/chromium-headless-shell")
     if not os.access(path, os.X_OK):
         raise unittest.SkipTest("Chromium is not installed; run scripts/setup --tests, or set CHROMIUM")
     playwright = sync_playwright().start()
