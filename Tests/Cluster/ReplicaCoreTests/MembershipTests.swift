@@ -100,7 +100,7 @@ import Testing
 
         for member in others {
             // As in a state that was made together with its cluster.
-            member.replica.membership = Membership(configuration: member.replica.configuration)
+            member.replica.members.membership = Membership(configuration: member.replica.configuration)
             // The random part is 0 to 10 ms: here 5.
             try member.step([.peerDied(leader.id, random: 16)])
         }
