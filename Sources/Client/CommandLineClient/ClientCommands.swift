@@ -26,8 +26,11 @@ package enum ClientCommands {
     /// The exit code for an error that parsing or running a command threw: argument-parser's own code for wrong usage
     /// becomes 2, everything else stays.
     package static func exitCode(for error: any Error, of root: any ParsableCommand.Type) -> ExitCode {
-        let code = root.exitCode(for: error)
-        return code == .validationFailure ? ExitCode(ClientFailure.Code.usage.rawValue) : code
+        documented(root.exitCode(for: error))
+    }
+
+    private static func documented(_ code: ExitCode) -> ExitCode {
+        code == .validationFailure ? ExitCode(ClientFailure.Code.usage.rawValue) : code
     }
 
     /// Parses the process's arguments with `root`, runs the command and exits with a documented exit code.
@@ -40,8 +43,9 @@ package enum ClientCommands {
                 try command.run()
             }
         } catch {
-            let code = Self.exitCode(for: error, of: root)
-            let isUsage = root.exitCode(for: error) == .validationFailure
+            // Each such call renders the help text.
+            let parserCode = root.exitCode(for: error)
+            let (code, isUsage) = (documented(parserCode), parserCode == .validationFailure)
             let unknown =
                 isUsage ? Spelling.unknownCommand(in: Array(CommandLine.arguments.dropFirst()), of: root) : nil
             let text = unknown.map { "Error: \($0)" } ?? root.fullMessage(for: error)

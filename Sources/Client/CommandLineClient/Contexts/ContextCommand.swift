@@ -32,6 +32,7 @@ package struct ContextCommand: AsyncParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the contexts, without their secrets.",
             discussion: """
                 Example:
@@ -154,6 +155,7 @@ package struct ContextCommand: AsyncParsableCommand {
 
     struct Use: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "use",
             abstract: "Switch to a context.",
             discussion: """
                 Example:
@@ -175,6 +177,7 @@ package struct ContextCommand: AsyncParsableCommand {
 
     struct Delete: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete",
             abstract: "Delete a context. Its token stays valid.",
             discussion: """
                 Example:

@@ -17,6 +17,7 @@ struct AlarmsCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List open alarms and silences.",
             discussion: """
                 Works without a quorum, too.
@@ -83,6 +84,7 @@ struct AlarmsCommand: AsyncParsableCommand {
 
     struct History: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "history",
             abstract: "Show what was raised, acknowledged, silenced and cleared, oldest first.",
             discussion: "The cluster keeps the last 1,000 entries.\n\nExample:\n  thalweg alarms history | tail"
         )
@@ -108,6 +110,7 @@ struct AlarmsCommand: AsyncParsableCommand {
 
     struct Acknowledge: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "acknowledge",
             abstract: "Acknowledge an alarm. Reminders stop unless its severity rises.",
             discussion: "Example:\n  thalweg alarms ack node-down:node-3 --comment 'replacing the disk'",
             aliases: ["ack"]
@@ -131,6 +134,7 @@ struct AlarmsCommand: AsyncParsableCommand {
 
     struct Silence: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "silence",
             abstract: "Silence alarms, now or during a maintenance window.",
             discussion: """
                 Examples:
@@ -168,6 +172,7 @@ struct AlarmsCommand: AsyncParsableCommand {
 
     struct Unsilence: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "unsilence",
             abstract: "End a silence early, or cancel a maintenance window.",
             discussion: "Example:\n  thalweg alarms unsilence node-3"
         )
@@ -186,6 +191,7 @@ struct AlarmsCommand: AsyncParsableCommand {
 
     struct Test: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "test",
             abstract: "Send a test notification, and report whether the receiver accepted it.",
             discussion: """
                 The node that receives this command sends the notification. Any node may have to send alarms, so test \

@@ -19,6 +19,7 @@ struct SyncCommand: AsyncParsableCommand {
 
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "status",
             abstract: "Show the last run, the pending changes and the rows in quarantine.",
             discussion: """
                 Example:
@@ -42,6 +43,7 @@ struct SyncCommand: AsyncParsableCommand {
 
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "verify",
             abstract: "Compare all rows, and show what a run would change. This is the dry run.",
             discussion: """
                 Nothing is written to either database. The exit code is 1 if any row differs.
@@ -77,6 +79,7 @@ struct SyncCommand: AsyncParsableCommand {
         enum Side: String, CaseIterable, ExpressibleByArgument { case source, target }
 
         static let configuration = CommandConfiguration(
+            commandName: "retry",
             abstract: "Run a sync now, and retry the rows in quarantine.",
             discussion: """
                 The exit code is 1 if rows remain in quarantine.
@@ -134,6 +137,7 @@ struct SyncCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Delete a sync's triggers, state, quarantine and pairs of keys. The rows stay.",
             discussion: """
                 The next run starts from the beginning. With generatedKey, it recognises rows only by "match".

@@ -20,6 +20,7 @@ struct ClusterGroupsCommand: ParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "Show the replicas of each group and the load of each node.",
             discussion: example("groups list --server http://10.0.0.1:8080")
         )
@@ -34,6 +35,7 @@ struct ClusterGroupsCommand: ParsableCommand {
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Add groups to a running cluster or single server.",
             discussion: """
                 New groups receive all definitions, then their share of new instances and of the message slots, with \
@@ -58,6 +60,7 @@ struct ClusterGroupsCommand: ParsableCommand {
 
     struct Drain: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "drain",
             abstract: "Drain and retire a group, or move all replicas off a node.",
             discussion: """
                 A draining group gets no new instances, and its slots move to other groups. It is retired when its \
@@ -106,6 +109,7 @@ struct ClusterGroupsCommand: ParsableCommand {
 
     struct Move: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "move",
             abstract: "Move one replica of a group to another node.",
             discussion: """
                 The group is then pinned: until "thalweg cluster groups balance", it moves only off lost or drained \
@@ -136,6 +140,7 @@ struct ClusterGroupsCommand: ParsableCommand {
 
     struct Balance: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "balance",
             abstract: "Unpin all groups and rebalance them, or change the placement rules.",
             discussion: example("groups balance --replicas 5 --replace-after 30m")
         )

@@ -22,6 +22,7 @@ package struct SecretsCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List secrets, without their values.",
             discussion: """
                 Example:
@@ -61,6 +62,7 @@ package struct SecretsCommand: AsyncParsableCommand {
 
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "set",
             abstract: "Create or replace a secret.",
             discussion: """
                 The value is prompted for, or read as one line from standard input. It is never an argument, because \
@@ -117,6 +119,7 @@ package struct SecretsCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete",
             abstract: "Delete a secret. Connectors that use it will fail.",
             discussion: """
                 Example:

@@ -45,6 +45,7 @@ package struct TypesCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the latest version of each data type.",
             discussion: "Example:\n  thalweg types list\n\nWith --json each type is one line of JSON."
         )
@@ -69,6 +70,7 @@ package struct TypesCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Print the schema of a data type.",
             discussion: "Example:\n  thalweg types show customer@2"
         )
@@ -97,6 +99,7 @@ package struct TypesCommand: AsyncParsableCommand {
 
     struct Validate: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "validate",
             abstract: "Check a JSON file against a data type.",
             discussion: """
                 The exit code is 1 if the value does not fit.
@@ -130,6 +133,7 @@ package struct TypesCommand: AsyncParsableCommand {
 
     struct Impact: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "impact",
             abstract: "Test a new version of a data type without deploying it.",
             discussion: """
                 Shows whether it is backward compatible, who uses the type, and which variables of running instances \

@@ -16,6 +16,7 @@ struct AuditCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List changes and denied requests, newest first.",
             discussion: """
                 Example:
@@ -65,6 +66,7 @@ struct AuditCommand: AsyncParsableCommand {
 
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "verify",
             abstract: "Check that no entry was changed or removed.",
             discussion: """
                 Each entry contains the hash of the previous one. Anyone who can write to the data folders could \

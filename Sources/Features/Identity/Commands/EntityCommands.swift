@@ -61,6 +61,7 @@ struct TenantsCommand: AsyncParsableCommand, EntityFamily {
 
     struct Quota: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "quota",
             abstract: "Show or set a tenant's quotas.",
             discussion: """
                 Example:
@@ -141,6 +142,7 @@ struct MappingRulesCommand: AsyncParsableCommand, EntityFamily {
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Create a mapping rule.",
             discussion: """
                 Example:

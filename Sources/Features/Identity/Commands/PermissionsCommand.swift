@@ -16,6 +16,7 @@ struct PermissionsCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List who has which permissions.",
             discussion: """
                 Example:
@@ -49,6 +50,7 @@ struct PermissionsCommand: AsyncParsableCommand {
 
     struct Grant: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "grant",
             abstract: "Grant permissions on a resource, and print the key that revokes them.",
             discussion: """
                 docs/reference/permissions.md lists the types and their permissions.
@@ -89,6 +91,7 @@ struct PermissionsCommand: AsyncParsableCommand {
 
     struct Revoke: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "revoke",
             abstract: "Revoke granted permissions, on all nodes.",
             discussion: """
                 Example:

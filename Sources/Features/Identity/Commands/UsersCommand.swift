@@ -15,6 +15,7 @@ struct AdminCommand: AsyncParsableCommand {
 
     struct Init: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "init",
             abstract: "Create the first administrator; this works once.",
             discussion: """
                 \(PasswordPrompt.explanation) A server that listens on a public address requires the setup token, \
@@ -88,6 +89,7 @@ struct UsersCommand: AsyncParsableCommand, EntityFamily {
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Create a user.",
             discussion: """
                 \(PasswordPrompt.explanation) With --tenant the user becomes a member of that tenant. "thalweg roles \
@@ -142,6 +144,7 @@ struct UsersCommand: AsyncParsableCommand, EntityFamily {
 
     struct Password: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "password",
             abstract: "Set a user's password, and end the user's sessions.",
             discussion: """
                 \(PasswordPrompt.explanation) API tokens stay valid; revoke them with "thalweg tokens revoke".
@@ -187,6 +190,7 @@ struct TokensCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the tokens and browser sessions you may see.",
             discussion: """
                 Example:
@@ -210,6 +214,7 @@ struct TokensCommand: AsyncParsableCommand {
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Create a token and print it. It cannot be shown again.",
             discussion: """
                 A token has the permissions of its user. To create one for yourself, log in with your password.
@@ -246,6 +251,7 @@ struct TokensCommand: AsyncParsableCommand {
 
     struct Revoke: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "revoke",
             abstract: "Revoke a token or end a session, on all nodes.",
             discussion: """
                 Example:

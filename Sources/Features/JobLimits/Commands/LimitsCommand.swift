@@ -42,6 +42,7 @@ package struct LimitsCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the limits, with the jobs that run and wait.",
             discussion: "Example:\n  thalweg limits list"
         )
@@ -73,6 +74,7 @@ package struct LimitsCommand: AsyncParsableCommand {
 
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "set",
             abstract: "Create or replace a limit.",
             discussion: "Example:\n  thalweg limits set --job-type charge-card --concurrency 5 --rate 100/m"
         )
@@ -98,6 +100,7 @@ package struct LimitsCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete",
             abstract: "Remove a limit. The jobs that wait for it may start at once.",
             discussion: "Example:\n  thalweg limits delete --connection shop"
         )

@@ -5,6 +5,7 @@ import JSON
 extension LakeCommand {
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "verify",
             abstract: "Read all tables, and compare them with the history that is still kept.",
             discussion: """
                 Exits with 1 if they differ and were not repaired. New rows wait meanwhile.

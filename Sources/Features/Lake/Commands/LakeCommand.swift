@@ -47,6 +47,7 @@ struct LakeCommand: AsyncParsableCommand {
 
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "status",
             abstract: "Show the lake's lag, and the size of its tables.",
             discussion: "Example:\n  thalweg lake status"
         )
@@ -80,6 +81,7 @@ struct LakeCommand: AsyncParsableCommand {
 
     struct Flush: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "flush",
             abstract: "Make all that has happened so far visible in the tables.",
             discussion: "Example:\n  thalweg lake flush"
         )
@@ -93,6 +95,7 @@ struct LakeCommand: AsyncParsableCommand {
 
     struct Compact: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "compact",
             abstract: "Merge small files now. The server also does this by itself.",
             discussion: "Example:\n  thalweg lake compact --vacuum"
         )
@@ -113,6 +116,7 @@ struct LakeCommand: AsyncParsableCommand {
 
     struct Erase: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "erase",
             abstract: "Remove all rows of process instances, and delete the files that had them.",
             discussion: """
                 This cannot be undone. Called instances have keys of their own.
@@ -138,6 +142,7 @@ struct LakeCommand: AsyncParsableCommand {
 
     struct Resume: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "resume",
             abstract: "Go on after a loss that 'lake status' reports.",
             discussion: """
                 Skips events that have expired, begins a new lake if the old one is gone, or takes over the lake of \

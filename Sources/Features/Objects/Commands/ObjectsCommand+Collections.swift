@@ -22,6 +22,7 @@ extension ObjectsCommand {
 
     struct Collections: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "collections",
             abstract: "List collections.",
             discussion: """
                 Example:
@@ -55,6 +56,7 @@ extension ObjectsCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the objects of a collection.",
             discussion: """
                 Example:
@@ -102,6 +104,7 @@ extension ObjectsCommand {
 
     struct Query: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "query",
             abstract: "Find JSON objects by the indexed fields of their collection.",
             discussion: """
                 Example:
@@ -152,6 +155,7 @@ extension ObjectsCommand {
 
     struct Configure: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "configure",
             abstract: "Create a collection, or replace all of its settings.",
             discussion: """
                 Examples:

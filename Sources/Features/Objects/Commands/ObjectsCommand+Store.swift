@@ -6,6 +6,7 @@ import Synchronization
 extension ObjectsCommand {
     struct Store: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "store",
             abstract: "Watch and operate the S3 store of large objects.",
             discussion: "The server needs --object-store.\n\nExample:\n  thalweg objects store move",
             subcommands: [Status.self, Move.self, Verify.self, Forget.self],
@@ -58,6 +59,7 @@ extension ObjectsCommand {
 extension ObjectsCommand.Store {
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "status",
             abstract: "Show where large objects are, and which clusters use the store.",
             discussion: "Example:\n  thalweg objects store status"
         )
@@ -92,6 +94,7 @@ extension ObjectsCommand.Store {
 
     struct Move: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "move",
             abstract: "Move the content of all large objects to the store.",
             discussion: """
                 They stay readable and keep their versions and ETags. Repeat the command if it was interrupted.
@@ -115,6 +118,7 @@ extension ObjectsCommand.Store {
 
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "verify",
             abstract: "Read all objects in the store, and check their content.",
             discussion: "Exits with 1 if any is missing or damaged.\n\nExample:\n  thalweg objects store verify"
         )
@@ -128,6 +132,7 @@ extension ObjectsCommand.Store {
 
     struct Forget: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "forget",
             abstract: "Stop keeping objects for a cluster that is gone.",
             discussion: """
                 What only that cluster and its backups need may then be deleted at once.

@@ -47,6 +47,7 @@ struct ObjectsCommand: AsyncParsableCommand {
 
     struct Put: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "put",
             abstract: "Store a file as a new version of an object.",
             discussion: """
                 Example:
@@ -112,6 +113,7 @@ struct ObjectsCommand: AsyncParsableCommand {
 
     struct Get: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "get",
             abstract: "Write the content of an object to standard output or a file.",
             discussion: """
                 Example:
@@ -190,6 +192,7 @@ struct ObjectsCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Show the metadata of an object.",
             discussion: """
                 With --json, the field "document" is the reference to use in variables.
@@ -225,6 +228,7 @@ struct ObjectsCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete",
             abstract: "Delete an object with all its versions, or an empty collection.",
             discussion: """
                 Example:

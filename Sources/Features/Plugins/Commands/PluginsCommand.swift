@@ -56,6 +56,7 @@ package struct PluginsCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List plug-ins with their versions and states.",
             discussion: """
                 Example:
@@ -88,6 +89,7 @@ package struct PluginsCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Show what a plug-in brings, what it asks for, and its state on each runner.",
             discussion: """
                 Example:
@@ -116,6 +118,7 @@ package struct PluginsCommand: AsyncParsableCommand {
 
     struct Install: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "install",
             abstract: "Store a plug-in in the cluster. It does not run until it is enabled.",
             discussion: """
                 Example:
@@ -160,6 +163,7 @@ package struct PluginsCommand: AsyncParsableCommand {
 
     struct Enable: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "enable",
             abstract: "Grant a plug-in what it asks for, and start it on the runners.",
             discussion: """
                 It shows the hosts, folders and connections that the plug-in asks for, and at a terminal asks for \
@@ -227,6 +231,7 @@ package struct PluginsCommand: AsyncParsableCommand {
 
     struct Disable: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "disable",
             abstract: "Stop a plug-in when its running jobs have finished. Further jobs wait.",
             discussion: """
                 Example:
@@ -251,6 +256,7 @@ package struct PluginsCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Remove a plug-in, or one version of it, from the cluster.",
             discussion: """
                 Example:

@@ -21,6 +21,7 @@ package struct TestCommand: AsyncParsableCommand {
 
     struct Run: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "run",
             abstract: "Run every *.test.yaml in a project's folder.",
             discussion: """
                 The exit code is 0 if all tests pass, 1 if one fails or the coverage is too low, and 2 if a file is \

@@ -37,6 +37,7 @@ struct ConnectionsCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List connections, and the jobs that have used them.",
             discussion: """
                 Example:
@@ -81,6 +82,7 @@ struct ConnectionsCommand: AsyncParsableCommand {
 
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "set",
             abstract: "Create or replace a connection.",
             discussion: """
                 \(BuiltInJobs.connectionTypes.map { "Type \($0.name) has \($0.summary)" }.joined(separator: "\n"))
@@ -156,6 +158,7 @@ struct ConnectionsCommand: AsyncParsableCommand {
 
     struct Test: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "test",
             abstract: "Test a connection from the node: log in, and request its url or testPath.",
             discussion: """
                 Example:
@@ -185,6 +188,7 @@ struct ConnectionsCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete",
             abstract: "Delete a connection. Jobs that use it will fail.",
             discussion: """
                 Example:

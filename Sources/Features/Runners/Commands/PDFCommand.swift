@@ -19,6 +19,7 @@ struct PDFCommand: AsyncParsableCommand {
 
     struct Preview: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "preview",
             abstract: "Make a PDF from a template, as the pdf job does.",
             discussion: """
                 It needs the package weasyprint, and no server. See docs/guides/pdf.md.

@@ -20,6 +20,7 @@ struct RunnersCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the runners. SEEN is updated every 30 seconds.",
             discussion: """
                 Example:
@@ -80,6 +81,7 @@ struct RunnersCommand: AsyncParsableCommand {
 
     struct Pause: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "pause",
             abstract: "Have a runner finish its jobs and take no more, until it is resumed or restarted.",
             discussion: """
                 Example:
@@ -94,6 +96,7 @@ struct RunnersCommand: AsyncParsableCommand {
 
     struct Resume: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "resume",
             abstract: "Have a paused runner take jobs again.",
             discussion: """
                 Example:

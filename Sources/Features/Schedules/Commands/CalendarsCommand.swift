@@ -18,6 +18,7 @@ struct CalendarsCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List calendars by name.",
             discussion: "Example:\n  thalweg calendars list"
         )
@@ -34,6 +35,7 @@ struct CalendarsCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Show a calendar with its definition.",
             discussion: "Example:\n  thalweg calendars show de-by"
         )
@@ -50,6 +52,7 @@ struct CalendarsCommand: AsyncParsableCommand {
 
     struct Import: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "import",
             abstract: "Create or replace a calendar whose holidays are the events of an iCalendar file.",
             discussion: "Example:\n  thalweg calendars import plant closures.ics --workdays MON,TUE,WED,THU,FRI,SAT"
         )
@@ -80,6 +83,7 @@ struct CalendarsCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete",
             abstract: "Delete a calendar that no schedule uses.",
             discussion: "Example:\n  thalweg calendars delete plant"
         )

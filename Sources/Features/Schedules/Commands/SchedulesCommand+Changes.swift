@@ -7,6 +7,7 @@ import JSON
 extension SchedulesCommand {
     struct Run: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "run",
             abstract: "Start a run now, and print the key of its instance.",
             discussion: """
                 This also works while the schedule is paused.
@@ -39,6 +40,7 @@ extension SchedulesCommand {
 
     struct Backfill: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "backfill",
             abstract: "Run the occurrences of a past time range, in order.",
             discussion: """
                 Occurrences with a queued, running or completed run are skipped. The range includes both ends. A time \
@@ -74,6 +76,7 @@ extension SchedulesCommand {
 
     struct Pause: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "pause",
             abstract: "Pause a schedule. Runs in progress continue.",
             discussion: "Example:\n  thalweg schedules pause report --reason 'the mail server is moving'"
         )
@@ -101,6 +104,7 @@ extension SchedulesCommand {
 
     struct Resume: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "resume",
             abstract: "Resume a paused schedule. Occurrences during the pause are skipped.",
             discussion: "Example:\n  thalweg schedules resume report"
         )
@@ -124,6 +128,7 @@ extension SchedulesCommand {
 
     struct Secret: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "secret",
             abstract: "Rotate a webhook's secret, and print it. The old one stops working.",
             discussion: """
                 The server never shows it again.
@@ -166,6 +171,7 @@ extension SchedulesCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete",
             abstract: "Delete a schedule and its run history. Its running instances continue.",
             discussion: "Example:\n  thalweg schedules delete report"
         )

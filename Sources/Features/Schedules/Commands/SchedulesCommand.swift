@@ -20,6 +20,7 @@ struct SchedulesCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List schedules by name.",
             discussion: "Example:\n  thalweg schedules list --state paused"
         )
@@ -46,6 +47,7 @@ struct SchedulesCommand: AsyncParsableCommand {
 
     struct Apply: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "apply",
             abstract: "Create or update calendars and schedules from YAML files.",
             discussion: """
                 Calendars are applied first, then schedules in file order. The command stops at the first one that is \
@@ -80,6 +82,7 @@ struct SchedulesCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Show a schedule with its definition.",
             discussion: "Example:\n  thalweg schedules show report"
         )
@@ -96,6 +99,7 @@ struct SchedulesCommand: AsyncParsableCommand {
 
     struct Preview: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "preview",
             abstract: "Show when a schedule runs next, and why it is skipped or moved.",
             discussion: """
                 Examples:
@@ -152,6 +156,7 @@ struct SchedulesCommand: AsyncParsableCommand {
 
     struct Runs: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "runs",
             abstract: "List runs, including skipped and missed ones, newest first.",
             discussion: """
                 States: queued, running, completed, canceled, failed, skipped, missed.

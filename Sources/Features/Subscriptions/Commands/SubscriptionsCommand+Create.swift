@@ -5,6 +5,7 @@ import JSON
 extension SubscriptionsCommand {
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Create a subscription, or replace its settings.",
             discussion: """
                 An existing subscription keeps its position. In patterns, * stands for any text.

@@ -5,6 +5,7 @@ import JSON
 extension SubscriptionsCommand {
     struct Pull: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "pull",
             abstract: "Print the waiting events, one a line, and acknowledge them.",
             discussion: """
                 Events are acknowledged after they are printed, so those of an interrupted command may come again.

@@ -51,6 +51,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List your subscriptions, with their lag.",
             discussion: "Example:\n  thalweg subscriptions list"
         )
@@ -68,6 +69,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Show a subscription's settings, lag and last failure.",
             discussion: "Example:\n  thalweg subscriptions show audit"
         )
@@ -86,6 +88,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
 
     struct Seek: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "seek",
             abstract: "Move a subscription back to replay events, or forward to skip them.",
             discussion: """
                 After an expiry, --to retained skips only the events that are gone.
@@ -107,6 +110,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
 
     struct Pause: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "pause",
             abstract: "Stop deliveries. Events wait, within their retention.",
             discussion: "Example:\n  thalweg subscriptions pause erp"
         )
@@ -118,6 +122,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
 
     struct Resume: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "resume",
             abstract: "Continue deliveries, or retry a failing one now.",
             discussion: "Example:\n  thalweg subscriptions resume erp"
         )
@@ -129,6 +134,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
 
     struct DeadLetters: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "dead-letters",
             abstract: "List the events that a webhook has not accepted.",
             discussion: "Example:\n  thalweg subscriptions dead-letters erp"
         )
@@ -146,6 +152,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
 
     struct Skip: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "skip",
             abstract: "Make an event that a webhook does not accept a dead letter now.",
             discussion: "Example:\n  thalweg subscriptions skip erp"
         )
@@ -168,6 +175,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
 
     struct Replay: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "replay",
             abstract: "Send dead letters once more.",
             discussion:
                 "To replay all events since some time, use seek.\n\nExample:\n  thalweg subscriptions replay erp"
@@ -183,6 +191,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
 
     struct Discard: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "discard",
             abstract: "Delete dead letters.",
             discussion: "Example:\n  thalweg subscriptions discard erp"
         )
@@ -197,6 +206,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete",
             abstract: "Delete a subscription and its dead letters.",
             discussion: "Example:\n  thalweg subscriptions delete audit"
         )
