@@ -29,6 +29,7 @@ expect.set_options(timeout=PATIENCE * 1_000)
 
 @functools.cache
 def chromium():
+    # The headless shell needs a third less processor time than the whole browser.
     path = os.environ.get("CHROMIUM", "/usr/bin/chromium-headless-shell")
     if not os.access(path, os.X_OK):
         raise unittest.SkipTest("Chromium is not installed; run scripts/setup --tests, or set CHROMIUM")
