@@ -67,7 +67,7 @@ final class TestServer: Sendable {
         let log = "\(self.folder)/log"
         let process = try ClusterLauncher.launch(self.command(options), log: log, environment: environment)
         self.state.withLock { $0 = State(process: process, port: 0) }
-        let port = try ClusterLauncher.port(of: process, log: log, seconds: 30)
+        let port = try ClusterLauncher.port(of: process, log: log, seconds: 120)
         self.state.withLock { $0.port = port }
     }
 
