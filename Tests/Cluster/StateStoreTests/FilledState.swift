@@ -51,6 +51,7 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(BatchAuthorRecord(operationKey: Sample.key(116)))
     try state.insert(ReentryRecord(elementInstanceKey: Sample.key(101), scopeKey: Sample.key(100)))
     try state.insert(RuleMigrationRecord(operationKey: Sample.key(116)))
+    try state.insert(ObjectStoreRecord.blank)
     try state.insert(RunnerRecord.blank)
     try state.insert(WatchRecord.blank)
     try state.insert(WatchCursorRecord.blank)
@@ -209,5 +210,4 @@ private func fillForCluster(_ state: SQLiteState) throws {
     try state.insert(ObjectRecord.blank)
     try state.insert(BlobRecord.blank)
     try state.insert(UploadRecord.blank)
-    try state.insert(ObjectStoreRecord.blank)
 }

@@ -399,7 +399,7 @@ import Testing
             }
 
             #expect(error.code == .invalidRow)
-            #expect(error.description.hasPrefix("Expected a JobMark, but got 99"))
+            #expect(error.description.hasPrefix("Column 6 has 99 instead of a JobMark"))
             #expect(answerError.code == .invalidRow)
         }
     }
