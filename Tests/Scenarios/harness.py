@@ -14,7 +14,17 @@ from pathlib import Path
 PROJECT = Path(__file__).resolve().parents[2]
 sys.path.append(str(PROJECT / "Tests/Upgrades"))
 
-from servers import LONG, TIMEOUT_SECONDS, Api, Installation, binary_under_test, free_port, long, wait_for  # noqa: F401
+from servers import (  # noqa: F401
+    LONG,
+    TIMEOUT_SECONDS,
+    Api,
+    Installation,
+    binary_under_test,
+    free_port,
+    freeze,
+    long,
+    wait_for,
+)
 
 # Where scripts/setup unpacks the servers that tests start, and the Python that has its `python_packages`.
 TOOLS = PROJECT / ".build/tools/root"

@@ -8,7 +8,7 @@ import unittest
 from contextlib import closing
 
 from databases import MariaDB, Postgres, Proxy, SQLite
-from harness import LONG, SEED, long, start_thalweg, wait_for
+from harness import LONG, SEED, freeze, long, start_thalweg, wait_for
 from syncs import Runner, Sync, insert, serial, unique, writes
 
 KILLS = 200 if LONG else 8
@@ -121,7 +121,7 @@ class FaultTests(unittest.TestCase):
             zombie = frozen.process
             self.addCleanup(zombie.wait)
             self.addCleanup(zombie.kill)
-            zombie.send_signal(signal.SIGSTOP)
+            freeze(zombie)
         run.expire_lease()
         frozen.start()
         self.assertEqual(writes(run.result()), (20, 0, 0))

@@ -35,21 +35,31 @@ OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 LONG = os.environ.get("THALWEG_LONG") == "1"
 # Marks a test or class that only `scripts/test --long` runs. Its kind of fault must keep another test in CI.
 long = unittest.skipUnless(LONG, "runs in scripts/test --long")
-_given_ports: set[int] = set()
+_port_claims: list[socket.socket] = []
 
 
 def free_port() -> int:
-    """A port below those of outgoing connections, one of which could take it before its server does."""
+    """A port below those of outgoing connections, one of which could take it before its server does.
+
+    An abstract socket with the port's name keeps other tests from choosing it, also while its server is down.
+    """
+    claim = socket.socket(socket.AF_UNIX)
     while True:
         port = random.SystemRandom().randrange(10_000, 15_000)
         with socket.socket() as probe:
             try:
                 probe.bind(("127.0.0.1", port))
+                claim.bind(f"\0thalweg-test-port-{port}")
             except OSError:
                 continue
-        if port not in _given_ports:
-            _given_ports.add(port)
-            return port
+        _port_claims.append(claim)
+        return port
+
+
+def freeze(process: subprocess.Popen[bytes]) -> None:
+    """Stops a child process. Its threads run on for a while after the signal, so this waits for the last of them."""
+    process.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
 
 def binary_under_test() -> Path:
