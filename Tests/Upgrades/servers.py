@@ -35,13 +35,12 @@ OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 LONG = os.environ.get("THALWEG_LONG") == "1"
 # Marks a test or class that only `scripts/test --long` runs. Its kind of fault must keep another test in CI.
 long = unittest.skipUnless(LONG, "runs in scripts/test --long")
-_port_claims: list[socket.socket] = []
 
 
 def free_port() -> int:
     """A port below those of outgoing connections, one of which could take it before its server does.
 
-    An abstract socket with the port's name keeps other tests from choosing it, also while its server is down.
+    An abstract socket with the port's name keeps other tests from choosing it until this process ends.
     """
     claim = socket.socket(socket.AF_UNIX)
     while True:
@@ -52,7 +51,7 @@ def free_port() -> int:
                 claim.bind(f"\0thalweg-test-port-{port}")
             except OSError:
                 continue
-        _port_claims.append(claim)
+        claim.detach()
         return port
 
 
