@@ -345,8 +345,16 @@ class HistoryQueries(unittest.TestCase):
 
     def test_heavy_queries_let_others_pass_and_end_with_their_clients(self):
         heavy, abandoned = self.metric("heavy_queries"), self.metric("abandoned_queries")
-        clients = [self.send_heavy() for _ in range(8)]
-        wait_for("heavy queries", lambda: self.metric("heavy_queries") >= heavy + len(clients))
+        # More than there are threads for light queries.
+        clients = [self.send_heavy() for _ in range(6)]
+
+        def have_become_heavy():
+            # On a busy machine a query can reach its time limit first. Another then takes its place.
+            for client in select.select(clients, [], [], 0)[0]:
+                clients[clients.index(client)] = self.send_heavy()
+            return self.metric("heavy_queries") >= heavy + len(clients)
+
+        wait_for("heavy queries", have_become_heavy)
 
         self.assertEqual(len(self.api.search(INSTANCES, businessId="none")), 0)
 
