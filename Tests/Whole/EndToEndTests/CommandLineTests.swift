@@ -213,9 +213,9 @@ struct CommandLineTests {
     @Test
     func `a worker waits for its server through a kill and a restart`() async throws {
         try await TestServer.with { server in
-            try await server.start()
+            let port = try ReservedPort.next()
+            try await server.start(["--port", String(port)])
             _ = try await server.client(["deploy", Locations.example("one-task")])
-            let port = server.port
             let url = server.url
             async let worker = run(
                 [Locations.binary, "work", "work", "--exec", "exit 0", "--max-jobs", "2", "--json"],

@@ -42,7 +42,7 @@ import Tiers
             try await server.start()
             try await server.deploy(Locations.example("one-task"))
             let key = try await server.create("one-task")
-            let (id, port) = (try await Self.id(of: server), try FreePorts.find(1)[0])
+            let (id, port) = (try await Self.id(of: server), try ReservedPort.next())
 
             let foreign = try await run(Self.opening(server, cluster: "00112233aabbccdd", port: port))
             let taken = try await run(Self.opening(server, cluster: id, port: server.port))
@@ -66,7 +66,7 @@ import Tiers
             try await server.start()
             try await server.deploy(Locations.example("one-task"))
             let key = try await server.create("one-task")
-            let port = try FreePorts.find(1)[0]
+            let port = try ReservedPort.next()
             let command = try await Self.opening(server, cluster: Self.id(of: server), port: port)
             try await server.kill()
             try #require(try await run(command).isSuccess)

@@ -208,7 +208,7 @@ import Testing
 
     @Test(.timeLimit(.minutes(10)))
     func `the official Python client logs in, and tokens of a provider are checked`() async throws {
-        let issuer = "http://127.0.0.1:\(try FreePorts.find(1)[0])"
+        let issuer = "http://127.0.0.1:\(try ReservedPort.next())"
         let claims = ["--oidc-client-id-claim", "client_id", "--oidc-groups-claim", "groups"]
         try await TestServer.withLogin(["--oidc-issuer", issuer, "--oidc-audience", "thalweg"] + claims) { root in
             let script = "\(Locations.package)/Tests/Whole/EndToEndTests/Python/login_test.py"

@@ -73,7 +73,7 @@ import Tiers
             try await cluster.issue(4)
             try await cluster[1].report([
                 "cluster", "join", "--voter", "--data", cluster[4].data, "--certs", "\(cluster.folder)/certs4",
-                "--address", "127.0.0.1:\(try FreePorts.find(1)[0])",
+                "--address", "127.0.0.1:\(try ReservedPort.next())",
             ])
             try await Self.start(cluster, 4, options: TestServer.tidying)
             let placement = "/thalweg/v1/cluster/placement"

@@ -13,7 +13,7 @@ import Tiers
     /// The options of `cluster join` and `cluster replace` for a spare node.
     private static func newcomer(_ cluster: TestCluster, _ node: Int) async throws -> [String] {
         try await cluster.issue(node)
-        let address = "127.0.0.1:\(try FreePorts.find(1)[0])"
+        let address = "127.0.0.1:\(try ReservedPort.next())"
         return ["--data", cluster[node].data, "--certs", "\(cluster.folder)/certs\(node)", "--address", address]
     }
 
@@ -51,7 +51,7 @@ import Tiers
 
             let founder = [
                 "--new-ca", "\(cluster.folder)/ca", "--certs", "\(cluster.folder)/new-certs", "--address",
-                "127.0.0.1:\(try FreePorts.find(1)[0])",
+                "127.0.0.1:\(try ReservedPort.next())",
             ]
             Files.removeTree("\(cluster.folder)/ca")
             for options in [[], founder] {
@@ -118,7 +118,7 @@ import Tiers
             try await cluster[1].kill()
             try await Self.launch(cluster, 3, "standby")
 
-            recover += ["--wait", "5", "--address", "127.0.0.1:\(try FreePorts.find(1)[0])", "--certs"]
+            recover += ["--wait", "5", "--address", "127.0.0.1:\(try ReservedPort.next())", "--certs"]
             try await cluster[2].expectRefusal(recover + ["\(cluster.folder)/certs2"], "belongs to the old cluster")
             recover += ["\(cluster.folder)/new-certs", "--new-ca"]
             try await cluster[2].expectRefusal(recover + ["\(cluster.folder)/ca"], "give --new-ca a new folder")

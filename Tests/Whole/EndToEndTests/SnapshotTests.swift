@@ -27,7 +27,7 @@ import Tiers
     /// Lets the spare server join as node 4, and starts it.
     private static func join(_ cluster: TestCluster) async throws -> TestServer {
         try await cluster.issue(4)
-        let port = try FreePorts.find(1)[0]
+        let port = try ReservedPort.next()
         try await cluster.command([
             "cluster", "join", "--data", cluster[4].data, "--certs", "\(cluster.folder)/certs4", "--address",
             "127.0.0.1:\(port)", "--server", cluster[1].url,

@@ -16,7 +16,10 @@ final class TestCluster: Sendable {
     private init(_ places: [Int: String], groups: Int, founders: Int, spares: Int) throws {
         self.groups = groups
         folder = try Locations.temporaryFolder()
-        members = try FreePorts.find(founders).enumerated().map { "\($0 + 1)=127.0.0.1:\($1)" }
+        members = try (1...founders).map { (node: Int) throws -> String in
+            let port = try ReservedPort.next()
+            return "\(node)=127.0.0.1:\(port)"
+        }
         servers = try (1...founders + spares).map { [folder] in
             try TestServer(data: places[$0] ?? "\(folder)/data\($0)")
         }
