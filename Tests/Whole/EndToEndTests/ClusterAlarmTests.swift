@@ -83,7 +83,7 @@ struct ClusterAlarmTests {
             try await start(cluster, [1, 2, 3], options)
 
             try await cluster[3].stop()
-            cluster[2].process?.signal(SIGSTOP)
+            try await cluster[2].process?.freeze()
 
             try await until(cluster[1], sees: "up silent stopped")
             try await receivers.wait(at: "/hook", saying: "CRITICAL quorum-lost:cluster (no quorum, from node 1)")

@@ -182,7 +182,7 @@ import Testing
             let late = try await root.user("late")
             #expect(try await late.at(cluster[3]).status("GET", Self.me) == 200)
             try await root.call("POST", "/thalweg/v1/cluster/transfer-leadership", #"{"nodeId":1}"#)
-            cluster[3].process?.signal(SIGSTOP)
+            try await cluster[3].process?.freeze()
             let deletion = try await root.send("DELETE", "/v2/users/late")
             async let afterwards = late.at(cluster[3]).status("GET", Self.me)
             cluster[3].process?.signal(SIGCONT)

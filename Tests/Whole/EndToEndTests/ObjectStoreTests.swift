@@ -132,7 +132,7 @@ import Testing
         #expect(result.output == "600\nprivate\n/dev/stdout\n", "\(result)")
 
         let names = Files.names(in: folder)
-        server.process?.signal(SIGSTOP)
+        try await server.process?.freeze()
         defer { server.process?.signal(SIGCONT) }
         let client = try ChildProcess(get + ["\(folder)/new"], errors: "\(server.folder)/get.log")
         defer { client.kill() }

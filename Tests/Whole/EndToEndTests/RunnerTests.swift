@@ -87,7 +87,7 @@ import Tiers
             let instance = try await user.begin(script: script)
             _ = try await user.line(in: "daemon")
 
-            frozen.signal(SIGSTOP)
+            try await frozen.freeze()
             let other = try Self.runner(url, in: folder)
             let result = try await user.outcome(of: instance)
             frozen.signal(SIGCONT)
@@ -138,7 +138,7 @@ import Tiers
             let daemon = try await user.line(in: "daemon")
 
             if fault == "freezes" {
-                user.server.process?.signal(SIGSTOP)
+                try await user.server.process?.freeze()
             } else {
                 let tomorrow = Int((Date().timeIntervalSince1970 + 86_400) * 1_000)
                 try await user.call("PUT", "/v2/clock", #"{"timestamp":\#(tomorrow)}"#)
