@@ -50,7 +50,7 @@ import Testing
     func `a get goes on to the next node when one is silent or busy`(isSilent: Bool) async throws {
         var request = Self.address.request(.get)
         // Long enough for the sound node, however busy the machine is.
-        request.timeout = .seconds(2)
+        request.timeout = .seconds(isSilent ? 5 : 60)
         let content = Mutex<[UInt8]>([])
 
         _ = try await Self.withNodes(isSilent ? Self.silence : .problem(503, "T", "busy")) { transfer in
@@ -66,7 +66,8 @@ import Testing
         async throws
     {
         var request = Self.address.request(.put)
-        request.timeout = .milliseconds(700)
+        // A put waits three times as long.
+        request.timeout = .milliseconds(isSilent ? 1_700 : 20_000)
         request.idempotencyKey = hasKey ? "once" : nil
         var code: ClientFailure.Code?
 

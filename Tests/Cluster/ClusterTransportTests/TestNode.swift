@@ -33,6 +33,7 @@ final class TestNode: Sendable {
         configuration.limits.handshakeMilliseconds = 60_000
         configuration.limits.helloMilliseconds = 60_000
         configuration.limits.idleMilliseconds = 60_000
+        configuration.limits.probeMilliseconds = 30_000
         change(&configuration)
         self.id = id
         self.authority = authority

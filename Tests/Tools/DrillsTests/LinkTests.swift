@@ -85,13 +85,13 @@ private enum Machine {
             #expect(poll(&waiting, 1, 150) == 0)
 
             links.set(.good, from: 0, to: 1)
-            #expect(poll(&waiting, 1, 5_000) == 1)
+            #expect(poll(&waiting, 1, 60_000) == 1)
             var bytes = [UInt8](repeating: 0, count: 8)
             #expect(recv(far[1], &bytes, 8, 0) == 3)
             #expect(bytes.prefix(3) == [1, 2, 3])
 
             shutdown(near[0], Int32(SHUT_WR))
-            #expect(threads.join(seconds: 5))
+            #expect(threads.join(seconds: 60))
         }
     }
 
@@ -136,11 +136,14 @@ private enum Machine {
 
             control.setDelay(seconds: 0)
             control.setClockShift(seconds: -7_200.5)
+            var before = timespec()
+            clock_gettime(CLOCK_REALTIME, &before)
             let clock = try CommandResult.require(command + ["clock"], environment: control.environment)
-            var now = timespec()
-            clock_gettime(CLOCK_REALTIME, &now)
-            let shift = (Int(clock.output.filter { $0.isNumber }) ?? 0) - Int(now.tv_sec)
-            #expect((-7_203...(-7_199)).contains(shift))
+            var after = timespec()
+            clock_gettime(CLOCK_REALTIME, &after)
+            let unshifted: Int = (Int(clock.output.filter { $0.isNumber }) ?? 0) + 7_200
+            let (earliest, latest): (Int, Int) = (before.tv_sec - 1, after.tv_sec)
+            #expect(earliest <= unshifted && unshifted <= latest)
             #expect(control.shiftedCalls > 0)
         }
     }

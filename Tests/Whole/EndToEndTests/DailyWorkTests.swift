@@ -37,7 +37,8 @@ import Testing
             func narrow(_ arguments: String...) async throws -> CommandResult {
                 try await run([Locations.binary] + arguments + ["--url", server.url], environment: ["COLUMNS": "80"])
             }
-            let started = try await narrow("start", "one-task", "--await", "--timeout", "1s")
+            // The key is known only if the start is committed within this time.
+            let started = try await narrow("start", "one-task", "--await", "--timeout", "5s")
             let key = String(started.output.dropLast())
             _ = try await narrow(
                 "work",

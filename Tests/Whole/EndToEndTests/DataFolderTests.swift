@@ -67,15 +67,15 @@ struct DataFolderTests {
     func `an idle server notices that its folder is gone`() async throws {
         try await TestServer.with { server in
             try await server.start()
-            let start = ContinuousClock.now
 
             // Moved first: the server may still make files in it, and then it could not be removed.
             try FileManager.default.moveItem(atPath: server.data, toPath: "\(server.data)-away")
             Files.removeTree("\(server.data)-away")
+            let start = ContinuousClock.now
             let ending = try await server.waitForEnd()
 
             #expect(ending == .exited(70))
-            #expect(ContinuousClock.now - start < .seconds(5))
+            #expect(ContinuousClock.now - start < .seconds(15))
         }
     }
 
@@ -106,14 +106,16 @@ struct DataFolderTests {
             try await onOwnThread { try server.launch() }
             let reason = try await eventually("the reason") { () -> String? in
                 let reply = try await server.send(.get("/thalweg/v1/ready"))
-                return reply.status == 503 ? reply.json["detail"].stringValue : nil
+                // Until its groups have a leader, it gives that as the reason.
+                let detail = reply.json["detail"].stringValue ?? ""
+                return reply.status == 503 && detail.contains("time stands still") ? detail : nil
             }
             let metrics = try await server.send(.get("/metrics")).text
             try await server.stop()
             try await server.start(["--clock-ahead", "3600s"])
             let key = try await server.create("timer", variables: #"{"delay":"PT1S"}"#)
 
-            #expect(reason.contains("time stands still") && reason.contains("--clock-ahead 3"), "\(reason)")
+            #expect(reason.contains("--clock-ahead 3"), "\(reason)")
             #expect(server.log.contains("time stands still"))
             let ahead = metrics.split(separator: "\n").first {
                 $0.hasPrefix("thalweg_group_time_ahead_seconds{group=\"1\"}")

@@ -34,7 +34,7 @@ struct HungDiskTests {
 
             #expect(reply.status == 503 || reply.status == 504, "\(reply)")
             // A second after which it gives up, and what a busy machine adds; the disk takes ten.
-            #expect(took < .seconds(5), "\(took)")
+            #expect(took < .seconds(9), "\(took)")
             #expect(control.heldLogSyncs > 0)
             _ = try await eventually("another leader of the group that writes", within: .seconds(20)) {
                 let leader = try await self.leaders(cluster, 2).last

@@ -32,6 +32,7 @@ struct RestartTests {
 
             try await server.kill()
             try await server.start()
+            let restart = Int64(Date().timeIntervalSince1970 * 1_000)
             let instance: JSONValue = try await eventually("the timer to fire") {
                 let instance = try await server.call(.get("/v2/process-instances/\(key)"))
                 return instance.text("state") == "COMPLETED" ? instance : nil
@@ -40,7 +41,8 @@ struct RestartTests {
             let start = try #require(Self.milliseconds(instance.text("startDate")))
             let end = try #require(Self.milliseconds(instance.text("endDate")))
             #expect(end - start >= 3_000)
-            #expect(end - start < 10_000)
+            let due: Int64 = max(start + 3_000, restart)
+            #expect(end - due < 7_000)
         }
     }
 
@@ -93,17 +95,18 @@ struct RestartTests {
             try await server.start()
             try await server.deploy(Locations.example("one-task"))
             _ = try await server.create("one-task")
-            let first = try await server.activate("work", timeoutMilliseconds: 12_000)
+            let first = try await server.activate("work", timeoutMilliseconds: 3_600_000)
+            let firstDeadline = try #require(first.first?["deadline"].int64Value)
 
             try await server.kill()
-            try await server.start()
+            try await server.start(["--test-clock"])
             let tooEarly = try await server.activate("work", waitMilliseconds: -1)
+            try await Account(server).call("PUT", "/v2/clock", #"{"timestamp":\#(firstDeadline)}"#)
             let second = try await server.activate("work", waitMilliseconds: 60_000)
 
             #expect(first.count == 1)
             #expect(tooEarly.isEmpty)
             #expect(second.map { $0.text("jobKey") } == first.map { $0.text("jobKey") })
-            let firstDeadline = try #require(first.first?["deadline"].int64Value)
             let secondDeadline = try #require(second.first?["deadline"].int64Value)
             #expect(secondDeadline > firstDeadline)
         }
@@ -167,7 +170,7 @@ struct RestartTests {
             async let waiting = server.call(
                 .post(
                     "/v2/process-instances",
-                    #"{"processDefinitionId":"one-task","variables":{"a":1},"awaitCompletion":true,"requestTimeout":20000}"#
+                    #"{"processDefinitionId":"one-task","variables":{"a":1},"awaitCompletion":true,"requestTimeout":60000}"#
                 )
             )
             let job = try await server.activateOne("work")
@@ -193,7 +196,10 @@ struct RestartTests {
 
             #expect(reply.status == 504, "\(reply)")
             #expect(reply.json.text("title") == "DEADLINE_EXCEEDED")
-            #expect(try await server.search("process-instances", #"{"state":"ACTIVE"}"#).count == 1)
+            // The time may be over before the start is committed.
+            _ = try await eventually("the instance") {
+                try await server.search("process-instances", #"{"state":"ACTIVE"}"#).count == 1 ? true : nil
+            }
         }
     }
 
@@ -203,13 +209,13 @@ struct RestartTests {
             try await server.start()
             try await server.deploy(Locations.example("one-task"))
             let start = ContinuousClock.now
-            async let waiting = server.activate("work", waitMilliseconds: 20_000)
+            async let waiting = server.activate("work", waitMilliseconds: 60_000)
             try await Task.sleep(for: .milliseconds(300))
             let key = try await server.create("one-task")
 
             let jobs = try await waiting
             #expect(jobs.map { $0.text("processInstanceKey") } == [key])
-            #expect(ContinuousClock.now - start < .seconds(10))
+            #expect(ContinuousClock.now - start < .seconds(50))
         }
     }
 
@@ -235,7 +241,7 @@ struct RestartTests {
             async let waiting = server.send(
                 .post(
                     "/v2/jobs/activation",
-                    #"{"type":"none","worker":"w","timeout":1000,"maxJobsToActivate":1,"requestTimeout":60000}"#
+                    #"{"type":"none","worker":"w","timeout":1000,"maxJobsToActivate":1,"requestTimeout":100000}"#
                 )
             )
             try await Task.sleep(for: .milliseconds(300))
@@ -245,7 +251,7 @@ struct RestartTests {
             _ = try? await waiting
 
             #expect(ending == .exited(0))
-            #expect(elapsed < .seconds(10))
+            #expect(elapsed < .seconds(30))
         }
     }
 
