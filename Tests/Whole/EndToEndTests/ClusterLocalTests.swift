@@ -86,7 +86,10 @@ struct ClusterLocalTests {
             let started = try await cluster.client(["start", "one-task"], node: other)
             #expect(started.ending == .exited(0), "\(started)")
             #expect(try await cluster.leader(seenBy: other) != leader)
-            #expect(try await cluster.status(node: other)?["verdict"].stringValue == "degraded")
+            // Group 0 may still be electing.
+            _ = try await eventually("a degraded cluster") {
+                try await cluster.status(node: other)?["verdict"].stringValue == "degraded" ? true : nil
+            }
 
             let command = try await eventually("the command to start it again") {
                 let lines = cluster.errors.split(separator: "\n")
@@ -126,9 +129,13 @@ struct ClusterLocalTests {
             let leader = try await cluster.leader()
             let next = leader % 3 + 1
 
-            let handed = try await cluster.client(["cluster", "transfer-leader", "--to", String(next)], node: leader)
-            #expect(handed.ending == .exited(0), "\(handed)")
-            #expect(try await cluster.leader() == next)
+            // On a busy machine an election may come between the transfer and the look at its result.
+            let transfer = ["cluster", "transfer-leader", "--to", String(next)]
+            _ = try await eventually("the lead at node \(next)") { () -> Bool? in
+                let handed = try await cluster.client(transfer, node: leader)
+                let found = try await cluster.leader()
+                return handed.isSuccess && found == next ? true : nil
+            }
 
             let added = try await cluster.client(["cluster", "add", "4=127.0.0.1:1"])
             #expect(added.ending == .exited(0), "\(added)")

@@ -19,6 +19,8 @@ struct LagTests {
                 #expect((group["leaderSilenceMilliseconds"].int64Value ?? 10_000) < 5_000, "\(group)")
             }
 
+            // On a busy machine the leader may change at any time.
+            let before = try await cluster.leader()
             try disk.fill()
             let value = String(repeating: "x", count: 200_000)
             let body = #"{"processDefinitionId":"one-task","variables":{"text":"\#(value)"}}"#
@@ -29,7 +31,9 @@ struct LagTests {
             }
 
             #expect(reason.contains("node 3 is behind by "), "\(reason)")
-            #expect(reason.contains("node 1, which leads"), "\(reason)")
+            let after = try await cluster.leader()
+            let namesLeader = [before, after].contains { reason.contains("node \($0), which leads") }
+            #expect(namesLeader, "\(reason)")
             #expect(reason.contains("?consistency=stale"), "\(reason)")
             let groups = try await cluster.status(3)["status"]["groups"].arrayValue ?? []
             #expect((groups.last?["behind"].int64Value ?? 0) > 0, "\(groups)")

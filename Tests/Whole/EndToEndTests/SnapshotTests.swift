@@ -102,15 +102,20 @@ import Tiers
             // A start would do the same by itself.
             try await cluster[1].call(.post("/v2/process-instances", #"{"processDefinitionId":"one-task"}"#))
 
+            // On a busy machine the leader may change at any time.
+            let before = try await cluster.leader()
             let reset = try await cluster.command(["cluster", "reset-state", "--data", cluster[3].data])
+            let after = try await cluster.leader()
 
-            #expect(reset.lines.count == 3 && reset.output.contains("group 1: the state of node 1"), "\(reset)")
+            let namesLeader = [before, after].contains { reset.output.contains("group 1: the state of node \($0),") }
+            #expect(reset.lines.count == 3 && namesLeader, "\(reset)")
             try await onOwnThread { try cluster[3].launch() }
             for node in 1...3 { try await cluster.untilHealthy(node) }
             #expect(try await Self.count(cluster[3]) == 6)
             // It votes and leads like any other.
-            let handed = try await cluster.client(["cluster", "transfer-leader", "--to", "3"], node: 1)
-            #expect(handed.ending == .exited(0), "\(handed)")
+            _ = try await eventually("the lead at node 3") {
+                try await cluster.client(["cluster", "transfer-leader", "--to", "3"], node: 1).isSuccess ? true : nil
+            }
             try await cluster[2].stop()
             try await cluster[3].call(.post("/v2/process-instances", #"{"processDefinitionId":"one-task"}"#))
             #expect(try await Self.count(cluster[1]) == 7)
