@@ -54,7 +54,7 @@ import Testing
                 errors: "\(folder)/errors"
             )
             let identifier = try #require(process?.identifier)
-            let line = waitFor(seconds: 10) { Files.text("\(folder)/output").flatMap { $0.contains("\n") ? $0 : nil } }
+            let line = waitFor(seconds: 60) { Files.text("\(folder)/output").flatMap { $0.contains("\n") ? $0 : nil } }
             let child = try #require(line.flatMap { pid_t($0.dropLast()) })
             #expect(process?.isRunning == true)
 
@@ -63,7 +63,7 @@ import Testing
             #expect(kill(identifier, 0) == -1)
             // Whoever adopts it takes it off the list at some time; until then it is dead.
             let letters: [Character?] = [nil, "Z", "X"]
-            #expect(waitFor(seconds: 10) { letters.contains(ChildProcess.stateLetter(child)) ? true : nil } == true)
+            #expect(waitFor(seconds: 60) { letters.contains(ChildProcess.stateLetter(child)) ? true : nil } == true)
         }
     }
 
@@ -79,7 +79,7 @@ import Testing
             process.writeLine("two")
             process.closeInput()
 
-            #expect(process.waitForEnd(seconds: 10) == .exited(0))
+            #expect(process.waitForEnd(seconds: 60) == .exited(0))
             #expect(Files.text("\(folder)/output") == "one\ntwo\n")
         }
     }

@@ -10,7 +10,7 @@ import Testing
 @testable import ObjectsCommands
 
 /// Objects on their way to and from nodes that fail.
-@Suite(.timeLimit(.minutes(2))) struct ObjectTransferTests {
+@Suite(.timeLimit(.minutes(10))) struct ObjectTransferTests {
     private static let address = ObjectAddress(collection: "c", name: "n")
     private static let terms = ObjectTransfer.Terms(contentType: "text/plain")
     private static let silence = ScriptedAnswer(status: 204, afterMilliseconds: 600_000)

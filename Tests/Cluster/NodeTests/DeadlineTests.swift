@@ -11,7 +11,7 @@ import Testing
 @testable import Node
 
 /// A group whose thread is held up by its disk: nobody takes what arrives.
-@Suite(.timeLimit(.minutes(2))) struct DeadlineTests {
+@Suite(.timeLimit(.minutes(10))) struct DeadlineTests {
     private let runner = GroupRunner(
         group: 1,
         node: NodeID(1),

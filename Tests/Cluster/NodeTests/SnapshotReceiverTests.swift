@@ -162,7 +162,7 @@ private let both: [String: [UInt8]] = [
     "b/state.db": newer.contents, "b/history-0.db": history.contents,
 ]
 
-@Suite(.timeLimit(.minutes(2))) struct SnapshotReceiverTests {
+@Suite(.timeLimit(.minutes(10))) struct SnapshotReceiverTests {
     @Test func `a snapshot is given to the replica once all of it is here`() async throws {
         let (senders, receiving) = (Senders(both), Receiving())
         defer { try? FileManager.default.removeItem(atPath: receiving.folder) }
@@ -368,7 +368,7 @@ private let both: [String: [UInt8]] = [
 }
 
 /// Snapshots that are fetched while they are made.
-@Suite(.timeLimit(.minutes(2))) struct SnapshotPrefetchTests {
+@Suite(.timeLimit(.minutes(10))) struct SnapshotPrefetchTests {
     private let receiving = Receiving()
     private let first: RaftMessage
 

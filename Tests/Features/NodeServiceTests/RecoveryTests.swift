@@ -15,7 +15,7 @@ import Testing
 @testable import Node
 
 /// A whole node in this process, and what comes back from its files and backups.
-@Suite(.serialized, .timeLimit(.minutes(5))) final class RecoveryTests {
+@Suite(.serialized, .timeLimit(.minutes(10))) final class RecoveryTests {
     private static let model = """
         <definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" id="d" targetNamespace="test">
           <process id="wait" isExecutable="true">

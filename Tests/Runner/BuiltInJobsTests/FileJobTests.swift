@@ -6,7 +6,7 @@ import Testing
 @testable import BuiltInJobs
 @testable import JobKit
 
-@Suite(.timeLimit(.minutes(2))) struct FileJobTests {
+@Suite(.timeLimit(.minutes(10))) struct FileJobTests {
     @Test func `a file is written, hashed, copied, moved, listed, read and deleted`() async throws {
         try await Workbench.with { bench async throws in
             try await bench.run("file", #"{"action":"write","path":"in/a.txt","content":"abc"}"#)

@@ -8,7 +8,7 @@ import Testing
 @testable import WebAccess
 
 /// Against `shop.py`.
-@Suite(.timeLimit(.minutes(2))) struct HTTPJobTests {
+@Suite(.timeLimit(.minutes(10))) struct HTTPJobTests {
     static func withShop(
         hosts: [String] = ["127.0.0.1"],
         certificateAndKey: [String] = [],

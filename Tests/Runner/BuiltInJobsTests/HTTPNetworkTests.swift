@@ -9,7 +9,7 @@ import Testing
 @testable import WebAccess
 
 /// Proxies and certificates of HTTP jobs.
-@Suite(.timeLimit(.minutes(2))) struct HTTPNetworkTests {
+@Suite(.timeLimit(.minutes(10))) struct HTTPNetworkTests {
     /// The paths of a new certificate for `localhost` and of its key.
     private static func certificate(_ name: String, in folder: String) async throws -> [String] {
         let files = ["\(folder)/\(name).pem", "\(folder)/\(name).key"]

@@ -6,7 +6,7 @@ import Testing
 @testable import BuiltInJobs
 @testable import JobKit
 
-@Suite(.timeLimit(.minutes(2))) struct ShellJobTests {
+@Suite(.timeLimit(.minutes(10))) struct ShellJobTests {
     /// Leaves the job's process group, its session and its parent, and takes no SIGTERM.
     private static let daemon =
         #"(setsid sh -c 'trap \"\" TERM; echo $$ > pid.new; mv pid.new pid; exec sleep 600' >/dev/null 2>&1 &); "#

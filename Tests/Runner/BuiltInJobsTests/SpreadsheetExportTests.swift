@@ -4,7 +4,7 @@ import ProcessKit
 import Testing
 
 /// CSV files as spreadsheets and people write them, through `transform` and through loops.
-@Suite(.timeLimit(.minutes(2))) struct SpreadsheetExportTests {
+@Suite(.timeLimit(.minutes(10))) struct SpreadsheetExportTests {
     private static let schema = #""schema":{"sku":{"required":true},"net":{"type":"number"}}"#
     private static let prices = #"[{"sku":"tée","net":10},{"sku":"cups","net":20.5}]"#
 

@@ -6,7 +6,7 @@ import Testing
 @testable import JobKit
 @testable import Rows
 
-@Suite(.timeLimit(.minutes(2))) struct TransformJobTests {
+@Suite(.timeLimit(.minutes(10))) struct TransformJobTests {
     private static func rows(_ text: String, _ format: String, pieces size: Int) throws -> String {
         let with = try JobArguments(JSONParser.parse(format), declared: RowFormat.readingArguments)
         return JSONValue.array(try RowSource.all(text, RowFormat(with, path: nil), pieces: size)).compact

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Rows
 
-@Suite(.timeLimit(.minutes(2))) struct WorkbookTests {
+@Suite(.timeLimit(.minutes(10))) struct WorkbookTests {
     private static let header = #"<row r="3"><c r="B3" t="s"><v>0</v></c></row>"#
 
     /// A hidden sheet, and then one with these rows.

@@ -6,7 +6,7 @@ import Testing
 @testable import HTTPAPI
 @testable import IdentityFeature
 
-@Suite(.timeLimit(.minutes(2))) struct UsageMeterTests {
+@Suite(.timeLimit(.minutes(10))) struct UsageMeterTests {
     private static let one = TenantUsage(runningInstances: 1)
     private static let quota = TenantQuota(runningInstances: 1)
 

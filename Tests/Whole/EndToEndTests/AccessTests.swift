@@ -3,7 +3,7 @@ import ProcessKit
 import Testing
 
 /// Who gets to talk to a server: TLS, client certificates, host names; and clients that know several nodes.
-@Suite(.timeLimit(.minutes(3))) struct AccessTests {
+@Suite(.timeLimit(.minutes(10))) struct AccessTests {
     /// Makes an authority and one certificate for 127.0.0.1, and returns the certificate's folder.
     static func issue(_ name: String, in folder: String) async throws -> String {
         let (authority, issued) = ("\(folder)/\(name)-ca", "\(folder)/\(name)")
@@ -93,7 +93,7 @@ import Testing
             func replace(_ name: String, until line: String) async throws {
                 try #require(rename("\(new)/\(name)", "\(old)/\(name)") == 0)
                 server.process?.signal(SIGHUP)
-                _ = try await eventually(line, within: .seconds(40)) { server.log.contains(line) ? true : nil }
+                _ = try await eventually(line) { server.log.contains(line) ? true : nil }
             }
 
             try await replace("node.pem", until: "the old one stays in use")

@@ -61,7 +61,7 @@ struct AlarmChannelTests {
 
             try receivers.settings([receivers.webhook("hook")], allowing: "10.0.0.0/8")
             server.process?.signal(SIGHUP)
-            _ = try await eventually("the new settings", within: .seconds(60)) {
+            _ = try await eventually("the new settings") {
                 try await server.client(["alarms", "test", "hook"]).errors.contains("not a public address") ? true : nil
             }
             #expect(receivers.received(at: "/hook").isEmpty)
@@ -92,18 +92,18 @@ struct AlarmChannelTests {
 
             try await receivers.wait(at: "/fails-once", saying: "incidents:engine")
             for place in ["/fails-once", "drops-once@test"] {
-                _ = try await eventually("a second attempt with the same id", within: .seconds(90)) {
+                _ = try await eventually("a second attempt with the same id") {
                     let ids = receivers.received(at: place).map { $0.text("id") }
                     return Set(ids).count < ids.count ? true : nil
                 }
             }
-            _ = try await eventually("a line of --watch", within: .seconds(60)) {
+            _ = try await eventually("a line of --watch") {
                 Files.text(watched)?.firstRange(of: "incidents:engine")
             }
             try await checkMetrics(server)
             #expect(try await server.client(["alarms", "--strict"]).ending == .exited(1))
             #expect(try await server.client(["alarms", "ack", "incidents:engine"]).isSuccess)
-            _ = try await eventually("an event", within: .seconds(60)) {
+            _ = try await eventually("an event") {
                 Files.text(streamed)?.contains(#""state":"acknowledged""#) == true ? true : nil
             }
             #expect(try await server.client(["alarms", "silence", "engine", "--for", "1h"]).isSuccess)

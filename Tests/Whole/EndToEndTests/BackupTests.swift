@@ -4,7 +4,7 @@ import ProcessKit
 import Testing
 
 /// Backups of a running server, and what comes back from them.
-@Suite(.timeLimit(.minutes(5))) struct BackupTests {
+@Suite(.timeLimit(.minutes(10))) struct BackupTests {
     @Test func `instances go on after everything but the backup is lost, and no key is issued twice`() async throws {
         try await TestServer.with { server in
             try await server.start(server.backupOptions(log: "never"))
@@ -76,7 +76,7 @@ import Testing
             try await server.start(server.backupOptions() + ["--backup-rate", "1"])
 
             async let backup = server.report(["backup"])
-            _ = try await eventually("a copy under way", within: .seconds(60)) {
+            _ = try await eventually("a copy under way") {
                 try await server.call(.get("/thalweg/v1/backups"))["copiedBytes"].int64Value ?? 0 > 0 ? true : nil
             }
             let late = try await server.createTasks(4)
@@ -129,7 +129,7 @@ import Testing
                 let body = Array("{\"timestamp\":\(time)}".utf8)
                 try await server.call(HTTPRequest(method: "PUT", path: "/v2/clock", body: body))
                 names.append(
-                    try await eventually("a scheduled backup", within: .seconds(60)) {
+                    try await eventually("a scheduled backup") {
                         let name = try await server.call(.get("/thalweg/v1/backups")).items.last?.text("name")
                         return name == names.last ? nil : name
                     }

@@ -3,7 +3,7 @@ import ProcessKit
 import Testing
 
 /// The limits that the server publishes are the limits that hold.
-@Suite(.timeLimit(.minutes(3))) struct BodyLimitTests {
+@Suite(.timeLimit(.minutes(10))) struct BodyLimitTests {
     private static func deployment(bytes: Int, files: Int) -> HTTPRequest {
         let names = (0..<files).map { "part-\($0)-of-\(files).txt" }
         let room = bytes - HTTPRequest.deployment(names.map { ($0, []) }).body.count

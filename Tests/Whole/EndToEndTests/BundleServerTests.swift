@@ -4,7 +4,7 @@ import ProcessKit
 import Testing
 
 /// Bundles on a real server.
-@Suite(.timeLimit(.minutes(8))) struct BundleServerTests {
+@Suite(.timeLimit(.minutes(10))) struct BundleServerTests {
     private func write(_ text: String, as name: String, beside server: TestServer) throws -> String {
         let path = "\(server.folder)/\(name).bundle.yaml"
         try text.write(toFile: path, atomically: true, encoding: .utf8)

@@ -11,14 +11,14 @@ struct ClusterAlarmTests {
         for node in nodes { try await onOwnThread { try cluster[node].launch(options) } }
         for node in 1...3 { try await cluster.untilHealthy(node) }
         for node in 1...3 { try await until(cluster[node], sees: "up up up") }
-        _ = try await eventually("no alarm about a node", within: .seconds(90)) {
+        _ = try await eventually("no alarm about a node") {
             let alarms = try await cluster[1].call(.get("/thalweg/v1/alarms")).items
             return alarms.contains { ["node-down", "quorum-lost"].contains($0.text("kind")) } ? nil : true
         }
     }
 
     private func until(_ server: TestServer, sees states: String) async throws {
-        _ = try await eventually("nodes that are \(states)", within: .seconds(60)) {
+        _ = try await eventually("nodes that are \(states)") {
             let nodes = try await server.call(.get("/thalweg/v1/nodes")).items
             return nodes.map { $0.text("state") }.joined(separator: " ") == states ? true : nil
         }
@@ -45,7 +45,7 @@ struct ClusterAlarmTests {
             try await start(cluster, [3], options)
 
             try await receivers.wait(at: "/hook", saying: "[test] CLEARED node-down:node-3")
-            _ = try await eventually("the history on the node that was away", within: .seconds(60)) {
+            _ = try await eventually("the history on the node that was away") {
                 try await cluster[3].client(["alarms", "history"]).output.contains("node-down:node-3") ? true : nil
             }
         }
@@ -60,7 +60,7 @@ struct ClusterAlarmTests {
                 let options = ["--alarms", file, "--site"] + (node == 1 ? ["east"] + backups : ["west"])
                 try await onOwnThread { try cluster[node].launch(options) }
             }
-            _ = try await eventually("the sites", within: .seconds(60)) {
+            _ = try await eventually("the sites") {
                 let nodes = try await cluster[1].call(.get("/thalweg/v1/nodes")).items
                 let running = nodes.filter { $0.text("state") == "up" }
                 return running.map { $0.text("site") } == ["east", "west", "west"] ? true : nil
@@ -69,7 +69,7 @@ struct ClusterAlarmTests {
             for node in [2, 3] { try await cluster[node].kill() }
 
             for id in ["backup-old:cluster", "site-lost:site-west"] {
-                _ = try await eventually(id, within: .seconds(90)) {
+                _ = try await eventually(id) {
                     try await cluster[1].call(.get("/thalweg/v1/alarms")).items.first { $0.text("id") == id }
                 }
             }

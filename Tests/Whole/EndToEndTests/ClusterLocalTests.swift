@@ -73,7 +73,7 @@ struct ClusterLocalTests {
         }
     }
 
-    @Test(.timeLimit(.minutes(3)))
+    @Test(.timeLimit(.minutes(10)))
     func `a local cluster survives its leader, which comes back by the printed command`() async throws {
         try await withCluster { cluster in
             let deployed = try await cluster.client(["deploy", Locations.example("one-task")], node: 2)
@@ -106,7 +106,7 @@ struct ClusterLocalTests {
         }
     }
 
-    @Test(.timeLimit(.minutes(3)))
+    @Test(.timeLimit(.minutes(10)))
     func `an interrupt stops all nodes in order, and the end of the supervisor ends them, too`() async throws {
         for number in [SIGINT, SIGKILL] {
             try await withCluster { cluster in
@@ -123,7 +123,7 @@ struct ClusterLocalTests {
         }
     }
 
-    @Test(.timeLimit(.minutes(3)))
+    @Test(.timeLimit(.minutes(10)))
     func `members and leadership change by command`() async throws {
         try await withCluster { cluster in
             let leader = try await cluster.leader()

@@ -81,7 +81,7 @@ struct ComparisonTests {
             // when
             try Self.change(cluster[3].data)
             try await onOwnThread { try cluster[3].launch() }
-            _ = try await eventually("a repair", within: .seconds(60)) {
+            _ = try await eventually("a repair") {
                 _ = try? await cluster[1].send(.post("/v2/messages/publication", #"{"name":"m","timeToLive":1}"#))
                 return MetricMonitor.isAboveZero("thalweg_state_repairs_total", in: await metrics(3)) ? true : nil
             }
@@ -103,7 +103,7 @@ struct ComparisonTests {
             _ = try await cluster[2].stop()
             try Self.change(cluster[2].data)
             try await onOwnThread { try cluster[2].launch() }
-            _ = try await eventually("a dispute", within: .seconds(40)) {
+            _ = try await eventually("a dispute") {
                 // Something new is what makes them compare.
                 _ = try? await cluster[1].send(.post("/v2/messages/publication", #"{"name":"m","timeToLive":1}"#))
                 return try await cluster.status(1)["status"]["state"].stringValue == "degraded" ? true : nil
@@ -127,7 +127,7 @@ struct ComparisonTests {
 
             let chosen = try await cluster.client(["cluster", "choose-state", "1"], node: 1)
             #expect(chosen.ending == .exited(0), "\(chosen)")
-            _ = try await eventually("the same state", within: .seconds(40)) {
+            _ = try await eventually("the same state") {
                 try await self.compare(cluster, node: 1).ending == .exited(0) ? true : nil
             }
             let after = try await cluster[1].send(.get("/v2/process-instances/\(key)"))

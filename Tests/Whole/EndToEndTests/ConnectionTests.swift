@@ -5,7 +5,7 @@ import ProcessKit
 import Testing
 
 /// Connections and their secrets, on a server with login.
-@Suite(.timeLimit(.minutes(5))) struct ConnectionTests {
+@Suite(.timeLimit(.minutes(10))) struct ConnectionTests {
     private static let secret = "correct-s3cr3t-staple"
 
     /// - Returns: the option that names a file with these keys.

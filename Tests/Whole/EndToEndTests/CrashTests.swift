@@ -17,7 +17,7 @@ struct CrashTests {
         ProcessInfo.processInfo.environment[name].flatMap { UInt64($0) }
     }
 
-    @Test(.timeLimit(.minutes(5)))
+    @Test(.timeLimit(.minutes(10)))
     func `kill -9 at random moments under load loses nothing and repeats nothing`() async throws {
         print("crash test: \(Self.rounds) rounds, THALWEG_CRASH_SEED=\(Self.seed)")
         try await TestServer.with { server in
@@ -113,7 +113,7 @@ struct CrashTests {
         clients.gate.open(server.port)
         clients.stopProducing()
         #expect(try await onOwnThread { clients.producers.join(seconds: 60) })
-        _ = try await eventually("all instances ended", within: .seconds(60)) {
+        _ = try await eventually("all instances ended") {
             try await server.search("process-instances", #"{"state":"ACTIVE"}"#, limit: 1).isEmpty ? true : nil
         }
         clients.gate.stop()

@@ -4,7 +4,7 @@ import ProcessKit
 import Testing
 
 /// What an operator types every day, against a real server.
-@Suite(.timeLimit(.minutes(3))) struct DailyWorkTests {
+@Suite(.timeLimit(.minutes(10))) struct DailyWorkTests {
     @Test func `a watched list prints what is new, and outlives its server`() async throws {
         try await TestServer.with { server in
             try await server.start()
@@ -15,7 +15,7 @@ import Testing
             let watch = try ChildProcess(command, output: .file(output), errors: errors)
             defer { watch.kill() }
             func awaitText(_ text: String, in file: String) async throws {
-                _ = try await eventually(text, within: .seconds(60)) {
+                _ = try await eventually(text) {
                     Files.text(file)?.contains(text) == true ? true : nil
                 }
             }

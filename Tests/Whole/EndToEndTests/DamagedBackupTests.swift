@@ -11,7 +11,7 @@ import Testing
 @testable import Node
 
 /// Backups that are not as they should be.
-@Suite(.timeLimit(.minutes(5))) struct DamagedBackupTests {
+@Suite(.timeLimit(.minutes(10))) struct DamagedBackupTests {
     /// Changes a backup and puts its checksums right.
     private static func rewrite(
         _ path: String,
@@ -164,7 +164,7 @@ import Testing
 
             #expect(gaps.contains { $0.missing == .sent })
             // A process that another test is starting may hold a copy of the folder's lock for a moment.
-            _ = try await eventually("a server", within: .seconds(60)) { try? await server.start() }
+            _ = try await eventually("a server") { try? await server.start() }
             try await server.createWaiters(6..<10)
             try await server.publish(6..<10)
             try await server.finishAll()

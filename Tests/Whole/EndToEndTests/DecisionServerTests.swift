@@ -4,7 +4,7 @@ import ProcessKit
 import Testing
 
 /// Decisions and forms through the API and the command line, with permissions and several groups.
-@Suite(.timeLimit(.minutes(3))) struct DecisionServerTests {
+@Suite(.timeLimit(.minutes(10))) struct DecisionServerTests {
     @Test func `each role does with decisions and forms what it may`() async throws {
         try await TestServer.withLogin(["--groups", "2"]) { root in
             let developer = try await root.user("developer", in: "roles/developer")

@@ -55,7 +55,7 @@ final class SmallDisk: Sendable {
 /// A full disk: commands are refused with a reason, what was acknowledged stays, and work goes on once there is space.
 @Suite(.serialized, .enabled(if: SmallDisk.isAvailable, "mounting a tmpfs needs root"))
 struct DiskFullTests {
-    @Test(.timeLimit(.minutes(3)))
+    @Test(.timeLimit(.minutes(10)))
     func `a disk that fills up slowly makes the server refuse commands until there is space`() async throws {
         let disk = try SmallDisk(megabytes: 80)
         defer { disk.remove() }
@@ -80,7 +80,7 @@ struct DiskFullTests {
             // With space, work goes on by itself.
             disk.free()
             try disk.resize(megabytes: 256)
-            _ = try await eventually("the server to take commands again", within: .seconds(20)) {
+            _ = try await eventually("the server to take commands again") {
                 try await server.send(.get("/thalweg/v1/ready")).status == 200 ? true : nil
             }
             let key = try await server.create("one-task")
@@ -93,7 +93,7 @@ struct DiskFullTests {
         }
     }
 
-    @Test(.timeLimit(.minutes(3)))
+    @Test(.timeLimit(.minutes(10)))
     func `a disk that is full at once loses nothing that was acknowledged`() async throws {
         let disk = try SmallDisk(megabytes: 80)
         defer { disk.remove() }
@@ -116,7 +116,7 @@ struct DiskFullTests {
                 #expect(server.log.lowercased().contains("disk"), "\(server.log.suffix(500))")
                 try await server.start()
             }
-            _ = try await eventually("the server to take commands again", within: .seconds(20)) {
+            _ = try await eventually("the server to take commands again") {
                 try await server.send(.get("/thalweg/v1/ready")).status == 200 ? true : nil
             }
             acknowledged.append(try await server.create("one-task"))

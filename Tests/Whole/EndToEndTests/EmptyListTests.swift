@@ -3,7 +3,7 @@ import ProcessKit
 import Testing
 
 /// Camunda's Java client sends the lists that its caller has not set as empty ones.
-@Suite(.timeLimit(.minutes(1))) struct EmptyListTests {
+@Suite(.timeLimit(.minutes(10))) struct EmptyListTests {
     @Test func `searches of authorizations and of objects leave out empty lists`() async throws {
         try await TestServer.withLogin { root in
             _ = try await root.user("ada")

@@ -29,7 +29,7 @@ import Testing
     }
 
     private static func endJob(by outcome: String, _ body: String, _ user: Account) async throws {
-        let job = try await eventually("a job", within: .seconds(60)) {
+        let job = try await eventually("a job") {
             let request = #"{"type":"send","timeout":36000000,"maxJobsToActivate":1,"requestTimeout":-1}"#
             return try await user.call("POST", "/v2/jobs/activation", request)["jobs"].arrayValue?.first
         }

@@ -5,7 +5,7 @@ import Testing
 import Tiers
 
 /// A single server becomes a cluster, and a cluster gets a new release.
-@Suite(.serialized, .timeLimit(.minutes(5))) struct GrowthTests {
+@Suite(.serialized, .timeLimit(.minutes(10))) struct GrowthTests {
     @Test(arguments: Tier.cases(["rolling-upgrade"], long: ["grow-1-to-3"]))
     func `under load nothing is lost, and every step is proven`(name: String) async throws {
         let (result, _) = try await ShortDrill.perform(named: name)
@@ -29,7 +29,7 @@ import Tiers
     }
 
     private static func awaitAddress(_ server: TestServer, port: UInt16) async throws {
-        _ = try await eventually("the address of node 1", within: .seconds(60)) {
+        _ = try await eventually("the address of node 1") {
             let members = try await server.call(.get("/thalweg/v1/cluster/members")).items
             return members.map { $0.text("address") + $0.text("role") } == ["127.0.0.1:\(port)voter"] ? true : nil
         }

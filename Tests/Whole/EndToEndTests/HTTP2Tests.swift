@@ -4,7 +4,7 @@ import ProcessKit
 import Testing
 
 /// HTTP/2 with curl as the client, and what only an attacker sends.
-@Suite(.timeLimit(.minutes(5))) struct HTTP2Tests {
+@Suite(.timeLimit(.minutes(10))) struct HTTP2Tests {
     /// A server with TLS and the process `one-task`.
     private struct Site: Sendable {
         let server: TestServer

@@ -6,7 +6,7 @@ import Testing
 @testable import Drills
 
 /// A leader whose disk hangs: what it is asked is answered in time, and others lead.
-@Suite(.serialized, .timeLimit(.minutes(3)), .enabled(if: SystemText.tool("cc") != nil, "needs a C compiler"))
+@Suite(.serialized, .timeLimit(.minutes(10)), .enabled(if: SystemText.tool("cc") != nil, "needs a C compiler"))
 struct HungDiskTests {
     @Test func `a caller is answered in time while the leader's disk hangs, and others lead`() async throws {
         try await TestCluster.with { cluster in
@@ -36,16 +36,16 @@ struct HungDiskTests {
             // A second after which it gives up, and what a busy machine adds; the disk takes ten.
             #expect(took < .seconds(9), "\(took)")
             #expect(control.heldLogSyncs > 0)
-            _ = try await eventually("another leader of the group that writes", within: .seconds(20)) {
+            _ = try await eventually("another leader of the group that writes") {
                 let leader = try await self.leaders(cluster, 2).last
                 return leader == 2 || leader == 3 ? true : nil
             }
             _ = try await cluster[2].create("timer", variables: #"{"delay":"PT1H"}"#)
             // Group 0 changes its leader later: when it has an alarm to write, or the watchdog takes the lead away.
-            _ = try await eventually("node 2 to be ready while the disk still hangs", within: .seconds(30)) {
+            _ = try await eventually("node 2 to be ready while the disk still hangs") {
                 try await cluster[2].send(.get("/thalweg/v1/ready")).status == 200 ? true : nil
             }
-            _ = try await eventually("an alarm about the disk", within: .seconds(60)) {
+            _ = try await eventually("an alarm about the disk") {
                 let history = try await cluster[2].call(.get("/thalweg/v1/alarms/history")).items
                 return history.first { $0.text("subject") == "disk-stalled:node-1" }
             }

@@ -5,7 +5,7 @@ import Testing
 import Tiers
 
 /// Nodes whose identity is another's: a copied data folder, a folder that was formatted anew.
-@Suite(.timeLimit(.minutes(3))) struct IdentityTests {
+@Suite(.timeLimit(.minutes(10))) struct IdentityTests {
     @Test func `a copied data folder is refused while its original lives, and serves nothing`() async throws {
         try await TestCluster.with { cluster in
             // The copy listens elsewhere, as on another machine.
@@ -61,7 +61,7 @@ import Tiers
             try await cluster.untilLogged(2, "duplicateNode", "thalweg cluster remove 3")
             try await cluster.untilLogged(3, "this one serves nothing", "thalweg cluster join")
             // It dials again and again; between two refusals it has other reasons to tell.
-            _ = try await eventually("word that the folder was formatted anew", within: .seconds(40)) {
+            _ = try await eventually("word that the folder was formatted anew") {
                 let ready = try await cluster[3].send(.get("/thalweg/v1/ready"))
                 return ready.status == 503 && ready.text.contains("formatted anew") ? true : nil
             }

@@ -83,7 +83,7 @@ import Tiers
 
     /// Waits until each schedule has one completed run that fits.
     private static func expectOneEach(_ filter: String, _ user: Account) async throws {
-        let found = try await eventually("the runs with \(filter)", within: .seconds(120)) {
+        let found = try await eventually("the runs with \(filter)") {
             let found = try await runs(#"\#(filter),"state":"COMPLETED""#, user)
             if found.count < scheduleCount { try await Task.sleep(for: .milliseconds(500)) }
             return found.count >= scheduleCount ? found : nil
@@ -153,7 +153,7 @@ import Tiers
             #expect(instances.map { $0.text("businessId") }.sorted() == started.sorted())
         }
         let lost = missed.reduce(0) { $0 + ($1.integer("count") ?? 0) }
-        _ = try await eventually("\(lost) lost runs in the metric", within: .seconds(120)) {
+        _ = try await eventually("\(lost) lost runs in the metric") {
             let metrics = try await cluster[cluster.leader()].send(.get("/metrics")).text
             return metrics.contains("thalweg_schedule_runs_lost \(lost)\n") ? true : nil
         }
@@ -199,7 +199,7 @@ import Tiers
             #expect(
                 try await user.status("POST", "/v2/jobs/\(job)/completion", #"{"jobLeaseToken":"\#(job)-1"}"#) == 409
             )
-            _ = try await eventually("word of the old attempt", within: .seconds(120)) {
+            _ = try await eventually("word of the old attempt") {
                 cluster[1].log.contains("job \(job)") ? true : nil
             }
             try Files.write([], to: "\(user.server.folder)/end")

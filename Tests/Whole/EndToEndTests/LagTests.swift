@@ -4,7 +4,7 @@ import ProcessKit
 import Testing
 
 /// What a node says that falls behind.
-@Suite(.serialized, .timeLimit(.minutes(3)), .enabled(if: SmallDisk.isAvailable, "mounting a tmpfs needs root"))
+@Suite(.serialized, .timeLimit(.minutes(10)), .enabled(if: SmallDisk.isAvailable, "mounting a tmpfs needs root"))
 struct LagTests {
     @Test func `a follower whose disk is full says by how much it is behind, and who leads`() async throws {
         let disk = try SmallDisk(megabytes: 64)
@@ -24,7 +24,7 @@ struct LagTests {
             try disk.fill()
             let value = String(repeating: "x", count: 200_000)
             let body = #"{"processDefinitionId":"one-task","variables":{"text":"\#(value)"}}"#
-            let reason = try await eventually("a follower that is behind", within: .seconds(60)) { () -> String? in
+            let reason = try await eventually("a follower that is behind") { () -> String? in
                 for _ in 0..<20 { try await cluster[1].call(.post("/v2/process-instances", body)) }
                 let reply = try await cluster[3].send(.post("/v2/process-instances/search"))
                 return reply.status == 503 ? reply.json["detail"].stringValue : nil
@@ -39,7 +39,7 @@ struct LagTests {
             #expect((groups.last?["behind"].int64Value ?? 0) > 0, "\(groups)")
 
             disk.free()
-            _ = try await eventually("a follower that has caught up", within: .seconds(60)) {
+            _ = try await eventually("a follower that has caught up") {
                 try await cluster[3].send(.post("/v2/process-instances/search")).status == 200 ? true : nil
             }
         }

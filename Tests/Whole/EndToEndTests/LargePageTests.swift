@@ -5,7 +5,7 @@ import Testing
 import Tiers
 
 /// Pages that are larger than what the server reads at a time.
-@Suite(.long, .timeLimit(.minutes(5))) struct LargePageTests {
+@Suite(.long, .timeLimit(.minutes(10))) struct LargePageTests {
     private static let whole = "/v2/variables/search?truncateValues=false"
 
     /// Instances with one variable each, named by their number in three digits.

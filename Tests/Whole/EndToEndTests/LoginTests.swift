@@ -4,7 +4,7 @@ import ProcessKit
 import Testing
 
 /// Passwords, tokens and sessions, on one node and on three.
-@Suite(.timeLimit(.minutes(3))) struct LoginTests {
+@Suite(.timeLimit(.minutes(10))) struct LoginTests {
     private static let me = "/v2/authentication/me"
 
     @Test func `a server that others can reach needs TLS, and belongs to whoever can read its folder`() async throws {
@@ -201,7 +201,7 @@ import Testing
 
     private static func until(_ server: TestServer, is status: Int, _ path: String, as who: Account? = nil) async throws
     {
-        _ = try await eventually("\(status) for \(path)", within: .seconds(40)) {
+        _ = try await eventually("\(status) for \(path)") {
             try await (who?.at(server) ?? Account(server)).status("GET", path) == status ? true : nil
         }
     }

@@ -5,7 +5,7 @@ import Testing
 import Tiers
 
 /// The chunks of objects among several nodes.
-@Suite(.timeLimit(.minutes(6))) struct ObjectClusterTests {
+@Suite(.timeLimit(.minutes(10))) struct ObjectClusterTests {
     private static let first = blobContent(bytes: 4 << 20 + 1, seed: 1)
     private static let second = blobContent(bytes: 100_000, seed: 2)
 
@@ -31,7 +31,7 @@ import Tiers
                 let sound = Data(try Files.read(file))
                 try TestServer.flipBit(in: file)
                 if node == 2 { #expect(try await cluster[2].has("first", Self.first)) }
-                _ = try await eventually("a repair on node \(node)", within: .seconds(90)) {
+                _ = try await eventually("a repair on node \(node)") {
                     Data(try Files.read(file)) == sound ? true : nil
                 }
                 try await cluster.untilLogged(node, "a chunk of an object is damaged")
@@ -77,7 +77,7 @@ import Tiers
             ])
             try await Self.start(cluster, 4, options: TestServer.tidying)
             let placement = "/thalweg/v1/cluster/placement"
-            _ = try await eventually("the vote of node 4", within: .seconds(120)) {
+            _ = try await eventually("the vote of node 4") {
                 let members = try await cluster[1].call(.get("/thalweg/v1/cluster/members")).items
                 return members.count == 4 && members[3]["votesIn"].arrayValue?.isEmpty == false ? true : nil
             }

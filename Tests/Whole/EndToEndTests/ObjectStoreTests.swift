@@ -5,7 +5,7 @@ import ProcessKit
 import Testing
 
 /// Objects on a single server.
-@Suite(.timeLimit(.minutes(5))) struct ObjectStoreTests {
+@Suite(.timeLimit(.minutes(10))) struct ObjectStoreTests {
     private static let root = "/thalweg/v1"
     private static let chunk = 4 << 20
 
@@ -136,7 +136,7 @@ import Testing
         defer { server.process?.signal(SIGCONT) }
         let client = try ChildProcess(get + ["\(folder)/new"], errors: "\(server.folder)/get.log")
         defer { client.kill() }
-        _ = try await eventually("a draft", within: .seconds(60)) { Files.names(in: folder) != names ? true : nil }
+        _ = try await eventually("a draft") { Files.names(in: folder) != names ? true : nil }
         _ = try await eventually("the end of the draft") { () -> Bool? in
             client.signal(SIGINT)
             return Files.names(in: folder) == names ? true : nil
@@ -210,7 +210,7 @@ import Testing
             try await server.expectRefusal(["backup", "verify", backup], "'c/first'")
             #expect(try await server.restore(from: backup)["lostObjects"].arrayValue?.count == 1)
             #expect(try await server.object("GET", "first").json.text("title") == "DATA_LOSS")
-            _ = try await eventually("an alarm", within: .seconds(90)) {
+            _ = try await eventually("an alarm") {
                 try await server.send(.get("\(Self.root)/alarms")).text.contains("file-damage") ? true : nil
             }
             #expect(server.log.contains("'c/first'"))

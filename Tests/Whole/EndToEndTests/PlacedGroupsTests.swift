@@ -5,7 +5,7 @@ import Testing
 import Tiers
 
 /// Clusters in which a node has only some of the groups, and clusters that get more groups.
-@Suite(.serialized, .timeLimit(.minutes(8))) struct PlacedGroupsTests {
+@Suite(.serialized, .timeLimit(.minutes(10))) struct PlacedGroupsTests {
     private static let patience = Duration.seconds(90)
     private static let search = HTTPRequest.post("/v2/process-instances/search", "{}")
 

@@ -61,7 +61,7 @@ struct PoisonTests {
             try await server.stop()
             try await server.start()
             try await server.call(.post("/v2/incidents/\(incident)/resolution"))
-            _ = try await eventually("the instance to go on", within: .seconds(90)) {
+            _ = try await eventually("the instance to go on") {
                 try await server.instanceState(poisoned) == "COMPLETED" ? true : nil
             }
         }

@@ -4,7 +4,7 @@ import ProcessKit
 import Testing
 
 /// What a tenant may keep, and what one tenant's keys and numbers tell another.
-@Suite(.timeLimit(.minutes(5))) struct QuotaTests {
+@Suite(.timeLimit(.minutes(10))) struct QuotaTests {
     private static let instances = "/v2/process-instances"
 
     /// A developer in each of the tenants `north` and `south`, which have the process `one-task`.

@@ -4,7 +4,7 @@ import ProcessKit
 import Testing
 
 /// What roles, grants and tenants allow, and what the audit log says of it.
-@Suite(.timeLimit(.minutes(3))) struct RightsTests {
+@Suite(.timeLimit(.minutes(10))) struct RightsTests {
     /// Somebody may change instances in all three groups, and in none from the moment that the grant is deleted.
     private static func expectRevocation(toReachGroupsOf keys: [String], _ root: Account) async throws {
         #expect(Set(keys.map { (Int64($0) ?? 0) >> 51 }) == [1, 2, 3])

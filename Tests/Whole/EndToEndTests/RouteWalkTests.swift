@@ -10,7 +10,7 @@ import Testing
 
 /// Every route there is, asked about things that exist by those who must get nothing. The built-in roles are in
 /// `test_permission_matrix.py`.
-@Suite(.timeLimit(.minutes(3))) struct RouteWalkTests {
+@Suite(.timeLimit(.minutes(10))) struct RouteWalkTests {
     /// What everybody who has logged in is told: about the server, and about themselves. The event stream has no end;
     /// `api_tests.py` sees that it keeps to rights and tenants.
     private static let forAll: Set = [

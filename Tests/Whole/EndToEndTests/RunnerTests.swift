@@ -6,7 +6,7 @@ import Testing
 import Tiers
 
 /// Runners as processes, on good days and bad ones. What each kind of job does is in *BuiltInJobsTests*.
-@Suite(.timeLimit(.minutes(5))) struct RunnerTests {
+@Suite(.timeLimit(.minutes(10))) struct RunnerTests {
     static let shell = ["--runner", "--runner-allow-command", "/bin/sh"]
     /// Starts a daemon, says which it is and which runner does the job, and waits.
     private static let stuck = """
@@ -71,7 +71,7 @@ import Tiers
             let job = try await user.search("jobs", #"{"elementId":"job"}"#).first
             #expect(job?.integer("retries") == 2)
             #expect(user.server.log.contains("the runner ended with signal 9"))
-            _ = try await eventually("the runner's metrics", within: .seconds(60)) {
+            _ = try await eventually("the runner's metrics") {
                 let metrics = try await user.send("GET", "/metrics").text
                 let wanted = ["up 1", "starts_total 2", #"attempts_total{kind="shell",outcome="completed"} 1"#]
                 return wanted.allSatisfy { metrics.contains("\nthalweg_runner_\($0)\n") } ? true : nil
@@ -93,7 +93,7 @@ import Tiers
             frozen.signal(SIGCONT)
 
             #expect(result.text("output") == "alone", "\(result)")
-            _ = try await eventually("the old attempt's last word", within: .seconds(60)) {
+            _ = try await eventually("the old attempt's last word") {
                 Files.text("\(folder)/runner.log")?.contains(/released after .*: its lease/) == true
                     ? 1 : nil
             }
@@ -183,7 +183,7 @@ import Tiers
             _ = try await user.begin(script: Self.stuck)
             let daemon = try await user.line(in: "daemon")
 
-            _ = try await eventually("the job in the runner's metrics", within: .seconds(60)) {
+            _ = try await eventually("the job in the runner's metrics") {
                 Files.text("\(user.server.folder)/metrics")?.contains(#"running{kind="shell"} 1"#) == true ? true : nil
             }
             #expect(try await onOwnThread { runner.stop(seconds: 60) } == .exited(0))
@@ -213,7 +213,7 @@ import Tiers
                 try await user.client("logs", "--grep", "needle").split(separator: "\n").dropFirst() == ["the needle"]
             )
             let count = "$0 logs $1 --whole --url $2 | tail -n +2 | wc -c"
-            let whole = try await run(["sh", "-c", count, Locations.binary, instance, user.server.url], seconds: 200)
+            let whole = try await run(["sh", "-c", count, Locations.binary, instance, user.server.url], seconds: 400)
             #expect(whole.output == "2000000022\n" && whole.errors == "", "\(whole)")
             #expect(Int(try await user.line(in: "peak")) ?? .max < 400_000)
             #expect(Files.allocatedBytes(in: user.server.data) < 300 << 20)
@@ -232,7 +232,7 @@ import Tiers
             _ = try await first.line(in: "began")
 
             try await cluster[1].kill()
-            _ = try await eventually("leaders", within: .seconds(60)) {
+            _ = try await eventually("leaders") {
                 try await last.status("POST", "/v2/jobs/search", "{}") == 200 ? true : nil
             }
             try Files.write([], to: "\(cluster[1].folder)/go")

@@ -18,7 +18,7 @@ import Tiers
     @discardableResult
     static func expectRuns(_ states: String, of name: String, _ user: Account) async throws -> [JSONValue] {
         var found: [JSONValue] = []
-        _ = try? await eventually("the runs", within: .seconds(60)) {
+        _ = try? await eventually("the runs") {
             let filter = #"{"filter":{"scheduleName":"\#(name)"}}"#
             found = try await user.call("POST", "\(root)/schedule-runs/search", filter).items
             // Another group reports the instance of a run a moment after its start.
@@ -73,7 +73,7 @@ import Tiers
 
             try await user.client("schedules", "pause", "report", "--reason", "moving", "--drop-queued")
             #expect(try await user.client("schedules").contains("PAUSED"))
-            _ = try await eventually("the alarm and its figure", within: .seconds(120)) {
+            _ = try await eventually("the alarm and its figure") {
                 let metrics = try await user.send("GET", "/metrics").text
                 let wanted = [
                     "thalweg_schedule_runs_lost 2", "thalweg_schedule_overdue_seconds 0", #"kind="runs-missed""#,

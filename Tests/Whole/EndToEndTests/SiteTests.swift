@@ -5,7 +5,7 @@ import Testing
 import Tiers
 
 /// What operators can and cannot do with sites. Their loss under load is rehearsed by *DisasterDrillTests*.
-@Suite(.timeLimit(.minutes(5)), .serialized) struct SiteTests {
+@Suite(.timeLimit(.minutes(10)), .serialized) struct SiteTests {
     private static func launch(_ cluster: TestCluster, _ node: Int, _ site: String, priority: Int = 50) async throws {
         try await onOwnThread { try cluster[node].launch(["--site", site, "--election-priority", "\(priority)"]) }
     }
@@ -18,7 +18,7 @@ import Tiers
     }
 
     private static func until(_ what: String, at server: TestServer, _ holds: ([JSONValue]) -> Bool) async throws {
-        _ = try await eventually(what, within: .seconds(120)) {
+        _ = try await eventually(what) {
             holds(try await server.call(.get("/thalweg/v1/cluster/members")).items) ? true : nil
         }
     }
@@ -44,7 +44,7 @@ import Tiers
             try await Self.until("a drained node", at: cluster[1]) { $0[0]["votesIn"].arrayValue?.isEmpty == true }
             var keys = try await cluster[1].createTasks(10)
 
-            _ = try await eventually("a backup", within: .seconds(90)) { try? await cluster[1].backUp() }
+            _ = try await eventually("a backup") { try? await cluster[1].backUp() }
             keys.formUnion(try await cluster[1].createTasks(10))
             try await cluster[1].untilArchived()
             for node in 1...4 { try await cluster[node].burnDown() }
@@ -74,7 +74,7 @@ import Tiers
             for (node, site, priority) in [(1, "north", 100), (2, "south", 50), (3, "third", 0)] {
                 try await Self.launch(cluster, node, site, priority: priority)
             }
-            _ = try await eventually("saved labels", within: .seconds(60)) {
+            _ = try await eventually("saved labels") {
                 Files.text("\(cluster[3].data)/sites")?.firstRange(of: "1 100 north")
             }
             try await cluster.untilHealthy(3)

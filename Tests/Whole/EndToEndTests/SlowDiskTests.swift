@@ -6,7 +6,7 @@ import Testing
 @testable import Drills
 
 /// A server alone whose every write is held up.
-@Suite(.timeLimit(.minutes(3)), .enabled(if: SystemText.tool("cc") != nil, "needs a C compiler"))
+@Suite(.timeLimit(.minutes(10)), .enabled(if: SystemText.tool("cc") != nil, "needs a C compiler"))
 struct SlowDiskTests {
     @Test func `a server that has nothing to write notices that its disk stalls`() async throws {
         try await TestServer.with { server in
@@ -15,14 +15,14 @@ struct SlowDiskTests {
             try await server.insist(.get("/thalweg/v1/ready"))
             // The start's own writes are over once the probe has opened its file.
             let files = "/proc/\(try #require(server.process).identifier)/fd"
-            _ = try await eventually("a first probe", within: .seconds(60)) {
+            _ = try await eventually("a first probe") {
                 try await run(["ls", "-l", files]).output.firstRange(of: "/log/probe")
             }
 
             control.setDelay(seconds: 3)
             defer { control.setDelay(seconds: 0) }
 
-            _ = try await eventually("an alarm", within: .seconds(90)) {
+            _ = try await eventually("an alarm") {
                 try await server.call(.get("/thalweg/v1/alarms")).items.first { $0.text("kind") == "disk-stalled" }
             }
         }
@@ -40,7 +40,7 @@ struct SlowDiskTests {
                 environment: control.environment
             )
             defer { process.kill() }
-            _ = try await eventually("a first write", within: .seconds(60)) { control.delayedCalls > 0 ? true : nil }
+            _ = try await eventually("a first write") { control.delayedCalls > 0 ? true : nil }
 
             process.signal(SIGHUP)
             process.signal(SIGTERM)

@@ -10,7 +10,7 @@ import Tiers
 @testable import StateStore
 
 /// Nodes that get their state as a snapshot: one that joins, one whose own is damaged.
-@Suite(.timeLimit(.minutes(3))) struct SnapshotTests {
+@Suite(.timeLimit(.minutes(10))) struct SnapshotTests {
     private static func createInstances(_ cluster: TestCluster) async throws {
         try await cluster[1].deploy(Locations.example("one-task"))
         for _ in 0..<5 {

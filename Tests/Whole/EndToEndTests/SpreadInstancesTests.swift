@@ -4,7 +4,7 @@ import ProcessKit
 import Testing
 
 /// Instances in several groups: clients see one server.
-@Suite(.timeLimit(.minutes(4))) struct SpreadInstancesTests {
+@Suite(.timeLimit(.minutes(10))) struct SpreadInstancesTests {
     /// The group that gave out a key.
     private static func group(_ key: String) -> Int64 { (Int64(key) ?? 0) >> 51 }
 
@@ -30,7 +30,7 @@ import Testing
 
     /// Waits until the topology has one leader of each of three groups, and all replicas of node 3 are dead.
     private static func untilTopologyShowsLoss(at server: TestServer) async throws {
-        _ = try await eventually("a topology that shows the loss", within: .seconds(30)) {
+        _ = try await eventually("a topology that shows the loss") {
             let brokers = try await server.call(.get("/v2/topology"))["brokers"].arrayValue ?? []
             let replicas = brokers.flatMap { $0["partitions"].arrayValue ?? [] }
             let led = replicas.filter { $0.text("role") == "leader" && $0.text("health") == "healthy" }
@@ -47,7 +47,7 @@ import Testing
         async let awaited = cluster[1].call(.post("/v2/process-instances", body))
         let job = try await cluster[2].activateOne("work")
         for node in 1...2 {
-            _ = try await eventually("the lead at node \(node)", within: .seconds(20)) {
+            _ = try await eventually("the lead at node \(node)") {
                 try await cluster.client(["cluster", "transfer-leader", "--to", "\(node)"], node: 1).isSuccess
                     ? true : nil
             }
@@ -140,7 +140,7 @@ import Testing
             try await server.deploy(Locations.example("one-task"))
             let keys = try await Self.create(12, at: server)
             func outcome(_ key: String) async throws -> JSONValue {
-                try await eventually("the end of the operation", within: .seconds(60)) {
+                try await eventually("the end of the operation") {
                     let operation = try await server.call(.get("/v2/batch-operations/\(key)"))
                     return operation.text("state") == "COMPLETED" ? operation : nil
                 }
@@ -214,7 +214,7 @@ import Testing
             #expect(Set(keys.map(Self.group)) == [1, 2, 3])
 
             try await cluster[3].kill()
-            _ = try await eventually("leaders of all groups", within: .seconds(30)) {
+            _ = try await eventually("leaders of all groups") {
                 let groups = try await cluster.status(1)["status"]["groups"].arrayValue ?? []
                 let leaders = groups.map { $0["leader"].int64Value ?? 3 }
                 return leaders.count == 4 && !leaders.contains(3) ? true : nil

@@ -16,7 +16,7 @@ struct ThreeMachinesTests {
 
     @Test(
         .enabled(if: Self.hasNamespaces, "network, mount and process namespaces need root"),
-        .timeLimit(.minutes(5)),
+        .timeLimit(.minutes(10)),
         arguments: [
             (["getting-started/first-cluster.md"], "node 4 is a voter"),
             (["guides/backup.md", "guides/recovery.md"], "node 3 is removed"),

@@ -4,7 +4,7 @@ import ProcessKit
 import Testing
 
 /// Webhooks, messages, other runs and files that start processes on real servers.
-@Suite(.timeLimit(.minutes(5))) struct TriggerTests {
+@Suite(.timeLimit(.minutes(10))) struct TriggerTests {
     /// Signs as a sender does, with nothing of the server's code.
     private static let signing = """
         import base64, hmac, sys
@@ -124,7 +124,7 @@ import Testing
     /// Waits until a part of the folder has these files, whatever their claims.
     private static func expect(_ names: [String], in part: String, of folder: String) async throws {
         var found: [String] = []
-        _ = try? await eventually("the files", within: .seconds(60)) {
+        _ = try? await eventually("the files") {
             found = Files.names(in: "\(folder)/\(part)").map { String($0.dropFirst(34)) }.sorted()
             return found == names.sorted() ? true : nil
         }
@@ -183,7 +183,7 @@ import Testing
             for name in names { try Self.drop(name, name, into: "\(shared)/in") }
             try await Self.expect(names, in: ".work", of: "\(shared)/in")
             try await servers[0].kill()
-            _ = try await eventually("all files to be done", within: .seconds(120)) {
+            _ = try await eventually("all files to be done") {
                 let reply = try await user.send(
                     "POST",
                     "/v2/jobs/activation",

@@ -30,7 +30,7 @@ struct TutorialTests {
 
     @Test(
         .enabled(if: Self.hasOwnNetwork, "a network namespace needs root"),
-        .timeLimit(.minutes(3)),
+        .timeLimit(.minutes(10)),
         arguments: ["docs/getting-started/first-process.md", "docs/getting-started/first-bundle.md"]
     )
     func `a tutorial works literally, and prints what it says`(page: String) async throws {

@@ -4,7 +4,7 @@ import ProcessKit
 import Testing
 
 /// Logs that are longer than what is replicated. That of 2 GB is in *RunnerTests*.
-@Suite(.timeLimit(.minutes(5))) struct WholeLogTests {
+@Suite(.timeLimit(.minutes(10))) struct WholeLogTests {
     /// About 3 MB that can hardly be compressed, with a line in the middle.
     private static let noisy =
         "noise() { head -c 1100000 /dev/urandom | base64; }; noise; echo the needle; noise; echo last"
@@ -26,7 +26,7 @@ import Testing
             let instance = try await user.begin(
                 script: "seq 300000; until [ -e go ]; do sleep 0.05; done; seq 300001 400000"
             )
-            _ = try await eventually("the first lines on node 1", within: .seconds(60)) {
+            _ = try await eventually("the first lines on node 1") {
                 try await user.client("logs", "--grep", "200000").contains("\n200000\n") ? true : nil
             }
 

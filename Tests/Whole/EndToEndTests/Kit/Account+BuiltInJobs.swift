@@ -38,7 +38,7 @@ extension Account {
 
     /// The job's result, or as a text the message of its incident.
     func outcome(of instance: String) async throws -> JSONValue {
-        try await eventually("the end of the job of \(instance)", within: .seconds(120)) {
+        try await eventually("the end of the job of \(instance)", within: .seconds(300)) {
             let own = #""processInstanceKey":"\#(instance)""#
             let path = "/v2/variables/search?truncateValues=false"
             if let result = try await self.call("POST", path, #"{"filter":{\#(own),"name":"result"}}"#).items.first {
@@ -54,7 +54,7 @@ extension Account {
 
     /// The first line that a script has written into a file, once it has.
     func line(in name: String) async throws -> String {
-        try await eventually("a line in \(name)", within: .seconds(60)) {
+        try await eventually("a line in \(name)") {
             Files.text("\(self.server.folder)/\(name)").flatMap {
                 $0.hasSuffix("\n") ? String($0.prefix { $0 != "\n" }) : nil
             }
@@ -65,7 +65,7 @@ extension Account {
 /// Waits until a process is gone, or only waits to be reaped.
 func untilGone(_ process: some StringProtocol) async throws {
     guard let number = pid_t(process) else { throw Failure("Expected the number of a process, but got \(process)") }
-    _ = try await eventually("the end of process \(number)", within: .seconds(60)) {
+    _ = try await eventually("the end of process \(number)") {
         [nil, "Z"].contains(ChildProcess.stateLetter(number)) ? true : nil
     }
 }

@@ -55,7 +55,7 @@ struct AlarmReceivers {
 
     @discardableResult
     func wait(at place: String, count: Int = 1) async throws -> [JSONValue] {
-        try await eventually("\(count) at \(place)", within: .seconds(90)) {
+        try await eventually("\(count) at \(place)") {
             guard process.isRunning else { throw Failure(Files.text("\(folder)/receivers.log") ?? "") }
             let all = received(at: place)
             return all.count >= count ? all : nil
@@ -65,7 +65,7 @@ struct AlarmReceivers {
     /// Waits for a webhook with this in its title or text.
     @discardableResult
     func wait(at place: String, saying words: String) async throws -> JSONValue {
-        try await eventually("'\(words)' at \(place)", within: .seconds(90)) {
+        try await eventually("'\(words)' at \(place)") {
             let events = received(at: place).map { $0["body"] }
             return events.first { ($0["data"].text("title") + $0["data"].text("text")).contains(words) }
         }

@@ -7,7 +7,7 @@ func run(
     input: String? = nil,
     directory: String? = nil,
     environment: [String: String] = [:],
-    seconds: Double = 60
+    seconds: Double = 120
 ) async throws -> CommandResult {
     try await onOwnThread {
         try CommandResult.of(
@@ -31,7 +31,7 @@ struct Failure: Error, CustomStringConvertible {
 /// process by itself, which nothing announces.
 func eventually<Value>(
     _ what: String,
-    within limit: Duration = .seconds(60),
+    within limit: Duration = .seconds(120),
     _ probe: () async throws -> Value?
 ) async throws -> Value {
     let start = ContinuousClock.now

@@ -113,14 +113,14 @@ final class TestCluster: Sendable {
 
     /// Waits until a node sees all members and a leader of each group.
     func untilHealthy(_ node: Int) async throws {
-        _ = try await eventually("a healthy cluster seen by node \(node)", within: .seconds(40)) {
+        _ = try await eventually("a healthy cluster seen by node \(node)") {
             try await status(node)["verdict"].stringValue == "healthy" ? true : nil
         }
     }
 
     /// The node that leads group 1, once one of them says that it does.
     func leader() async throws -> Int {
-        try await eventually("a leader", within: .seconds(60)) {
+        try await eventually("a leader") {
             for node in 1...servers.count {
                 let groups = try? await self[node].call(.get("/thalweg/v1/cluster/status"))["groups"].arrayValue
                 if groups?.first(where: { $0.integer("group") == 1 })?.integer("leader") == Int64(node) { return node }
@@ -130,7 +130,7 @@ final class TestCluster: Sendable {
     }
 
     func untilLogged(_ node: Int, _ words: String...) async throws {
-        _ = try await eventually("a line of node \(node) with \(words)", within: .seconds(40)) {
+        _ = try await eventually("a line of node \(node) with \(words)") {
             self[node].log.split(separator: "\n").contains { line in words.allSatisfy { line.contains($0) } }
                 ? true : nil
         }

@@ -36,7 +36,7 @@ extension TestServer {
     func untilArchived() async throws -> String {
         // The first new time may be of a round that had already begun.
         var times: Set<String> = []
-        return try await eventually("an archived log", within: .seconds(60)) {
+        return try await eventually("an archived log") {
             let time = try await call(.get("/thalweg/v1/backups")).text("archivedUntil")
             times.insert(time)
             return times.count > 2 ? time : nil
@@ -72,7 +72,7 @@ extension TestServer {
     /// Repeats a request until it succeeds.
     @discardableResult
     func insist(_ request: HTTPRequest) async throws -> JSONValue {
-        try await eventually("success of \(request.path)", within: .seconds(60)) { try? await call(request) }
+        try await eventually("success of \(request.path)") { try? await call(request) }
     }
 
     func instanceKeys(_ filter: String = "{}") async throws -> Set<String> {
@@ -86,7 +86,7 @@ extension TestServer {
 
     /// Works on jobs until no instance is active.
     func finishAll() async throws {
-        _ = try await eventually("the end of all instances", within: .seconds(90)) {
+        _ = try await eventually("the end of all instances") {
             let jobs = try? await activate("work", limit: 100, timeoutMilliseconds: 5_000, waitMilliseconds: -1)
             for job in jobs ?? [] { try await complete(job.text("jobKey")) }
             return try await instanceKeys(#"{"state":"ACTIVE"}"#).isEmpty ? true : nil

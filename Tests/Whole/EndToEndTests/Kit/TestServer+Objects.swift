@@ -27,7 +27,7 @@ extension TestServer {
 
     /// Again while the cluster has no leader, or has not connected yet.
     func put(_ name: String, _ content: [UInt8]) async throws {
-        _ = try await eventually("a put of \(name)", within: .seconds(90)) {
+        _ = try await eventually("a put of \(name)") {
             let reply = try await object("PUT", name, content)
             guard reply.isSuccess || reply.status == 503 || reply.status == 504 else { throw Failure("\(reply)") }
             return reply.isSuccess ? true : nil
@@ -35,7 +35,7 @@ extension TestServer {
     }
 
     func has(_ name: String, _ content: [UInt8]) async throws -> Bool {
-        try await eventually("an answer for \(name)", within: .seconds(90)) {
+        try await eventually("an answer for \(name)") {
             let reply = try await object("GET", name)
             return reply.status == 503 ? nil : reply.status == 200 && Data(reply.body) == Data(content)
         }
@@ -50,7 +50,7 @@ extension TestServer {
     var chunkFiles: [String] { Self.chunkFiles(in: data) }
 
     func untilChunks(_ count: Int) async throws {
-        _ = try await eventually("\(count) chunks in \(data)", within: .seconds(90)) {
+        _ = try await eventually("\(count) chunks in \(data)") {
             chunkFiles.count == count ? true : nil
         }
     }

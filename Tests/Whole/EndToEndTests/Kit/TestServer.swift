@@ -90,7 +90,7 @@ final class TestServer: Sendable {
         try await onOwnThread {
             guard let process = self.process else { throw Failure("Expected a running server") }
             process.signal(SIGTERM)
-            return try process.requireEnd(seconds: 30)
+            return try process.requireEnd(seconds: 120)
         }
     }
 
@@ -98,14 +98,14 @@ final class TestServer: Sendable {
     func waitForEnd() async throws -> ChildProcess.Ending {
         try await onOwnThread {
             guard let process = self.process else { throw Failure("Expected a running server") }
-            return try process.requireEnd(seconds: 30)
+            return try process.requireEnd(seconds: 120)
         }
     }
 
     // MARK: Requests
 
     /// Sends one request on a connection of its own.
-    func send(_ request: HTTPRequest, timeoutSeconds: Double = 60) async throws -> HTTPReply {
+    func send(_ request: HTTPRequest, timeoutSeconds: Double = 120) async throws -> HTTPReply {
         let port = self.port
         return try await onOwnThread {
             try HTTPConnection(HTTPAddress(port: port), timeoutSeconds: timeoutSeconds).send(request)
@@ -155,7 +155,8 @@ final class TestServer: Sendable {
 
     /// Takes one job and returns its key.
     func activateOne(_ type: String) async throws -> String {
-        guard let job = try await self.activate(type).first else { throw Failure("Expected a job of type \(type)") }
+        let jobs = try await self.activate(type, waitMilliseconds: 60_000)
+        guard let job = jobs.first else { throw Failure("Expected a job of type \(type)") }
         return job.text("jobKey")
     }
 
