@@ -101,7 +101,7 @@ struct RestartTests {
             try await server.kill()
             try await server.start(["--test-clock"])
             let tooEarly = try await server.activate("work", waitMilliseconds: -1)
-            try await Account(server).call("PUT", "/v2/clock", #"{"timestamp":\#(firstDeadline)}"#)
+            try await Account(server).call("PUT", "/v2/clock", #"{"timestamp":\#(firstDeadline + 1)}"#)
             let second = try await server.activate("work", waitMilliseconds: 60_000)
 
             #expect(first.count == 1)
