@@ -1,9 +1,10 @@
 import FEEL
 import Testing
+import Tiers
 
 struct PerformanceTests {
-    /// The bound only catches blunders such as parsing at every evaluation: it must hold for a debug build on a busy
-    /// machine. The measured time is printed.
+    /// The bound only catches blunders such as parsing at every evaluation: it must hold for a debug build. The
+    /// measured processor time is printed.
     @Test(arguments: [
         "a > 10", "order.total", "x + 1", "a > 10 and order.total < 100", "if a > 10 then \"x\" else \"y\"",
     ])
@@ -15,14 +16,16 @@ struct PerformanceTests {
         ])
         let environment = FEELEnvironment()
         let count = 20_000
-        let start = ContinuousClock.now
 
         var nullCount = 0
-        for _ in 0..<count where try expression.evaluate(scope, environment: environment).value == .null {
-            nullCount += 1
+        let time = try processorTime {
+            for _ in 0..<count {
+                let value = try expression.evaluate(scope, environment: environment).value
+                if value == .null { nullCount += 1 }
+            }
         }
 
-        let each = (ContinuousClock.now - start) / count
+        let each = time / count
         print("performance: \(source) takes \(each)")
         #expect(nullCount == 0)
         #expect(each < .microseconds(500))
