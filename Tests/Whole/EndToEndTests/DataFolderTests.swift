@@ -75,7 +75,7 @@ struct DataFolderTests {
             let ending = try await server.waitForEnd()
 
             #expect(ending == .exited(70))
-            #expect(ContinuousClock.now - start < .seconds(15))
+            #expect(ContinuousClock.now - start < .seconds(5))
         }
     }
 

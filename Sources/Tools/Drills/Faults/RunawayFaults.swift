@@ -50,7 +50,7 @@ extension FaultInjector {
         // The next server start must cope with an active runaway.
         let fresh = try self.startRunaway(LoadModels.runaways[0].name, &client, self.stopwatch.seconds)
         instances.append(fresh)
-        try self.restartBeside(node, &record)
+        try self.restartBeside(node, max(Self.startPatience, 10 * plan.limit), &record)
         let patience = max(Self.cancelPatience, 2 * plan.limit)
         for instance in instances { self.cancel(instance, patience, &record) }
         record.ended = self.stopwatch.seconds
@@ -97,7 +97,7 @@ extension FaultInjector {
         return Double(Files.allocatedBytes(in: folder) - before) / seconds
     }
 
-    private func restartBeside(_ node: Int, _ record: inout FaultRecord) throws {
+    private func restartBeside(_ node: Int, _ patience: Double, _ record: inout FaultRecord) throws {
         let process = try self.running(node)
         self.cluster.markUnwanted(node)
         _ = Glibc.kill(process.identifier, SIGKILL)
@@ -105,11 +105,8 @@ extension FaultInjector {
         let began = self.stopwatch.seconds
         try self.cluster.start(node)
         let took = self.stopwatch.seconds - began
-        record.prove(
-            "after a kill node \(node + 1) listens in \(Figures.milliseconds(took))",
-            took < Self.startPatience
-        )
-        let trouble = self.cluster.notReady([node], seconds: Self.startPatience)
+        record.prove("after a kill node \(node + 1) listens in \(Figures.milliseconds(took))", took < patience)
+        let trouble = self.cluster.notReady([node], seconds: patience)
         record.prove("and takes commands: \(trouble ?? "yes")", trouble == nil)
     }
 

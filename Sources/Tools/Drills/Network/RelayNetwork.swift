@@ -120,7 +120,7 @@ final class RelayNetwork: DrillNetwork {
     private func probe(_ caller: Int32) -> Int? {
         let length = Self.probePrefix.utf8.count + 4
         var request = pollfd(fd: caller, events: Int16(POLLIN), revents: 0)
-        guard poll(&request, 1, 200) > 0 else { return nil }
+        guard poll(&request, 1, 5_000) > 0 else { return nil }
         var bytes = [UInt8](repeating: 0, count: length)
         guard recv(caller, &bytes, length, Int32(MSG_PEEK)) == length else { return nil }
         let text = String(decoding: bytes, as: UTF8.self)
