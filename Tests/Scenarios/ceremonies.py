@@ -3,11 +3,13 @@
 import json
 import re
 import unittest
+from functools import partial
 from itertools import count, pairwise
 from xml.sax.saxutils import quoteattr
 
+from change_models import GroupedThalweg
 from event_stream import latest
-from harness import PROJECT, Api, Thalweg, temporary_folder, wait_for
+from harness import PROJECT, Api, change, temporary_folder, wait_for
 from webdav import basic
 
 MIGRATIONS = "/thalweg/v1/migrations"
@@ -71,7 +73,7 @@ def ceremony(name, *, added=(), rules="", region=False, ending=("register", "bil
     return process(name, inside, rules, '<itemDefinition id="count" structureRef="guests"/>')
 
 
-class Ceremonies(Thalweg):
+class Ceremonies(GroupedThalweg):
     """A server with logins and three groups of instances. `api` is its administrator."""
 
     def __init__(self, add_cleanup, nodes, options=()):
@@ -79,7 +81,7 @@ class Ceremonies(Thalweg):
         super().__init__(temporary_folder(add_cleanup), nodes, options, runner=False)
         add_cleanup(self.kill)
         self.boot()
-        self.api.call("POST", "/v2/setup/user", {"username": "root", "password": PASSWORD})
+        self._change_accounts("POST", "/v2/setup/user", {"username": "root", "password": PASSWORD})
         self.api.authorization = basic("root", PASSWORD)
         token = self.api.call("POST", "/thalweg/v1/tokens", {})["token"]
         self.environment["THALWEG_TOKEN"] = token
@@ -101,22 +103,23 @@ class Ceremonies(Thalweg):
             return False
         return True
 
-    def run(self, *arguments):
-        return super().run(*arguments, *(["--groups", "3"] if arguments[:2] == ("cluster", "init") else []))
+    def _change_accounts(self, *request):
+        """These requests ignore idempotency keys, so a repeat may be refused as done already."""
+        change(partial(Api.send, self.api), *request)
 
     def deploy(self, *models):
         self.api.deploy({f"{number}.bpmn": model for number, model in enumerate(models)})
 
     def user(self, name, *memberships):
         """A client of a new operator and developer, who is also in these roles and groups, such as `roles/planner`."""
-        self.api.call("POST", "/v2/users", {"username": name})
+        self._change_accounts("POST", "/v2/users", {"username": name})
         for membership in set(memberships) - self.roles:
             kind, identifier = membership.split("/")
-            self.api.call("POST", f"/v2/{kind}", {f"{kind[:-1]}Id": identifier, "name": identifier})
+            self._change_accounts("POST", f"/v2/{kind}", {f"{kind[:-1]}Id": identifier, "name": identifier})
             self.roles.add(membership)
         for membership in ("roles/operator", "roles/developer", *memberships):
-            self.api.call("PUT", f"/v2/{membership}/users/{name}")
-        client = Api(self.api.url)
+            self._change_accounts("PUT", f"/v2/{membership}/users/{name}")
+        client = self.client(self.api.url)
         client.authorization = "Bearer " + self.api.call("POST", "/thalweg/v1/tokens", {"username": name})["token"]
         wait_for("the token", lambda: client.send("GET", "/v2/topology")[0] == 200)
         return client

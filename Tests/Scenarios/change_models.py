@@ -1,9 +1,9 @@
 """Small BPMN models for the tests of changes, and a client that drives their instances."""
 
 import re
-from itertools import pairwise
+from itertools import count, pairwise
 
-from harness import Thalweg, temporary_folder, wait_for
+from harness import Api, Thalweg, settled, temporary_folder, wait_for
 
 NAMESPACES = (
     'xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" '
@@ -70,11 +70,34 @@ def remove(name):
     return {"operation": "REMOVE", "elementId": name}
 
 
+class PatientApi(Api):
+    """Repeats a request that meets a change of leader. An idempotency key keeps a command from running twice."""
+
+    # With a key, an activation would ask only one group.
+    WITHOUT_KEY = ("/search", "/events/read", "?dryRun=true", "/v2/jobs/activation")
+    _numbers = count()
+
+    def send(self, method, path, body=None, content_type="application/json", headers=None):
+        if method != "GET" and not path.endswith(self.WITHOUT_KEY):
+            headers = {"Idempotency-Key": f"request-{next(self._numbers)}"} | (headers or {})
+        return settled(super().send, method, path, body, content_type, headers)
+
+
 class GroupedThalweg(Thalweg):
-    """Three nodes with three groups of instances."""
+    """A cluster with three groups of instances. Its clients outlast changes of leader."""
 
     def run(self, *arguments):
         return super().run(*arguments, *(["--groups", "3"] if arguments[:2] == ("cluster", "init") else []))
+
+    def client(self, url):
+        return PatientApi(url) if len(self.nodes) > 1 else Api(url)
+
+    def start(self, options=()):
+        return [self.client(api.url) for api in super().start(options)]
+
+    def restart_node(self, node, is_ready=True):
+        super().restart_node(node, is_ready)
+        self.apis[node] = self.client(self.apis[node].url)
 
 
 def start_cluster(add_cleanup):

@@ -5,7 +5,6 @@ import re
 import subprocess
 import unittest
 from datetime import datetime, timedelta
-from urllib.request import Request
 
 from change_models import (
     Instance,
@@ -24,7 +23,6 @@ from change_models import (
     wait_until_changes_work,
 )
 from harness import PROJECT, TIMEOUT_SECONDS, start_thalweg, wait_for
-from servers import OPENER
 
 EXAMPLES = PROJECT / "docs/examples"
 EVENT = (EXAMPLES / "changes/event.bpmn").read_text()
@@ -142,13 +140,12 @@ class PrivateVersions(ChangeTest):
 
     def test_a_repeated_request_changes_once(self):
         instance = self.event()
-        body = json.dumps({"reason": "a", "edits": [insert("catering", "register")]}).encode()
-        headers = {"Content-Type": "application/json", "Idempotency-Key": self.name}
-        request = Request(f"{thalweg.api.url}/thalweg/v1/process-instances/{instance.key}/changes", body, headers)
+        path = f"/thalweg/v1/process-instances/{instance.key}/changes"
+        body = {"reason": "a", "edits": [insert("catering", "register")]}
         reports = []
         for _ in range(2):
-            with OPENER.open(request) as response:
-                report = json.load(response)
+            status, report = thalweg.api.send("POST", path, body, headers={"Idempotency-Key": self.name})
+            self.assertEqual(status, 200, report)
             reports.append([report[name] for name in ("changeKey", "targetProcessDefinitionKey", "added")])
         self.assertEqual(reports[0], reports[1])
         self.assertEqual(len(instance.search("/thalweg/v1/instance-changes")), 1)
@@ -363,7 +360,7 @@ class HardChanges(ChangeTest):
             instance.change(model=model)
             self.assertEqual([row["elementId"] for row in instance.search("/thalweg/v1/timers")], timers)
             self.assertEqual([job["jobKey"] for job in instance.jobs()], jobs)
-        thalweg.cli("variables", "set", instance.key, '{"hurry": true}')
+        thalweg.api.call("PUT", f"/v2/element-instances/{instance.key}/variables", {"variables": {"hurry": True}})
         self.assertEqual(instance.finish(), ["rush", "c"])
 
     def test_variables_of_a_new_sub_process_outlive_it(self):
@@ -383,12 +380,12 @@ class HardChanges(ChangeTest):
             return self.model(f"start {name} a end", f'<intermediateCatchEvent id="{name}">{timer(duration)}</intermediateCatchEvent>')
 
         instance = self.start(waiting("wait", "P1D"))
-        thalweg.cli("suspend", instance.key)
+        thalweg.api.call("POST", f"/v2/process-instances/{instance.key}/suspension")
         instance.change(model=waiting("wait", "PT0.001S"))
         wait_for("the timer to be held", lambda: not instance.search("/thalweg/v1/timers"))
         instance.change(model=waiting("pause", "PT0.001S"), mappingInstructions=[{"sourceElementId": "wait", "targetElementId": "pause"}])
         self.assertEqual(instance.waiting(), [])
-        thalweg.cli("resume", instance.key)
+        thalweg.api.call("POST", f"/v2/process-instances/{instance.key}/resumption")
         wait_for("the timer", instance.waiting)
         self.assertEqual(instance.finish(), ["a"])
 

@@ -6,6 +6,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
 from ceremonies import BEFORE_REGISTER, MIGRATIONS, Case, Ceremonies, ceremony, line, rule, steer
+from change_models import remove
 from harness import LONG, SEED, wait_for
 
 site = None
@@ -86,9 +87,9 @@ class RuleMigrations(Case):
             ]
         )
         private = site.begin("routed", size=9)
-        site.cli("change", private, "--remove", "d", "--reason", "Not needed")
-        site.cli("suspend", big)
-        self.addCleanup(site.cli, "cancel", big)
+        self.assertEqual(steer(site.api, private, "changes", edits=[remove("d")], reason="Not needed")[0], 200)
+        site.api.call("POST", f"/v2/process-instances/{big}/suspension")
+        self.addCleanup(site.api.call, "POST", f"/v2/process-instances/{big}/cancellation")
         rules = [rule('size > 5 and active("a")', "routed2"), "if active or size > 5 then migrate to routed:1"]
         request = {"processDefinitionId": "routed", "rules": rules}
         preview = site.api.call("POST", MIGRATIONS + "?dryRun=true", request)
@@ -106,9 +107,9 @@ class RuleMigrations(Case):
     def test_an_instance_that_is_past_a_new_step_is_migrated_after_a_rewind(self):
         command = self.prepare("late")
         key = site.begin("late", "a", size=2)
-        site.cli("repeat", key, "a")
+        self.assertEqual(steer(site.api, key, "repetition", elementId="a")[0], 200)
         self.assertIn("NOT_QUIESCENT(a)", site.json(*command)["failures"][0]["errorMessage"])
-        site.cli("rewind", key, "--to", "a")
+        self.assertEqual(steer(site.api, key, "rewind", to="a")[0], 200)
         self.assertEqual(site.json(*command)["migrated"], 1)
         self.finish(key, "a", "b", "c")
 
