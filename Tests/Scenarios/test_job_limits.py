@@ -3,12 +3,13 @@
 import random
 import threading
 import unittest
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from change_models import start_cluster
-from event_stream import latest
+from event_stream import latest, read
 from harness import LONG, SEED, change, long, start_thalweg, wait_for
 from projects import model
 
@@ -22,11 +23,13 @@ class Case(unittest.TestCase):
     @classmethod
     def prepare(cls, thalweg):
         cls.thalweg = thalweg
-        wait_for("the feature level", lambda: thalweg.api.send("GET", LIMITS)[0] == 200)
+        latest(thalweg.api)
         thalweg.api.deploy({"limited.bpmn": MODEL})
 
     def setUp(self):
         self.kind = self.id().split(".")[-1]
+        # The keys of the jobs that each finished activation has returned, by the name of its worker.
+        self.received, self.releasing = {}, threading.Lock()
 
     @property
     def api(self):
@@ -44,7 +47,21 @@ class Case(unittest.TestCase):
 
     def take(self, count=10, wait=-1, timeout=600_000, api=None):
         body = {"type": self.kind, "timeout": timeout, "maxJobsToActivate": count, "requestTimeout": wait}
-        return (api or self.api).call("POST", "/v2/jobs/activation", body)["jobs"]
+        worker = uuid.uuid4().hex
+        jobs = (api or self.api).call("POST", "/v2/jobs/activation", body | {"worker": worker})["jobs"]
+        self.received[worker] = {job["jobKey"] for job in jobs}
+        if not jobs and wait > 0 and len(self.thalweg.nodes) > 1:
+            self.release_lost_jobs()
+        return jobs
+
+    def release_lost_jobs(self):
+        """A job whose activation was lost in a change of leader would keep its room until its timeout."""
+        with self.releasing:
+            for job in self.api.search("/v2/jobs", type=self.kind):
+                received = self.received.get(job["worker"])
+                if received is not None and job["jobKey"] not in received:
+                    received.add(job["jobKey"])
+                    self.api.send("PATCH", f"/v2/jobs/{job['jobKey']}", {"changeset": {"timeout": 0}})
 
     def take_one(self, **options):
         (job,) = wait_for("a job", lambda: self.take(wait=5_000, **options))
@@ -81,8 +98,8 @@ class Case(unittest.TestCase):
                 finished, count = len(done) == count, 0
             [worker.result() for worker in workers]
         self.assertTrue(finished)
-        events = self.api.call("POST", "/thalweg/v1/events/read", {"after": cursor, "types": ["thalweg.job.activated"]})
-        return peak[0], sorted(datetime.fromisoformat(event["time"]).timestamp() for event in events["items"])
+        events, _ = read(self.api, cursor, types=["thalweg.job.activated"])
+        return peak[0], sorted(datetime.fromisoformat(event["time"]).timestamp() for event in events)
 
     def check_rate_and_concurrency(self):
         count = 90 if LONG else 18
