@@ -57,7 +57,8 @@ class Selection(Case):
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
         first = provider("A", "probed", 1, health=f"http://127.0.0.1:{server.server_port}/a")
-        description = {"health": {"interval": "100ms"}, "providers": [first, provider("B", "probed")]}
+        health = {"interval": "100ms", "timeout": "1m"}
+        description = {"health": health, "providers": [first, provider("B", "probed")]}
         self.deploy(chain("probed", node("ask", description="probed")), probed=description)
         self.assertEqual(self.ranking("probed"), ["A", "B"])
         statuses["/a"] = 503
