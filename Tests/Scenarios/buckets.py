@@ -26,12 +26,13 @@ class Bucket:
     """The bucket `s3://bucket`. It checks signatures, and moto lists ten keys to a page.
 
     `fault` is called with each request's method and target. It may block, and returns None, "deny" or one of `FAULTS`.
-    `requests` has the method and target of all that came through the proxy. The methods here go past it.
+    `requests` has the method and target of all that came through the proxy, and `pending` of those that are not
+    finished. The methods here go past it.
     """
 
     def __init__(self, add_cleanup, real=LONG):
         self.folder, self.port = temporary_folder(add_cleanup), free_port()
-        self.fault, self.requests = lambda method, target: None, []
+        self.fault, self.requests, self.pending = lambda method, target: None, [], []
         weed = real and shutil.which("weed")
         command = self._seaweedfs(weed) if weed else self._moto()
         server = Server(command, self.port, self.folder / "s3.log", env=without_s3(os.environ))
@@ -42,6 +43,7 @@ class Bucket:
             wait_for("a volume", lambda: self._send("PUT", "/bucket/probe", body=bytes(4096))[0] == 200)
             self.remove("probe")
         proxy = ThreadingHTTPServer(("127.0.0.1", 0), Proxy)
+        proxy.socket.listen(128)  # A node opens dozens of connections at once.
         proxy.bucket, proxy.handle_error = self, lambda *_: None  # Killed nodes reset their connections.
         threading.Thread(target=proxy.serve_forever, daemon=True).start()
         add_cleanup(proxy.server_close)
@@ -141,6 +143,14 @@ class Proxy(BaseHTTPRequestHandler):
     REFUSALS = (("error", 500, "InternalError"), ("throttle", 503, "SlowDown"), ("deny", 403, "AccessDenied"))
 
     def relay(self):
+        pending, request = self.server.bucket.pending, (self.command, self.path)
+        pending.append(request)
+        try:
+            self.pass_on()
+        finally:
+            pending.remove(request)
+
+    def pass_on(self):
         bucket, length = self.server.bucket, int(self.headers.get("Content-Length", "0"))
         body = self.rfile.read(length)
         bucket.requests.append((self.command, self.path))

@@ -7,6 +7,7 @@ Lists have short pages.
 import io
 import re
 import sys
+import threading
 
 from botocore.auth import S3SigV4Auth
 from botocore.awsrequest import AWSRequest
@@ -16,6 +17,8 @@ from werkzeug import Request, Response, run_simple
 
 PORT, SECRET = int(sys.argv[1]), sys.argv[2]
 moto = create_backend_app("s3")
+# moto fails a list or a read if a key is deleted or replaced meanwhile.
+turn = threading.Lock()
 
 
 def is_signed(request):
@@ -36,7 +39,8 @@ def serve(environment, respond):
     environment["wsgi.input"] = io.BytesIO(request.get_data())
     if "list-type" in request.args:
         environment["QUERY_STRING"] += "&max-keys=10"
-    return moto(environment, respond)
+    with turn:
+        return moto(environment, respond)
 
 
 assert moto.test_client().put("/bucket").status_code == 200
