@@ -76,14 +76,7 @@ class Site(Thalweg):
         return json.loads(self.cli("backup", "--json").stdout)["path"]
 
     def archived(self):
-        """Waits until everything so far is archived, and returns a time after it."""
-        start = datetime.now().timestamp() + 0.1
-
-        def reached():
-            time = self.status()["archivedUntil"]
-            return time and datetime.fromisoformat(time).timestamp() > start and time
-
-        return wait_for("the archived log", reached)
+        return archived(self.api)
 
     def attempt(self, *arguments):
         """Runs a command that needs no server."""
@@ -101,7 +94,9 @@ class Site(Thalweg):
     def lose_disks(self):
         self.kill()
         for node in self.nodes:
-            shutil.rmtree(self.root / f"node{node}")
+            # A trial restore outlives its server by a moment, and may still be writing there.
+            lost = (self.root / f"node{node}").rename(self.root / f"lost{node}")
+            shutil.rmtree(lost, ignore_errors=True)
 
     def restored(self, location, *options, serving=()):
         """Restores a backup, and returns what a server on that data holds, in the form of `holdings`."""
@@ -115,6 +110,17 @@ class Site(Thalweg):
             process.kill()
             process.wait()
             shutil.rmtree(self.root / "node9")
+
+
+def archived(api):
+    """Waits until everything so far is archived, and returns a time after it."""
+    start = datetime.now().timestamp() + 0.1
+
+    def reached():
+        time = api.call("GET", BACKUPS)["archivedUntil"]
+        return time and datetime.fromisoformat(time).timestamp() > start and time
+
+    return wait_for("the archived log", reached)
 
 
 def digest(text):

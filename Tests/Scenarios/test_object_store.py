@@ -7,8 +7,8 @@ import socket
 import threading
 import time
 import unittest
-from datetime import UTC, datetime
 
+from backups import archived
 from buckets import Bucket, without_s3
 from ftps_nodes import Nodes
 from harness import LONG, SEED, Thalweg, long, temporary_folder, wait_for
@@ -96,16 +96,28 @@ class Case(unittest.TestCase):
 
         return f"{self.prefix}/clusters/{wait_for('the ledger', own)[0]}"
 
+    def sweeps(self, ledger="/clusters/"):
+        """A sweep saves its ledger, and then reads the others and deletes."""
+        return sum(method == "PUT" and ledger in target for method, target in list(bucket.requests))
+
     def outlast_sweeps(self, api, count=2):
         ledger = self.ledger(api)
         for _ in range(count):
-            before = bucket.read(ledger)
-            wait_for("a sweep", lambda before=before: bucket.read(ledger) != before)
+            before = self.sweeps(ledger)
+            wait_for("a sweep", lambda before=before: self.sweeps(ledger) > before)
+
+    def wait_until_swept(self, subject, condition):
+        """Each sweep has a time limit of its own, because the pause after one is four times as long as it took."""
+        for _ in range(10):
+            before = self.sweeps()
+            if wait_for(subject, lambda before=before: "met" if condition() else self.sweeps() > before) == "met":
+                return
+        wait_for(subject, condition)
 
     def wait_for_stage(self, api, content, stage):
         """Until the sweep has ended that says this of the content's chunk. A time begins with 1."""
         line, ledger = f"{self.key(content).split('/')[-1]} {stage}".encode(), self.ledger(api)
-        wait_for(f"'{stage}' in the ledger", lambda: line in bucket.read(ledger))
+        self.wait_until_swept(f"'{stage}' in the ledger", lambda: line in bucket.read(ledger))
         self.outlast_sweeps(api, 1)
 
     def wait_for_alarm(self, api, words):
@@ -146,7 +158,7 @@ class Storing(Case):
                     model[other] = model[name]
                 if action != "COPY":
                     del model[name]
-        wait_for("only the needed chunks", lambda: self.stored() == hashes(*model.values()))
+        self.wait_until_swept("only the needed chunks", lambda: self.stored() == hashes(*model.values()))
         self.expect(thalweg.api, **model)
         self.assertEqual(self.local(thalweg), set())
 
@@ -261,23 +273,17 @@ class Storing(Case):
 
 
 class Sharing(Case):
-    def moment(self):
-        """A time that lies clearly between what was done before and what is done next."""
-        start = time.time()
-        wait_for("a second to pass", lambda: time.time() > start + 1)
-        return datetime.fromtimestamp(start + 0.5, UTC).isoformat(timespec="milliseconds")
-
-    def wait_for_archive(self, thalweg, backups, until):
-        def is_archived():
-            items = json.loads(thalweg.run("backup", "list", str(backups), "--json"))["items"]
-            return datetime.fromisoformat(items[-1]["until"]) > datetime.fromisoformat(until)
-
-        wait_for("the archived log", is_archived)
+    def moment(self, api):
+        """A time between what was done before and what is done next, which the backup can restore."""
+        until = archived(api)
+        # The archive records how far it reaches only together with new entries.
+        api.call("PUT", "/thalweg/v1/objects/marks/latest", {"after": until})
+        archived(api)
+        return until
 
     def restore(self, backups, until):
         """The report, and the server that is not started yet."""
         copy = self.server(*self.store)
-        self.wait_for_archive(copy, backups, until)
         return json.loads(copy.run("restore", "--from", str(backups), "--until", until, "--data", "node1", "--json")), copy
 
     def test_objects_move_both_ways_and_every_point_between_restores(self):
@@ -288,22 +294,21 @@ class Sharing(Case):
         objects = {f"n{number}": self.put(thalweg.api, f"n{number}", 20_000) for number in range(70 if LONG else 12)}
         objects["large"] = self.put(thalweg.api, "large", CHUNK + 5)
         self.assertIn("has no --object-store", thalweg.api.send("POST", f"{STORE}/move", {})[1]["detail"])
-        tag, points = self.send(thalweg.api, "GET", "large").headers["ETag"], [self.moment()]
+        tag, points = self.send(thalweg.api, "GET", "large").headers["ETag"], [self.moment(thalweg.api)]
 
         # Only 'later' gets this grace, in which the archive must copy it after its move to the node.
-        self.wait_for_archive(thalweg, backups, points[0])
         self.restart(thalweg, *options, *self.store, "--object-grace", "1h")
         api, size = thalweg.api, sum(map(len, objects.values()))
         self.assertEqual(self.work(thalweg, "move"), {"objects": len(objects), "bytes": size, "failures": []})
         self.assertEqual(self.work(thalweg, "move")["objects"], 0)
         self.assertIn(f"{len(objects)} in the store, 0 on the nodes", thalweg.cli("objects", "store").stdout)
         later = {"later": self.put(api, "later")}
-        points.append(self.moment())
+        points.append(self.moment(api))
         wait_for("the node's disk to be freed", lambda: not self.local(thalweg))
         self.expect(api, **objects)
         self.assertEqual(self.send(api, "GET", "large").headers["ETag"], tag)
         self.assertEqual(self.work(thalweg, "move", "--to-nodes")["objects"], len(objects) + 1)
-        points.append(self.moment())
+        points.append(self.moment(api))
 
         # The backup is older than the move, so the bucket keeps what the cluster has stopped needing.
         self.wait_for_stage(api, later["later"], "1")
@@ -327,19 +332,23 @@ class Sharing(Case):
         original = self.boot(*self.store, "--backup-dir", str(backups), "--backup-log-every", "1s")
         original.cli("backup")
         shared = {name: self.put(original.api, name) for name in ("a", "b", "both")}
-        copy = self.restore(backups, self.moment())[1].boot()
+        copy = self.restore(backups, self.moment(original.api))[1].boot()
         ledgers = [self.ledger(original.api), self.ledger(copy.api)]
         self.restart(original, *self.store)
         own = [self.put(original.api, "own"), self.put(copy.api, "own")]
         for api, name in [(original.api, "a"), (copy.api, "b"), (original.api, "both"), (copy.api, "both")]:
             self.delete(api, name)
-        wait_for("what neither needs to go", lambda: not hashes(shared["both"]) & self.stored())
+        self.wait_until_swept("what neither needs to go", lambda: not hashes(shared["both"]) & self.stored())
         self.wait_for_stage(original.api, shared["a"], "released")
         self.wait_for_stage(copy.api, shared["b"], "released")
         self.expect(original.api, b=shared["b"], own=own[0])
         self.expect(copy.api, a=shared["a"], own=own[1])
 
         original.kill()
+        # The last ledger that it has sent must not replace the ones below.
+        saving = ("PUT", f"/bucket/{ledgers[0]}")
+        bucket.fault = lambda *request: "drop" if request == saving else None
+        wait_for("the original's last request", lambda: saving not in bucket.pending)
         api, path = copy.api, f"{STORE}/clusters/{ledgers[0].split('/')[-1]}"
         bucket.write(ledgers[0], b"thalweg-ledger-1 %d\n" % (time.time() * 1000 + 3_600_000))
         refusals = [path, f"{STORE}/clusters/{ledgers[1].split('/')[-1]}", f"{STORE}/clusters/..%2Fstore-id"]
@@ -355,7 +364,8 @@ class Sharing(Case):
         self.wait_for_alarm(api, "objects store forget")
         self.assertEqual(self.stored(), hashes(shared["a"], shared["b"], *own) | {"notes"})
         copy.cli("objects", "store", "forget", ledgers[0].split("/")[-1])
-        wait_for("the original's objects to go", lambda: self.stored() == hashes(shared["a"], own[1]) | {"notes"})
+        left = hashes(shared["a"], own[1]) | {"notes"}
+        self.wait_until_swept("the original's objects to go", lambda: self.stored() == left)
         self.expect(api, a=shared["a"], own=own[1])
 
     @long
