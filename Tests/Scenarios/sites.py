@@ -3,6 +3,7 @@
 import asyncio
 import json
 import os
+import re
 import threading
 from contextlib import closing, suppress
 from itertools import count
@@ -121,6 +122,19 @@ class Sites(Installation):
     def cluster(self, node, *arguments):
         return self.run("cluster", *arguments, "--server", self.apis[node].url)
 
+    def insist(self, node, *arguments):
+        """Repeats a `cluster` command while it is refused because a node was silent or slow for some seconds."""
+
+        def attempt():
+            try:
+                return [self.cluster(node, *arguments)]
+            except AssertionError as error:
+                if not re.search("is not connected|all nodes must run|has not caught up|has not finished", str(error)):
+                    raise
+                print(error)
+
+        return wait_for(" ".join(arguments), attempt)[0]
+
     def connected(self, node):
         members = self.apis[node].call("GET", "/thalweg/v1/cluster/members")["items"]
         return [member["nodeId"] for member in members if member["isConnected"]]
@@ -204,6 +218,9 @@ def assert_has(api, *loads):
 
 
 def business_ids(api):
-    found = [item["businessId"] for item in api.search("/v2/process-instances")]
+    found, page = [], {"limit": 1000}
+    while (result := api.call("POST", "/v2/process-instances/search", {"page": page}))["items"]:
+        found += [item["businessId"] for item in result["items"]]
+        page["after"] = result["page"]["endCursor"]
     assert len(found) == len(set(found)), "an instance exists twice"
     return set(found)

@@ -14,7 +14,7 @@ class StandbyTests(unittest.TestCase):
         with Load(list(sites.apis.values())) as load:
             load.wait_for_more()
             began = time.monotonic()
-            sites.cluster(node, "switch-over", "--to", name)
+            sites.insist(node, "switch-over", "--to", name)
             print(f"The switch-over to {name} took {time.monotonic() - began:.1f} s.")
             load.wait_for_more()
         return load
@@ -60,12 +60,12 @@ class StandbyTests(unittest.TestCase):
         sites = Sites(self.addCleanup, nodes=6 if LONG else 2, groups=2)
         with Load([sites.apis[1]]) as growing:
             sites.wait_for_roles(sites.north, sites.south)
-            sites.cluster(1, "groups", "add", "--total", "4")
+            sites.insist(1, "groups", "add", "--total", "4")
             sites.wait_for_roles(sites.north, sites.south)
         with self.assertRaisesRegex(AssertionError, "no member runs with '--site west'"):
             sites.cluster(1, "switch-over", "--to", "west")
         moved = self.switch_over(sites, sites.north[-1], "south")
-        sites.cluster(sites.south[-1], "switch-over", "--to", "south")
+        sites.insist(sites.south[-1], "switch-over", "--to", "south")
         sites.wait_for_roles(sites.south, sites.north)
         assert_has(sites.apis[sites.south[0]], growing, moved)
         self.lose_and_regain(sites, [growing, moved])
@@ -76,7 +76,7 @@ class StandbyTests(unittest.TestCase):
         moved = self.switch_over(sites, 1, "south")
         sites.wait_for_roles([2], [1])
         self.lose_and_regain(sites, [moved])
-        sites.cluster(2, "groups", "add", "--total", "2")
+        sites.insist(2, "groups", "add", "--total", "2")
         wait_for(
             "the standby's replicas",
             lambda: [(group["voters"], group["learners"]) for group in sites.apis[2].call("GET", PLACEMENT)["groups"]]
@@ -88,6 +88,10 @@ class SingleServerTests(unittest.TestCase):
     def test_it_gets_more_groups_and_then_becomes_a_cluster(self):
         def groups_with_instances():
             return {int(item["processInstanceKey"]) >> 51 for item in server.api.search("/v2/process-instances")}
+
+        def has_reported():
+            placement = server.api.call("GET", PLACEMENT)
+            return placement["version"] and placement["nodes"][0]["state"] == "active"
 
         server = start_thalweg(self.addCleanup, options=["--groups", "1"], runner=False)
         server.api.deploy(MODEL)
@@ -106,6 +110,8 @@ class SingleServerTests(unittest.TestCase):
         server.cli("certs", "create-ca", "--out", "ca", "--cluster-id", server.cli("cluster", "id").stdout.strip())
         server.cli("certs", "create-node", "--ca", "ca", "--node", 1, "--host", "127.0.0.1", "--out", "certs1")
         server.cli("cluster", "open", "--data", "node1", "--certs", "certs1", "--address", f"127.0.0.1:{free_port()}")
+        # The restarted node counts as absent until its first report.
+        wait_for("the node's report", has_reported)
         placement = json.loads(server.cli("cluster", "groups", "add", "--total", "4", "--json").stdout)
         self.assertEqual([group["state"] for group in placement["groups"]], ["serving"] * 4)
         self.assertLessEqual(before.acknowledged | after.acknowledged, business_ids(server.api))
