@@ -31,7 +31,7 @@ def subscribe(api, name, query="", **settings):
 
     def attempt():
         status, result = api.send("PUT", f"{OWN}/subscriptions/{name}{query}", settings)
-        assert status in (200, 409, 503), result
+        assert status in (200, 409, 503, 504), result
         return status == 200 and result
 
     return wait_for("the feature level", attempt)

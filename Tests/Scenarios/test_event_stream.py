@@ -4,11 +4,12 @@ import base64
 import hmac
 import random
 import re
+import sqlite3
 import subprocess
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import closing, suppress
 from datetime import datetime
 from urllib.request import Request
 
@@ -354,6 +355,15 @@ class Durability(unittest.TestCase):
                 content += file.read_bytes() if file.suffix != ".db-shm" else b""
         return content
 
+    def has_archived_events(self, text):
+        """An instance's rows can reach the history before its events, so only the latter are searched."""
+        for path in self.folder.glob("data/history/1/*/*.db"):
+            # The server may be creating the file.
+            with suppress(sqlite3.OperationalError), closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as file:
+                if file.execute("SELECT 1 FROM entry WHERE instr(payload, ?)", [text]).fetchall():
+                    return True
+        return False
+
     def assert_expires(self, api, cursor):
         def refusal():
             status, problem = api.send("POST", READ, {"after": cursor, "limit": 1})
@@ -366,7 +376,8 @@ class Durability(unittest.TestCase):
         old = latest(api)
         api.deploy(one_task("aged"))
         finish(api, "aged")
-        wait_for("the history", lambda: b"aged" in self.history())
+        # What is only in the log would get into a partition of the later time.
+        wait_for("the history", lambda: self.has_archived_events(b"aged"))
         self.server.stop()
 
         api = self.serve("data", "--history-retention", "1h", "--clock-ahead", "2h")

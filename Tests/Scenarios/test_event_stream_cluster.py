@@ -4,7 +4,7 @@ import shutil
 import unittest
 
 from event_stream import ONE_TASK_EVENTS, latest, one_task, outline, read
-from harness import LONG, Thalweg, free_port, temporary_folder, wait_for
+from harness import LONG, Thalweg, free_port, settled, temporary_folder, wait_for
 
 COUNT = 60 if LONG else 6
 TYPES = ["thalweg.instance.*", "thalweg.element.*", "thalweg.job.*", "thalweg.alarm.silenced"]
@@ -19,7 +19,7 @@ class Cluster(unittest.TestCase):
         self.thalweg.boot()
         self.cursor = latest(self.thalweg.api)
         self.thalweg.api.deploy(one_task("steady"))
-        self.events, self.started = [], 0
+        self.events, self.started, self.unknown_outcomes = [], 0, 0
 
     def post(self, path, body, *accepted):
         """Repeats a request whose outcome is unknown. `accepted` are the statuses of one that was executed before."""
@@ -27,6 +27,7 @@ class Cluster(unittest.TestCase):
         def attempt():
             status, result = self.thalweg.api.send("POST", path, body)
             self.assertIn(status, (200, 204, 503, 504, *accepted), result)
+            self.unknown_outcomes += status == 504
             return status not in (503, 504) and [result]
 
         return wait_for(path, attempt)[0]
@@ -55,7 +56,9 @@ class Cluster(unittest.TestCase):
     def test_no_gaps_across_a_failover_a_snapshot_and_added_groups(self):
         thalweg = self.thalweg
         self.start_some()
-        thalweg.api.call("POST", "/thalweg/v1/alarms/silence", {"match": "*", "seconds": 600})
+        before = self.unknown_outcomes
+        self.post("/thalweg/v1/alarms/silence", {"match": "*", "seconds": 600})
+        silences = [["*"] * (1 + repeats) for repeats in range(1 + self.unknown_outcomes - before)]
         self.follow()
 
         leader = thalweg.leader()
@@ -83,7 +86,7 @@ class Cluster(unittest.TestCase):
         self.follow()
 
         self.assertEqual(len({event["id"] for event in self.events}), len(self.events))
-        self.assertEqual([event["subject"] for event in self.events if event["source"] == "/alarms"], ["*"])
+        self.assertIn([event["subject"] for event in self.events if event["source"] == "/alarms"], silences)
         instances = thalweg.api.search("/v2/process-instances")
         self.assertGreaterEqual(len(instances), self.started)
         for instance in instances:
@@ -93,7 +96,7 @@ class Cluster(unittest.TestCase):
             self.assertEqual([step for step, last in zip(steps, [None, *steps]) if step != last], ONE_TASK_EVENTS)
         statistics = f"/v2/process-definitions/{instances[0]['processDefinitionKey']}/statistics/element-instances"
         for api in thalweg.apis.values():
-            counts = api.call("POST", statistics, {})["items"]
+            counts = settled(api.send, "POST", statistics, {})[1]["items"]
             self.assertEqual([item["completed"] for item in counts], [len(instances)] * 3)
             again, _ = read(api, "earliest", types=TYPES)
             self.assertEqual({event["id"]: event for event in again}, {event["id"]: event for event in self.events})

@@ -14,6 +14,7 @@ from harness import (
     LONG,
     SEED,
     Thalweg,
+    freeze,
     long,
     start_thalweg,
     temporary_folder,
@@ -120,7 +121,7 @@ class Faults(unittest.TestCase):
             self.run_some(20)
             node = self.writer()
             api, process = self.thalweg.apis.pop(node), self.thalweg.processes[node]
-            process.send_signal(signal.SIGSTOP)
+            freeze(process)
             self.run_some(20)
             flush(self.thalweg.api)
             process.send_signal(signal.SIGCONT)

@@ -11,10 +11,12 @@ from http.client import HTTPException
 from itertools import count
 from pathlib import Path
 
-from harness import LONG, Thalweg, free_port, temporary_folder, wait_for
+from harness import LONG, Thalweg, change, free_port, temporary_folder, wait_for
 from subscribers import ALLOW_LOOPBACK, OWN, Receiver, model, subscribe, verified
 
 ROUNDS, PER_STEP = (4, 40) if LONG else (1, 5)
+# Chosen here, because a response with a generated one can be lost with its leader.
+SECRET = "whsec_" + "c2VjcmV0" * 4
 TYPES = ["thalweg.instance.*", "thalweg.element.*"]
 # The events of one instance, of those types.
 STORY = [
@@ -168,9 +170,11 @@ class Faults(unittest.TestCase):
         requests = count(1)
         receiver = Receiver(self.addCleanup, lambda event: 503 if next(requests) % 13 == 0 else 200)
         subscribe(cluster.api, "pulled", types=TYPES)
-        secret = subscribe(cluster.api, "posted", types=TYPES, webhook={"url": receiver.url, "retryDelay": "10ms"})["secret"]
+        webhook = {"url": receiver.url, "retryDelay": "10ms", "secret": SECRET}
+        subscribe(cluster.api, "posted", types=TYPES, webhook=webhook)
         cluster.api.deploy({"slow.bpmn": model("slow", wait="PT0.3S"), "follower.bpmn": model("follower")})
-        cluster.apply_schedules(ticks={"processDefinitionId": "follower", "event": {"type": "tick"}, "keepRuns": 1_000})
+        ticks = {"processDefinitionId": "follower", "event": {"type": "tick"}, "keepRuns": 1_000}
+        change(cluster.api.send, "PUT", f"{OWN}/schedules/ticks", ticks)
         pool = self.enterContext(ThreadPoolExecutor())
         self.addCleanup(vars(self).update, is_loading=False, is_pulling=False)
         load, puller = self.background = pool.submit(self.load), pool.submit(self.pull)
@@ -201,4 +205,4 @@ class Faults(unittest.TestCase):
         self.assertCountEqual([item["businessId"] for item in instances("follower")], [f"ticks@{id}" for id in self.published])
         # The library refuses signatures that are older than five minutes.
         recent = receiver.requests[-200:]
-        self.assertEqual(len(verified(recent, secret)), len(recent))
+        self.assertEqual(len(verified(recent, SECRET)), len(recent))

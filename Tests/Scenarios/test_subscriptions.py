@@ -64,7 +64,7 @@ class Subscriptions(Case):
         return [json.loads(line) for line in output.splitlines()]
 
     def alarms(self):
-        return self.thalweg.cli("alarms", "--json").stdout
+        return json.dumps(self.api.call("GET", f"{OWN}/alarms"))
 
     def test_the_list_has_pages(self):
         for name, start in [("paged-b", "earliest"), ("paged-a", "latest")]:

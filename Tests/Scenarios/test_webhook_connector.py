@@ -161,8 +161,9 @@ class WebhookTests(ConnectorCase):
         self.deploy_waiting("taken", "taken", {"synchronousResponse": "true"})
         self.assertEqual(self.call("taken", b'{"id": "a"}'), 404)
         self.advance(self.start_waiting("taken", "a"))
-        self.await_subscriptions("taken", 1)
-        self.assertEqual(self.call("taken", b'{"id": "a"}'), 200, self.text)
+        # The group of the correlation key learns of the subscription a moment after the instance's group.
+        wait_for("the subscription", lambda: self.call("taken", b'{"id": "a"}') != 404)
+        self.assertEqual(self.response.status, 200, self.text)
         self.assertEqual(str(json.loads(self.text)["processInstanceKey"]), self.instance)
 
     def test_large_bodies_and_uploads(self):
