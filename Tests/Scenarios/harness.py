@@ -106,7 +106,13 @@ class Thalweg(Installation):
         if len(self.nodes) > 1:
             self.found_cluster()
         self.apis = dict(zip(self.nodes, self.start(self.options)))
+        wait_for("the feature level", self._has_feature_level)
         return self
+
+    def _has_feature_level(self):
+        """A new server behaves like the first release until it has raised its level. With login, it does not tell."""
+        replies = [api.send("GET", "/thalweg/v1/cluster/status") for api in self.apis.values()]
+        return all(code != 200 or status["featureLevel"] == status["supportedFeatureLevel"] for code, status in replies)
 
     def kill_node(self, node):
         self.processes[node].kill()
