@@ -9,6 +9,7 @@ from collections import namedtuple
 from contextlib import closing, suppress
 from datetime import datetime
 
+from backups import archived
 from event_stream import READ, latest, read, start
 from harness import LONG, SEED, Thalweg, long, temporary_folder, wait_for
 from lakes import HARMS, LAKE, Reader, copy_lake, flush, instant, verify
@@ -187,11 +188,7 @@ class History(Site):
         self.thalweg.apply_schedules(book={"processDefinitionId": "book", "file": {"stableFor": "PT1S"}})
         self.load()
         backup = self.take_backup()
-
-        def reach():
-            return json.loads(self.thalweg.run("backup", "list", "backups", "--json"))["items"][0]["until"]
-
-        until = reach()
+        until = json.loads(self.thalweg.run("backup", "list", "backups", "--json"))["items"][0]["until"]
         self.load()
         (drop / "book").mkdir(exist_ok=True)
         (drop / "book/march.csv").write_text("1")
@@ -200,7 +197,10 @@ class History(Site):
         flush(self.api)
         (run,) = self.thalweg.runs("book")
         lost = set(self.instances) - set(backup.instances) | {int(run["processInstanceKey"])}
-        wait_for("the archive", lambda: moment(reach()) > moment(run["endDate"]))
+        # The archive records how far it reaches only together with new entries.
+        archived(self.api)
+        self.api.call("PUT", f"{OWN}/objects/marks/latest", {})
+        archived(self.api)
 
         said = self.restore(backup.path, "--until", until)
         self.assertRegex(said, r"took the file 'march.csv'.*\n.*march.csv.* was moved to .done")
