@@ -88,12 +88,28 @@ class Run:
 
     def incidents(self):
         def has_ended():
-            if any("Program crashed" in self.thalweg.log(node) for node in self.thalweg.nodes):
-                raise AssertionError("A runner has crashed")
+            if any("Program crashed" in log for log in self.logs().values()):
+                raise AssertionError(f"A runner has crashed.\n{self.describe()}")
             return self.is_complete() or self.search("incidents", state="ACTIVE")
 
-        wait_for("the end of the run", has_ended)
+        try:
+            wait_for("the end of the run", has_ended)
+        except TimeoutError as error:
+            error.add_note(self.describe())
+            raise
         return self.search("incidents", state="ACTIVE")
+
+    def logs(self):
+        """Of the nodes, which include those of their runners, and of each `Runner`."""
+        logs = {f"node {node}": self.thalweg.log(node) for node in self.thalweg.nodes}
+        return logs | {file.stem: file.read_text() for file in sorted(self.thalweg.root.glob("runner_*.log"))}
+
+    def describe(self):
+        fields = ("jobKey", "state", "worker", "retries", "deadline", "lastUpdateTime", "errorMessage")
+        parts = [f"job: { {name: job.get(name) for name in fields} }" for job in self.search("jobs")]
+        entries = self.thalweg.api.search("/thalweg/v1/job-logs", processInstanceKey=self.key)
+        logs = {"the job": "".join(entry["text"] for entry in entries)} | self.logs()
+        return "\n".join(parts + [f"--- log of {name}\n{log[-3000:]}" for name, log in logs.items()])
 
     def result(self):
         if incidents := self.incidents():
