@@ -12,7 +12,7 @@ from threading import Event
 
 from database_jobs import DatabaseCase, Shop, deploy_models, query, table
 from databases import Postgres, Proxy
-from harness import LONG, PROJECT, SEED, long, start_thalweg, wait_for
+from harness import LONG, PROJECT, SEED, freeze, long, start_thalweg, wait_for
 
 KILLS = 200 if LONG else 5
 
@@ -116,22 +116,24 @@ class FaultTests(RunnerCase):
             # With a free slot, its open request would be given the job again.
             zombie = self.start_runner("--parallel", "1")
             job, obstacle = self.blocked_load(database, "frozen", retries=1)
-            zombie.send_signal(signal.SIGSTOP)
+            freeze(zombie)
             obstacle.close()
             # Its transaction is open and holds locks, and by its own clock it still has the lease.
             job.expire_lease()
             successor = self.start_runner()
             self.assertEqual(job.result()["written"], 400)
+            # A runner prints its report only after the cluster has taken it.
+            reports = wait_for("the successor's report", lambda job=job: self.count_reports(job))
             self.kill(successor)
             zombie.send_signal(signal.SIGCONT)
-            wait_for("the old attempt to end", lambda job=job: self.has_reported_twice(job))
+            wait_for("the old attempt to end", lambda job=job, reports=reports: self.count_reports(job) > reports)
             self.kill(zombie)
             self.assert_numbers(database, "frozen", 400)
             self.assertEqual(job.record()["state"], "COMPLETED")
 
-    def has_reported_twice(self, job):
+    def count_reports(self, job):
         key = job.record()["jobKey"]
-        return sum(key in line for line in (self.thalweg.root / "runners.log").read_text().splitlines()) >= 2
+        return sum(key in line for line in (self.thalweg.root / "runners.log").read_text().splitlines())
 
     def test_an_older_epoch_cannot_commit(self):
         self.start_runner()

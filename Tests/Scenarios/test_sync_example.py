@@ -42,7 +42,7 @@ class ExampleTests(unittest.TestCase):
         wait_for("the new name", lambda: shop.sql("select * from account order by id") == accounts)
 
         def alarm():
-            return "process:customers" in self.thalweg.cli("alarms", check=False).stdout
+            return "process:customers" in str(self.thalweg.api.call("GET", "/thalweg/v1/alarms")["items"])
 
         erp.sql("update customer set name = null where id = 1001")
         wait_for("the alarm", alarm)

@@ -121,6 +121,7 @@ class FaultTests(unittest.TestCase):
             zombie = frozen.process
             self.addCleanup(zombie.wait)
             self.addCleanup(zombie.kill)
+            # It must stop while it waits here. Later it would hold a lock of SQLite, which no successor can break.
             freeze(zombie)
         run.expire_lease()
         frozen.start()
@@ -162,8 +163,8 @@ class FaultTests(unittest.TestCase):
         update(range(100, 150))
         wait_for(
             "a failed attempt",
-            lambda: (
-                "NETWORK" in self.thalweg.cli("logs", "--process", sync.name, "--grep", "NETWORK", check=False).stdout
+            lambda: self.thalweg.api.search(
+                "/thalweg/v1/job-logs", processDefinitionId=sync.name, text={"$like": "*NETWORK*"}
             ),
         )
         server.start()
@@ -171,8 +172,9 @@ class FaultTests(unittest.TestCase):
 
         proxy.break_commits(None, None, "response", None, "request")
         update(range(150, 200))
+        # A run that is already under way may copy these rows before its third commit.
+        wait_for("a lost commit", lambda: proxy.drops)
         wait_until_equal()
-        self.assertGreater(proxy.drops, 0)
         self.assertEqual(shop.value(f"select count(*) from {table} where name <> 'old'"), "200")
 
     def watch(self, database, table, process, overlap="allow", **settings):
