@@ -243,8 +243,14 @@ class Proxy:
 
 def runner_of(thalweg, node=1):
     """The process id of a node's runner."""
-    tasks = Path(f"/proc/{thalweg.processes[node].pid}/task").glob("*/children")
-    (runner,) = [child for task in tasks for child in task.read_text().split()]
+
+    def children():
+        # Threads end meanwhile.
+        with contextlib.suppress(OSError):
+            tasks = Path(f"/proc/{thalweg.processes[node].pid}/task").glob("*/children")
+            return [child for task in tasks for child in task.read_text().split()]
+
+    (runner,) = wait_for("the runner", children)
     return int(runner)
 
 

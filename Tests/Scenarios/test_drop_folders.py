@@ -21,7 +21,9 @@ class DropFolders(unittest.TestCase):
     def deliver(self, name, content):
         """Returns the number of runs so far."""
         self.folder.mkdir(exist_ok=True)
-        (self.folder / name).write_text(content)
+        # A file that is empty for a second would be taken as it is.
+        (self.drop / "new").write_text(content)
+        (self.drop / "new").rename(self.folder / name)
         wait_for(name, lambda: any(path.name.endswith(f"-{name}") for path in self.folder.glob(".done/*")))
         return len(self.thalweg.runs(self.name, state="COMPLETED"))
 

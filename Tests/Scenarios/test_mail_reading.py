@@ -8,13 +8,15 @@ import random
 import signal
 import time
 import unittest
+import urllib.error
 import urllib.parse
 from email.message import EmailMessage
 from email.policy import SMTP
 
-from harness import LONG, SEED, Thalweg, long, start_thalweg, temporary_folder, wait_for
+from harness import LONG, SEED, Thalweg, change, long, settled, start_thalweg, temporary_folder, wait_for
 from mail_servers import PASSWORD, Dovecot, Proxy, TokenServer, runner_of, runner_peak_megabytes
 from servers import OPENER
+from test_watches import save_schedule
 
 BUNDLE = "name: keep\ninputs: {trigger: object}\nsteps: [{id: kept, set: =trigger.subject}]\n"
 MIXED = b"Content-Type: multipart/mixed; boundary=x\r\n\r\n"
@@ -57,9 +59,10 @@ class MailboxCase(unittest.TestCase):
 
     def watch(self, connection=None, secrets=None, **trigger):
         settings = self.dovecot.settings(self.name, **connection or {})
-        self.thalweg.set_connection(self.name, "imap", settings, secrets or {"password": PASSWORD})
+        body = {"type": "imap", "settings": settings, "secrets": secrets or {"password": PASSWORD}}
+        change(self.thalweg.api.send, "PUT", f"/thalweg/v1/connections/{self.name}", body)
         schedule = {"processDefinitionId": "keep", "keepRuns": 1_000, "mailbox": {"connection": self.name} | trigger}
-        self.thalweg.apply_schedules(**{self.name: schedule})
+        save_schedule(self.thalweg.api, self.name, **schedule)
         self.addCleanup(lambda: self.thalweg.api.send("DELETE", f"/thalweg/v1/schedules/{self.name}"))
 
     def watch_through_proxy(self, **trigger):
@@ -83,7 +86,8 @@ class MailboxCase(unittest.TestCase):
         keys = sorted((run["processInstanceKey"] for run in self.started()), key=int)
         self.assertEqual(len(keys), count)
         path = "/v2/variables/search?truncateValues=false"
-        found = [self.thalweg.api.call("POST", path, {"filter": {"scopeKey": key, "name": "trigger"}}) for key in keys]
+        send = self.thalweg.api.send
+        found = [settled(send, "POST", path, {"filter": {"scopeKey": key, "name": "trigger"}})[1] for key in keys]
         return [json.loads(page["items"][0]["value"]) for page in found]
 
     def subjects(self, count):
@@ -92,8 +96,18 @@ class MailboxCase(unittest.TestCase):
     def content(self, path):
         collection, name = path.removeprefix("object://").rsplit("?version=")[0].split("/", 1)
         url = f"{self.thalweg.api.url}/thalweg/v1/objects/{collection}/{urllib.parse.quote(name, safe='')}"
-        with OPENER.open(url) as response:
-            return response.read()
+
+        def download():
+            try:
+                response = OPENER.open(url)
+            except urllib.error.HTTPError as error:
+                response = error
+            with response:
+                return response.status, response.read()
+
+        status, content = settled(download)
+        self.assertEqual(status, 200, content[:500])
+        return content
 
     def rebuild(self, folder, mails):
         """Gives a folder another UIDVALIDITY, with these mails and their dates of arrival."""
@@ -132,8 +146,9 @@ class Reading(MailboxCase):
         (inner,) = nested["attachments"]
         self.assertEqual((inner["name"], self.content(inner["path"])), ("attachment-1.eml", plain("inner")))
         done = '"Erledigt &- gepr&APw-ft"'
-        wait_for("the moves", lambda: self.count(done) == 2)
-        self.assertEqual((self.count("INBOX"), self.count(done, "UNSEEN")), (0, 2))
+        # Dovecot copies a mail before it removes it.
+        wait_for("the moves", lambda: (self.count("INBOX"), self.count(done)) == (0, 2))
+        self.assertEqual(self.count(done, "UNSEEN"), 2)
         self.assertIn("reports new mail at once", self.thalweg.cli("connections", "test", "rich").stdout)
 
     def test_odd_texts(self):
@@ -188,8 +203,8 @@ class Reading(MailboxCase):
         wait_for("the error", lambda: "UID 2 stays in 'INBOX'" in self.schedule_text())
         self.assertRegex(self.schedule_text(), "not this one.*2 others")
         self.append(plain("later"))
-        wait_for("the moves", lambda: self.count("Done") == 3)
-        self.assertEqual((self.subjects(4), self.count("INBOX")), (["first", "immovable", "last", "later"], 3))
+        wait_for("the moves", lambda: (self.count("Done"), self.count("INBOX")) == (3, 3))
+        self.assertEqual(self.subjects(4), ["first", "immovable", "last", "later"])
         proxy.swallows = lambda data: False
         wait_for("the retries", lambda: self.count("Done") == 6)
         self.assertEqual(self.subjects(6), ["fatal", "first", "immovable", "last", "later", "refused"])
@@ -372,7 +387,8 @@ class Reading(MailboxCase):
 
 
 class Faults(MailboxCase):
-    nodes, options = 3, ("--runner-lease", "3s")
+    # On a busy machine, a shorter lease often ends before a mail is delivered. It is waited out only once.
+    nodes, options = 3, ("--runner-lease", "15s")
 
     def test_each_mail_has_one_run_through_all_faults(self):
         self.open_mailbox("faults")

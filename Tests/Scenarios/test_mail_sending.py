@@ -350,8 +350,7 @@ class StatusReports(SendingCase):
             seconds = datetime.datetime.fromisoformat(time).timestamp()
             self.thalweg.api.call("PUT", "/v2/clock", {"timestamp": int(seconds * 1000)})
 
-        def incidents():
-            return self.thalweg.api.search("/v2/incidents")
+        search = self.thalweg.api.search
 
         # 2093 has the calendar of 2026, with clock changes on 29 March and 25 October, but Easter on 12 April.
         days = ["03-27T06", "03-30T05", "04-09T05", "04-14T05", "10-23T05", "10-26T06"]
@@ -365,9 +364,9 @@ class StatusReports(SendingCase):
             set_clock(instant)
             expected = (number + 1) * (len(customers) - 1) + 2
             wait_for(f"the mails of {instant}", lambda count=expected: len(self.smtp.mails()) >= count)
-            wait_for("the incident", lambda count=number + 1: len(incidents()) == count)
+            wait_for("the incident", lambda count=number + 1: len(search("/v2/incidents")) == count)
             # The clock must not leap past the lease of a job.
-            wait_for("the jobs", lambda: not self.thalweg.api.search("/v2/jobs", state="CREATED"))
+            wait_for("the jobs", lambda count=expected - 2: len(search("/v2/jobs", state="COMPLETED")) == count)
 
         identifiers = collections.defaultdict(list)
         for message in map(self.smtp.message, self.smtp.mails()):
@@ -377,5 +376,5 @@ class StatusReports(SendingCase):
         repeated = {key: len(set(all)) for key, all in identifiers.items() if len(all) > 1}
         self.assertEqual(repeated, {(instants[0], name): 1 for name in everybody[-2:]})
         self.assertEqual(len({all[0] for all in identifiers.values()}), len(identifiers))
-        for incident in incidents():
+        for incident in search("/v2/incidents"):
             self.assertRegex(incident["errorMessage"], "SMTP_550: .* rejected gone@example.com")

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from database_jobs import Job, deploy_models
 from file_servers import PASSWORD, OpenSSH, Pyftpdlib, Vsftpd, WsgiDAV, children, peak_megabytes
-from harness import LONG, SEED, long, start_thalweg, temporary_folder, wait_for
+from harness import LONG, SEED, freeze, long, start_thalweg, temporary_folder, wait_for
 
 READER = """
 name: reader
@@ -64,7 +64,8 @@ class Case(unittest.TestCase):
     @classmethod
     def connect(cls, name, server, secrets=None, **changes):
         settings = {key: value for key, value in (server.settings | changes).items() if value is not None}
-        thalweg.set_connection(name, server.kind, settings, secrets or server.secrets)
+        body = {"type": server.kind, "settings": settings, "secrets": secrets or server.secrets}
+        thalweg.api.call("PUT", f"/thalweg/v1/connections/{name}", body)
         return name
 
     def start(self, action, path, **more):
@@ -104,7 +105,8 @@ class EveryProtocol:
     def watch(self, name, options=(), **settings):
         name = f"{self.connection}-{name}"
         trigger = {"connection": self.connection, "pollEvery": "PT1S", "stableFor": "PT1S"} | settings
-        thalweg.apply_schedules(**{name: {"processDefinitionId": "reader", "file": trigger} | dict(options)})
+        schedule = {"processDefinitionId": "reader", "file": trigger} | dict(options)
+        thalweg.api.call("PUT", f"/thalweg/v1/schedules/{name}", schedule)
         self.addCleanup(thalweg.api.send, "DELETE", f"/thalweg/v1/schedules/{name}")
         return name
 
@@ -441,7 +443,7 @@ class FTPS(EveryProtocol, UnreadableNames, Interruptions, Certificates, Case):
               - file: {{connection: {self.connection}, action: download, path: frozen, to: frozen/file}}
                 timeout: PT1S
         """
-        self.server.process.send_signal(signal.SIGSTOP)
+        freeze(self.server.process)
         self.addCleanup(self.server.process.send_signal, signal.SIGCONT)
         self.assertRegex(thalweg.run_bundle(bundle, check=False)["incidents"][0]["errorMessage"], "^TIMEOUT")
         self.assertEqual(os.listdir(thalweg.files / "frozen"), [])

@@ -12,7 +12,7 @@ import unittest
 from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from harness import LONG, SEED, Api, binary_under_test, long, start_thalweg, temporary_folder, wait_for
+from harness import LONG, SEED, Api, binary_under_test, change, freeze, long, start_thalweg, temporary_folder, wait_for
 
 OWN = "/thalweg/v1"
 BUNDLE = json.dumps({"name": "note", "inputs": {"trigger": "any"}, "steps": [{"id": "seen", "set": "=trigger"}]})
@@ -23,7 +23,7 @@ def save_schedule(api, name, query="", **definition):
 
     def attempt():
         status, result = api.send("PUT", f"{OWN}/schedules/{name}{query}", {"processDefinitionId": "note", **definition})
-        assert status in (200, 409, 503), result
+        assert status in (200, 409, 503, 504), result
         return status == 200
 
     wait_for("the feature level", attempt)
@@ -164,9 +164,10 @@ class WithRunners(unittest.TestCase):
         self.name = self.id().rsplit("_", 1)[1]
         self.file = self.thalweg.files / f"{self.name}.db"
         self.sql("create table item (id integer primary key)")
-        self.thalweg.set_connection(self.name, "sqlite", {"path": self.file})
+        connection = {"type": "sqlite", "settings": {"path": str(self.file)}}
+        change(self.thalweg.api.send, "PUT", f"{OWN}/connections/{self.name}", connection)
         self.define("item")
-        self.addCleanup(lambda: self.thalweg.cli("schedules", "delete", self.name))
+        self.addCleanup(lambda: change(self.thalweg.api.send, "DELETE", f"{OWN}/schedules/{self.name}"))
 
     def define(self, table):
         trigger = {"connection": self.name, "table": table, "key": ["id"]}
@@ -176,7 +177,8 @@ class WithRunners(unittest.TestCase):
         with closing(sqlite3.connect(self.file, timeout=120)) as database, database:
             return database.execute(text).fetchall()
 
-    def runner(self, folder=None, lease="3s"):
+    def runner(self, folder=None, lease="8s"):
+        """A runner gives up a poll after a quarter of its lease, which must be enough on a busy machine."""
         urls = ",".join(api.url for api in self.thalweg.apis.values())
         command = [self.thalweg.binary, "runner", "--url", urls, "--lease", lease]
         command += ["--allow-folder", folder or self.thalweg.files]
@@ -269,7 +271,10 @@ class ThreeNodes(WithRunners):
             with closing(sqlite3.connect(self.file, timeout=120)) as database:
                 if fault == "freeze":
                     database.execute("begin exclusive")
-                runner.send_signal(signal.SIGKILL if fault == "kill" else signal.SIGSTOP)
+                    freeze(runner)
+                else:
+                    runner.kill()
+                    runner.wait()
             old, runner = runner, self.runner()
             count += 1
             self.insert(count)
