@@ -25,16 +25,16 @@ class Metrics(unittest.TestCase):
     def setUpClass(cls):
         cls.documented = {names(row[0])[0]: set(names(row[1])) for row in rows("reference/metrics.md")}
         with server("--runner", "--backup-dir", "backups") as url:
-            # The runner is a child process, whose metrics appear once it has reported.
+            # Some metrics appear only after their first measurement, or once the runner has reported.
             deadline = time.monotonic() + 120
-            cls.text = ""
-            while "thalweg_runner_attempts_total" not in cls.text and time.monotonic() < deadline:
+            cls.types = {}
+            while cls.documented.keys() - cls.types.keys() - CLUSTER_ONLY.keys() and time.monotonic() < deadline:
                 request(
                     f"{url}/v2/jobs/activation",
                     b'{"type":"none","timeout":1,"maxJobsToActivate":1,"requestTimeout":200}',
                 )
                 cls.text = request(f"{url}/metrics")[1]
-        cls.types = dict(re.findall(r"^# TYPE (\w+) (\w+)$", cls.text, re.MULTILINE))
+                cls.types = dict(re.findall(r"^# TYPE (\w+) (\w+)$", cls.text, re.MULTILINE))
 
     def test_all_are_listed(self):
         self.assertEqual(set(self.documented), set(self.types) | set(CLUSTER_ONLY))

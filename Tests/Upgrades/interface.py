@@ -115,15 +115,22 @@ def metrics(api: Api) -> Iterator[tuple[str, str]]:
         yield from ((f"labels of {name}", label) for label in re.findall(r'(\w+)="[^"]*"', labels))
 
 
-def wait_for_samples(apis: list[Api]) -> None:
-    """Some metrics are missing until one node has measured them for the first time."""
-    names = ("\nthalweg_jobs_waiting{", "\nthalweg_lake_lag_seconds")
+def sampled_metrics(apis: list[Api]) -> Entries:
+    """Some are missing until a leader has measured them, and again after an election, so all readings are added up."""
+    late = {
+        ("labels of thalweg_jobs_waiting", "type"),
+        ("labels of thalweg_job_wait_seconds", "type"),
+        ("labels of thalweg_peer_round_trip_seconds", "peer"),
+        ("gauge metrics", "thalweg_lake_lag_seconds"),
+    }
+    entries: Entries = set()
 
     def attempt() -> bool:
-        text = "".join(api.call("GET", "/metrics") for api in apis)
-        return all(name in text for name in names)
+        entries.update(entry for api in apis for entry in metrics(api))
+        return late <= entries
 
-    wait_for(f"the metrics {names}", attempt)
+    wait_for(f"the metrics {late}", attempt)
+    return entries
 
 
 def alarm_settings(site: Installation, port: int) -> Json:
@@ -214,9 +221,7 @@ def collect(binary: Path, release: str) -> Entries:
         entries.update(of_features(site, api))
         for node in apis:
             node.authorization = api.authorization
-        wait_for_samples(apis)
-        for node in apis:
-            entries.update(metrics(node))
+        entries.update(sampled_metrics(apis))
         entries.update(described_operations(api))
         # Routes that no OpenAPI document lists, such as /metrics.
         entries.update(used_routes(api))

@@ -2,6 +2,7 @@
 
 import hashlib
 import json
+import os
 import random
 import shutil
 import sqlite3
@@ -39,7 +40,8 @@ class ImportTests(FixtureCase):
         with unpacked(KILLED) as (site, expected):
             start(site, expected)
             self.assertRegex(site.log(), "(?s)importing the data folder.*the import is complete")
-            names = contents(site.root / "node1")
+            # Only names are read, since the server deletes files as it runs.
+            names = [f"{folder}/{name}" for folder, _, files in os.walk(site.root / "node1") for name in files]
             self.assertEqual([name for name in names if "raft.db" in name or "/1/0/" in name], [])
 
     def test_the_check_names_the_release_and_changes_nothing(self):

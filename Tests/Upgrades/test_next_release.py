@@ -8,7 +8,7 @@ from itertools import product
 
 import workload
 from archives import FixtureCase, start, unpacked
-from servers import RELEASES
+from servers import RELEASES, TIMEOUT_SECONDS
 
 NEXT = "--act-as-next-release"
 
@@ -45,7 +45,7 @@ class NextReleaseTests(FixtureCase):
             chance, delay = random.Random(1), 0.0
             # Later and later, until an attempt has got through.
             while (report := check(site, NEXT))["featureLevel"] < report["supportedFeatureLevel"]:
-                self.assertLess(delay, 30)
+                self.assertLess(delay, TIMEOUT_SECONDS)
                 site.launch(1, [*workload.server_options(expected["release"]), NEXT])
                 delay += chance.uniform(0, 0.03 + delay / 5)
                 time.sleep(delay)
