@@ -187,7 +187,8 @@ class FleetTests(unittest.TestCase):
         self.assertEqual(self.ada.status(*self.relayed("POST /v2/signals/broadcast", "search", signal)), 400)
         self.ada.ask(*self.relayed("POST /v2/signals/broadcast", "relay", signal))
 
-        self.assertTrue(self.ada.search("audit-logs", entityKey="far", relatedEntityKey="POST /v2/signals/broadcast"))
+        entry = {"entityKey": "far", "relatedEntityKey": "POST /v2/signals/broadcast"}
+        eventually(lambda: self.ada.search("audit-logs", **entry), "the entry in the audit log")
 
     def test_a_hostile_cluster_gets_no_credentials_and_plants_nothing(self):
         trap = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Trap))

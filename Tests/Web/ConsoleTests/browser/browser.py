@@ -4,6 +4,7 @@ import atexit
 import functools
 import os
 import pathlib
+import re
 import unittest
 
 from axe_playwright_python.sync_playwright import Axe
@@ -21,6 +22,40 @@ WATCH_FOCUS = """() => {
     document.onkeyup = () => document.activeElement.matches(':focus-visible') && unreached.delete(document.activeElement);
     document.getElementById('content').focus();
     return unreached.size;
+}"""
+# A notice goes after six seconds, which a busy machine may let pass between two looks.
+RECORD_NOTICES = """{
+    const seen = new WeakSet();
+    new MutationObserver(() => {
+        for (const notice of document.querySelectorAll('.notice')) {
+            if (seen.has(notice) || !notice.checkVisibility()) continue;
+            seen.add(notice);
+            const { dataset } = document.documentElement;
+            dataset.told = `${dataset.told ?? ''}\\n${notice.textContent}`;
+        }
+    }).observe(document, { childList: true, subtree: true });
+}"""
+# The console listens for longer, so it has taken the old page away by then.
+GO = """path => new Promise(resolve => {
+    addEventListener('hashchange', () => resolve(), { once: true });
+    location.hash = `#/${path}`;
+})"""
+# Axe takes many turns, and misjudges or fails on elements that go or move meanwhile.
+FIND_VIOLATIONS = """async runOnly => {
+    for (let attempt = 1; ; attempt += 1) {
+        let hasChanged = false;
+        const observer = new MutationObserver(() => (hasChanged = true));
+        observer.observe(document.body, { childList: true, subtree: true, attributes: true });
+        const isFinal = () => !hasChanged || attempt === 4;
+        try {
+            const { violations } = await axe.run({ runOnly, resultTypes: ['violations'] });
+            if (violations.length === 0 || isFinal()) return violations;
+        } catch (error) {
+            if (isFinal()) throw error;
+        } finally {
+            observer.disconnect();
+        }
+    }
 }"""
 
 long = unittest.skipUnless(LONG, "runs in scripts/test --long")
@@ -41,6 +76,7 @@ def chromium():
 def new_page(width=1440, height=900, locale="en", **options):
     context = chromium().new_context(viewport={"width": width, "height": height}, locale=locale, **options)
     context.set_default_timeout(PATIENCE * 1_000)
+    context.add_init_script(RECORD_NOTICES)
     return context.new_page()
 
 
@@ -48,8 +84,14 @@ def press(within, name):
     within.get_by_role("button", name=name, exact=True).click()
 
 
+def tick(box):
+    """Checks a box of a form, where a load that was under way may draw the old value once more."""
+    box.click()
+    expect(box).to_be_checked()
+
+
 def answer(page, confirm, **fields):
-    """Fills in the open dialog, whose fields are named by how their labels begin, and confirms it."""
+    """Fills in the open dialog, confirms it, and waits for the outcome. Fields are named by how their labels begin."""
     dialog = page.locator("dialog")
     for label, value in fields.items():
         field = dialog.locator(
@@ -59,7 +101,11 @@ def answer(page, confirm, **fields):
             field.select_option(label=value)
         else:
             field.fill(value)
-    press(dialog, confirm)
+    button = dialog.get_by_role("button", name=confirm, exact=True)
+    button.evaluate("node => { node.dataset.confirmed = '' }")
+    button.click()
+    # It is disabled until the dialog closes or shows a problem.
+    expect(dialog.locator("[data-confirmed]:disabled")).to_have_count(0)
 
 
 def choose_file(page, name, text):
@@ -100,11 +146,10 @@ class BrowserTest(unittest.TestCase):
 
     def go(self, page, path):
         """Goes to an address, and waits for what it shows."""
-        expect(page.locator(".page")).to_be_visible()
-        page.evaluate("document.querySelector('.page').dataset.old = ''; location.hash = '#/nowhere'")
-        expect(page.locator(".page:not([data-old])")).to_be_visible()
-        page.evaluate("path => { document.querySelector('.page').dataset.old = ''; location.hash = '#/' + path }", path)
-        expect(page.locator(".page:not([data-old]) h1")).to_be_visible()
+        for place in ["nowhere", path]:
+            expect(page.locator(".page")).to_be_visible()
+            page.evaluate(GO, place)
+        expect(page.locator(".page h1")).to_be_visible()
 
     def picture(self, page, name, **options):
         if not page.is_closed():
@@ -113,9 +158,7 @@ class BrowserTest(unittest.TestCase):
     def check_accessibility(self, page):
         if not page.evaluate("'axe' in window"):
             page.evaluate(Axe().axe_script)
-        found = page.evaluate(
-            "async runOnly => (await axe.run({ runOnly, resultTypes: ['violations'] })).violations", RULES
-        )
+        found = page.evaluate(FIND_VIOLATIONS, RULES)
         self.assertEqual([(fault["id"], fault["nodes"][0]["html"]) for fault in found], [])
         wide = page.evaluate("document.documentElement.scrollWidth - innerWidth")
         self.assertLessEqual(wide, 0, "the page is wider than the screen")
@@ -130,4 +173,6 @@ class BrowserTest(unittest.TestCase):
         self.assertEqual(page.evaluate("[...unreached].filter(one => one.isConnected).map(one => one.outerHTML)"), [])
 
     def expect_told(self, page, text):
-        expect(page.locator(".notice", has_text=text).last).to_be_visible()
+        """A notice with this text has been shown since the last call."""
+        expect(page.locator("html")).to_have_attribute("data-told", re.compile(re.escape(text), re.IGNORECASE))
+        page.evaluate("delete document.documentElement.dataset.told")

@@ -3,7 +3,7 @@
 import json
 import pathlib
 
-from browser import MARKUP, BrowserTest, answer, press
+from browser import MARKUP, BrowserTest, answer, press, tick
 from playwright.sync_api import expect
 from servers import PASSWORD, PROJECT, Node, model
 
@@ -74,12 +74,15 @@ class InboxTests(BrowserTest):
         press(inbox, "Claim")
         press(inbox, "Give back")
         press(inbox, "Claim")
+        expect(inbox.get_by_role("button", name="Give back")).to_be_visible()
         expect(inbox.locator(".form h3")).to_have_text(f"Fair {MARKUP}")
         expect(inbox.get_by_role("img", name="a.svg")).to_have_js_property("naturalWidth", 90)
-        inbox.get_by_label("Reject").check()
+        tick(inbox.get_by_label("Reject"))
         expect(inbox.get_by_label("Reason")).to_be_visible()
         self.look(inbox, "inbox-approval")
-        inbox.get_by_label("Approve", exact=True).check()
+        tick(inbox.get_by_label("Approve", exact=True))
+        # A button that moves while it is pressed gets no click.
+        expect(inbox.get_by_label("Reason")).to_have_count(0)
         press(inbox, "Complete")
         self.expect_told(inbox, "The task is completed.")
 
@@ -98,20 +101,25 @@ class InboxTests(BrowserTest):
         press(page, "Change dates or priority")
         answer(page, "Save", Due="2020-01-01T10:00", Priority="90")
         expect(page.locator(".task-list")).to_contain_text("Critical")
-        for label, text in [("Email", "a@"), ("Day", "2030-05-06"), ("Hour", "08:30"), ("Moment", "2030-05-06T08:30")]:
+        for label, text in [("Day", "2030-05-06"), ("Hour", "08:30"), ("Moment", "2030-05-06T08:30")]:
             page.get_by_label(label).fill(text)
         for label in ["Large", "Card"]:
-            page.get_by_label(label).check()
+            tick(page.get_by_label(label))
         page.get_by_role("combobox", name="Part").select_option(label="b")
         for label, text in [("City", "lin"), ("Tags", "Blue")]:
             page.get_by_label(label).press_sequentially(f"{text}\n")
         page.get_by_label("Size 2").fill("5")
         press(page, "Remove Row 1")
+        expect(page.locator(".prose tbody tr")).to_have_count(2)
+        # Last, because its error moves what is below it, and a button that moves while it is pressed gets no click.
+        page.get_by_label("Email").fill("a@")
         press(page, "Send")
+        expect(page.locator(".form > .problem")).to_be_visible()
         expect(page.locator(".form-error")).to_contain_text("Enter an email address")
         expect(page.locator(".prose em")).to_have_text(f"**{MARKUP}")
         self.look(page, "inbox-every-component")
         page.get_by_label("Email").fill("a@example.com")
+        expect(page.locator(".form-error")).to_have_count(0)
         press(page, "Send")
         self.expect_told(page, "The task is completed.")
 

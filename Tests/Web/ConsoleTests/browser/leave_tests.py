@@ -4,7 +4,7 @@ import json
 import pathlib
 import re
 
-from browser import BrowserTest, answer, press
+from browser import BrowserTest, answer, press, tick
 from playwright.sync_api import expect
 from servers import PASSWORD, PROJECT, Node
 
@@ -70,6 +70,8 @@ class LeaveRequestTests(BrowserTest):
         self.set(page, label="Days", variable="days", min=self.number("0.5"))
         page.get_by_label(self.t("property.beside")).check()
         preview = page.locator(".former-preview")
+        # The preview trails the edits, and an older one would put what is typed under another variable.
+        expect(preview.locator(".form-line", has_text="First day")).to_contain_text("Days")
         preview.get_by_label("Employee").fill("Ada")
         preview.get_by_label("Days").fill(self.number("2.5"))
         press(preview, self.t("editor.try"))
@@ -120,7 +122,7 @@ class LeaveRequestTests(BrowserTest):
         self.add(page, "element.userTask")
         self.set(page, name="Approve", groups="=approvers", form=f"{name}_approval")
         self.field(page, "binding").select_option("deployment")
-        expect(page.locator(".findings li")).to_contain_text(f"{name}_approval")
+        expect(page.locator(".findings li")).to_contain_text([f"{name}_approval"])
         press(page, self.t("link.create-form"))
         self.build_approval_form(page)
         self.go_back(page)
@@ -149,9 +151,11 @@ class LeaveRequestTests(BrowserTest):
         expect(task).to_be_visible()
         self.look(page, "inbox")
         task.click()
+        tick(page.get_by_label("Approved"))
+        # Last, because its error moves what is below it, and a button that moves while it is pressed gets no click.
         page.get_by_label("Allowance").fill(self.number("1,5"))
-        page.get_by_label("Approved").check()
         press(page, self.t("tasks.complete"))
+        expect(page.locator(".form > .problem")).to_be_visible()
         expect(page.locator(".form-error")).to_contain_text(self.number("1234.5"))
         with page.expect_response(lambda reply: reply.request.method == "PUT" and "1500" in reply.request.post_data):
             page.get_by_label("Allowance").fill(self.number("1,500"))

@@ -19,7 +19,8 @@ BINARY = os.environ.get("THALWEG_BINARY", str(PROJECT / ".build" / "debug" / "th
 # Whether pages come from the folder of their sources, and not out of the binary.
 HAS_FRONT = os.environ.get("THALWEG_CONSOLE_SOURCES") == "1"
 PASSWORD = "correct horse battery"
-PATIENCE = 60
+PATIENCE = 120
+_port_claims = []
 
 
 def example(name, process=None):
@@ -70,13 +71,15 @@ def thalweg(*arguments):
 
 
 def free_ports(count):
-    """Below the range from which the system takes ports for connections, so that they stay free over a restart."""
+    """Below the ports of outgoing connections, and claimed as in Tests/Upgrades, so they stay free over a restart."""
     ports = []
     while len(ports) < count:
-        port = 10_000 + uuid.uuid4().int % 20_000
-        with socket.socket() as probe, contextlib.suppress(OSError):
+        port, claim = 10_000 + uuid.uuid4().int % 5_000, socket.socket(socket.AF_UNIX)
+        with socket.socket() as probe, claim, contextlib.suppress(OSError):
             probe.bind(("127.0.0.1", port))
-            ports += [port] if port not in ports else []
+            claim.bind(f"\0thalweg-test-port-{port}")
+            _port_claims.append(claim.dup())
+            ports.append(port)
     return ports
 
 
@@ -157,6 +160,20 @@ class Client:
 
     def events(self, query="", last_id=None):
         return Events(self.open("GET", f"/thalweg/v1/events?{query}", None, last_id and {"Last-Event-ID": last_id}))
+
+
+class ClusterClient(Client):
+    """Repeats a request until its outcome is known, since leaders change on a busy machine."""
+
+    def ask(self, method, path, body=None, fields=None):
+        fields, deadline = {"Idempotency-Key": uuid.uuid4().hex} | (fields or {}), time.monotonic() + PATIENCE
+        while True:
+            try:
+                return super().ask(method, path, body, fields)
+            except Refusal as refusal:
+                if refusal.status not in (503, 504) or time.monotonic() > deadline:
+                    raise
+            time.sleep(0.1)
 
 
 class Events(contextlib.AbstractContextManager):
@@ -254,10 +271,16 @@ class Cluster(contextlib.ExitStack):
                 self.push(Node(*options, *consoles, *(first if number == 1 else ()), data=data, port=port))
             )
         for node in self.nodes:
+            node.client = ClusterClient(node.client.address)
             node.launch()
         for node in self.nodes:
             node.wait_until_ready(sets_up=node is self.nodes[0])
             node.client.token = self.nodes[0].client.token
+        eventually(self._has_all_features, "the feature level")
+
+    def _has_all_features(self):
+        status = self.nodes[0].client.ask("GET", "/thalweg/v1/cluster/status")
+        return status["featureLevel"] == status["supportedFeatureLevel"]
 
     def folders(self, number):
         """The certificates of a node, which are made here, and where its data will be."""

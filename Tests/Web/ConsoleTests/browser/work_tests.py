@@ -154,6 +154,7 @@ class WorkTests(BrowserTest):
 
         press(page, "Suspend")
         press(page, "Resume")
+        expect(page.get_by_role("button", name="Suspend", exact=True)).to_be_visible()
         page.locator("[data-element=Task_CheckStock]").click()
         press(page, "Move elsewhere")
         page.locator("[data-element=Task_ShipGoods]").click()
