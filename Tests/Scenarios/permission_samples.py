@@ -163,6 +163,11 @@ class Site(Nodes):
         lease = {"jobLeaseToken": job["jobLeaseToken"]}
         self.post(f"{OWN}/jobs/{job['jobKey']}/lock", **lease, name="sample")
         self.post(f"{OWN}/jobs/{job['jobKey']}/log", **lease, entries=[{"sequence": 1, "text": "a"}])
+        # A busy machine raises alarms too, so their lists cannot be expected to be empty.
+        job = self.start_job("built-in", "alarm", arguments={})
+        self.post(f"{OWN}/jobs/{job['jobKey']}/alarm", jobLeaseToken=job["jobLeaseToken"], name="sample", summary="a")
+        for path in (f"{OWN}/alarms", f"{OWN}/alarms/history"):
+            wait_for(path, lambda path=path: self.admin.call("GET", path)["items"])
         self.post(f"{OWN}/runners/heartbeat", token="sample", name="sample")
         self.start_job("guarded", self.fresh())
         self.post("/v2/messages/correlation", name="paid", correlationKey="k")
