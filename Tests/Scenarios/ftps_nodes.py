@@ -10,6 +10,7 @@ import subprocess
 from harness import (
     TIMEOUT_SECONDS,
     Thalweg,
+    change,
     free_port,
     is_listening,
     make_certificate,
@@ -54,7 +55,7 @@ class Nodes(Thalweg):
             add_cleanup(os.environ.pop, "SSL_CERT_FILE")
         add_cleanup(self.kill)
         self.boot()
-        self.api.call("POST", "/v2/setup/user", {"username": "ada", "password": PASSWORD})
+        change(self.api.send, "POST", "/v2/setup/user", {"username": "ada", "password": PASSWORD})
         self.environment |= {"THALWEG_USER": "ada", "THALWEG_PASSWORD": PASSWORD}
         self.environment["THALWEG_TOKEN"] = self.token = self.create_token("ada")
         del self.environment["THALWEG_USER"], self.environment["THALWEG_PASSWORD"]
@@ -69,7 +70,7 @@ class Nodes(Thalweg):
         return json.loads(self.cli("tokens", "create", "--user", user, "--name", "test", "--json").stdout)["token"]
 
     def create_user(self, name, grants):
-        self.api.call("POST", "/v2/users", {"username": name, "password": PASSWORD})
+        change(self.api.send, "POST", "/v2/users", {"username": name, "password": PASSWORD})
         for folder, permissions in grants.items():
             self.cli("permissions", "grant", "--user", name, "DOCUMENT", folder, *permissions.split())
 

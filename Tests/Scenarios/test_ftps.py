@@ -4,6 +4,7 @@ import filecmp
 import ftplib
 import random
 import re
+import signal
 import socket
 import subprocess
 import unittest
@@ -11,7 +12,7 @@ from contextlib import suppress
 
 from file_servers import peak_megabytes
 from ftps_nodes import PASSWORD, Nodes
-from harness import LONG, PROJECT, SEED, TIMEOUT_SECONDS, Thalweg, long, temporary_folder, wait_for
+from harness import LONG, PROJECT, SEED, TIMEOUT_SECONDS, Thalweg, freeze, long, temporary_folder, wait_for
 
 CONTENT = random.Random(SEED).randbytes(5_000_000)
 IDLE = "name: idle\ninputs: {trigger: object}\nsteps: [{id: name, set: =trigger.name}]"
@@ -416,8 +417,11 @@ class Limits(unittest.TestCase):
             connection.sendall(CONTENT)
             with socket.socket(fileno=connection.detach()) as plain:
                 plain.settimeout(TIMEOUT_SECONDS)
+                # A crash closes both connections at once, and the server waits only half a second for the other.
+                freeze(own.processes[1])
                 plain.shutdown(socket.SHUT_WR)
                 crashing.close()
+                own.processes[1].send_signal(signal.SIGCONT)
                 # Closing with unread bytes would reset the connection.
                 with suppress(ConnectionResetError):
                     while plain.recv(4096):
@@ -441,7 +445,7 @@ class Limits(unittest.TestCase):
 class Cluster(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.nodes = Nodes(cls.addClassCleanup, nodes=3, options=["--runner-lease", "3s"], runner=True)
+        cls.nodes = Nodes(cls.addClassCleanup, nodes=3, runner=True)
 
     def restart(self, node):
         self.nodes.restart_node(node)

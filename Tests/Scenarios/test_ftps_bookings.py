@@ -2,7 +2,6 @@
 
 import ftplib
 import re
-import signal
 import subprocess
 import time
 import unittest
@@ -10,7 +9,7 @@ from contextlib import suppress
 
 from databases import Postgres
 from ftps_nodes import Nodes
-from harness import long, program, wait_for
+from harness import freeze, long, program, wait_for
 
 BUNDLE = """
 name: book
@@ -63,7 +62,7 @@ class Bookings(unittest.TestCase):
             try:
                 print(script, file=lftp.stdin)
                 wait_for("lftp", has_sent)
-                lftp.send_signal(signal.SIGSTOP)
+                freeze(lftp)
                 time.sleep(pause)
             finally:
                 lftp.kill()

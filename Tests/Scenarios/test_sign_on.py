@@ -42,7 +42,7 @@ class RealProviderTests(unittest.TestCase):
     @classmethod
     def begin(cls, agent=None):
         agent = agent or cls.provider.log_in(Agent())
-        reply = cls.provider.authorize(agent, post(agent, cls.urls[0] + PATH)[1]["url"])
+        reply = cls.provider.authorize(agent, settled(post, agent, cls.urls[0] + PATH)[1]["url"])
         return agent, {"code": reply["code"], "state": reply["state"]}
 
     @classmethod
@@ -94,15 +94,19 @@ class RealProviderTests(unittest.TestCase):
         def attempt():
             agent, first = self.begin()
             _, second = self.begin(agent)
-            self.assertIn("another browser", self.finish(Agent(), first)[1]["detail"])
             # The other login has another PKCE verifier.
-            self.assertIn("refused the code", self.finish(agent, second | {"code": first["code"]})[1]["detail"])
+            replies = [self.finish(Agent(), first), self.finish(agent, second | {"code": first["code"]})]
             cookies = dict(agent.cookies)
-            status, _ = self.finish(agent, second)
+            replies.append(self.finish(agent, second))
             agent.cookies = cookies
-            return status, self.finish(agent, second)[0]
+            replies.append(self.finish(agent, second))
+            # Any of them may meet a change of leader.
+            return max(status for status, _ in replies), replies
 
-        self.assertEqual(settled(attempt), (204, 401))
+        _, (stranger, crossed, own, repeated) = settled(attempt)
+        self.assertIn("another browser", stranger[1]["detail"])
+        self.assertIn("refused the code", crossed[1]["detail"])
+        self.assertEqual((own[0], repeated[0]), (204, 401))
 
 
 class StandIn(http.server.BaseHTTPRequestHandler):

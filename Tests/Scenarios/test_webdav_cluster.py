@@ -6,7 +6,7 @@ import random
 import subprocess
 import unittest
 
-from harness import PROJECT, SEED, TIMEOUT_SECONDS, Thalweg, long, program, temporary_folder, wait_for
+from harness import PROJECT, SEED, TIMEOUT_SECONDS, Thalweg, change, long, program, temporary_folder, wait_for
 from webdav import Dav, read_status
 
 WINDOWS_TIMES = (
@@ -27,6 +27,19 @@ steps:
 """
 
 
+class PatientDav(Dav):
+    """Leaders change on a busy machine. It repeats what was not executed, and reads whose outcome is unknown."""
+
+    def send(self, method, path, body=None, **headers):
+        passing = (503, 504) if method in ("GET", "HEAD", "PROPFIND") else (503,)
+
+        def attempt():
+            reply = Dav.send(self, method, path, body, **headers)
+            return reply.status not in passing and reply
+
+        return wait_for(f"{method} {path}", attempt)
+
+
 class Cluster(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -39,11 +52,11 @@ class Cluster(unittest.TestCase):
         cls.thalweg.boot()
         (cls.thalweg.root / "note.bundle.yaml").write_text(NOTE)
         cls.thalweg.cli("deploy", "note.bundle.yaml")
-        wait_for("the feature level", lambda: cls.dav(1).status("MKCOL", "ready") == 201)
+        wait_for("the feature level", lambda: cls.dav(1).status("MKCOL", "ready") in (201, 405))
 
     @classmethod
     def dav(cls, node):
-        return Dav(cls.thalweg.apis[node].url)
+        return PatientDav(cls.thalweg.apis[node].url)
 
     def watch(self, collection, **trigger):
         self.dav(1).call("MKCOL", collection)
@@ -52,16 +65,17 @@ class Cluster(unittest.TestCase):
             "overlap": "queue-all",
             "object": {"collection": collection, **trigger},
         }
-        self.thalweg.api.call("PUT", f"/thalweg/v1/schedules/{collection}", definition)
+        change(self.thalweg.api.send, "PUT", f"/thalweg/v1/schedules/{collection}", definition)
 
     def delivered(self, collection, last="last"):
         """The name, event and size of each run. A last delivery shows that all earlier ones have had their turn."""
-        dav = Dav(self.thalweg.api.url)
+        dav = PatientDav(self.thalweg.api.url)
         dav.put(f"{collection}/{last}", "last")
         wait_for("the last run", lambda: dav.status("GET", f"notes/{collection}/{last}") == 200)
         wait_for("all runs", lambda: all(run["state"] == "COMPLETED" for run in self.thalweg.runs(collection)))
         notes = self.thalweg.api.search("/thalweg/v1/objects", collection="notes")
-        names = [note["name"] for note in notes if note["name"].startswith(f"{collection}/")]
+        # A job that is repeated writes its note twice. A second run still shows in the count.
+        names = {note["name"] for note in notes if note["name"].startswith(f"{collection}/")}
         self.assertEqual(len(names), len(self.thalweg.runs(collection)))
         triggers = [json.loads(dav.get(f"notes/{name}")) for name in names if name != f"{collection}/{last}"]
         return sorted((trigger["name"], trigger["event"], trigger["size"]) for trigger in triggers)
@@ -83,7 +97,7 @@ class Cluster(unittest.TestCase):
         self.assertIsNotNone(one.property("ways/windows", "{urn:schemas-microsoft-com:}Win32LastModifiedTime"))
         # macOS Finder
         held = one.lock("ways/finder")
-        one.put("ways/finder", iter([b"12", b"34"]), If=held, X_Expected_Entity_Length="4")
+        one.put("ways/finder", [b"12", b"34"], If=held, X_Expected_Entity_Length="4")
         for side in ("._finder", ".DS_Store"):
             one.put(f"ways/{side}", "side")
         # An empty file, and later an upload that is cut off.
