@@ -9,6 +9,7 @@ import subprocess
 import sys
 import unittest
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from directories import BASE, ODD_NAME, PASSWORD, OpenLDAP, create_administrator, logged_in
@@ -104,7 +105,12 @@ class OpenLDAPTests(unittest.TestCase):
         self.assertEqual([self.attempt(name, PASSWORD)[0] for name in ("root", "ROOT")], [401, 401])
 
     def test_guessing_is_throttled(self):
-        wait_for("a refusal", lambda: self.attempt("lin", os.urandom(8).hex(), "127.2.0.1")[0] == 429)
+        def guess(_):
+            return self.attempt("lin", os.urandom(8).hex(), "127.2.0.1")[0]
+
+        # Several at once, because a slow machine makes hardly more guesses in a second than the throttle allows.
+        with ThreadPoolExecutor(8) as pool:
+            wait_for("a refusal", lambda: 429 in list(pool.map(guess, range(8))))
         self.assertEqual(self.attempt("lin", PASSWORD, "127.2.0.2")[0], 200)
 
     def test_sessions_and_local_users_outlast_the_directory(self):

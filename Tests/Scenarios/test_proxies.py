@@ -1,6 +1,7 @@
 """Behind nginx below a path, and sending requests through tinyproxy."""
 
 import http.client
+import itertools
 import json
 import re
 import ssl
@@ -12,23 +13,28 @@ from directories import create_administrator, start_nginx
 from harness import Server, Thalweg, free_port, make_certificate, program, start_thalweg, temporary_folder, wait_for
 from subscribers import Receiver, model, subscribe
 
+# The rate limit is low enough for a slow machine to exceed it, so requests come from addresses of their own.
+SOURCES = (f"127.3.{number // 200}.{number % 200 + 1}" for number in itertools.count())
+
 
 class ReverseProxyTests(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        options = ["--auth", "--base-path", "/flow/", "--trusted-proxy", "127.0.0.1", "--address-rate-limit", "40"]
+        options = ["--auth", "--base-path", "/flow/", "--trusted-proxy", "127.0.0.1", "--address-rate-limit", "10"]
         cls.thalweg = start_thalweg(cls.addClassCleanup, options=options, runner=False)
         cls.admin = create_administrator(cls.thalweg)
+        cls.authorization = "Bearer " + cls.admin.call("POST", "/thalweg/v1/tokens", {})["token"]
         cls.port, cls.certificate = start_nginx(cls.addClassCleanup, cls.admin.url)
         cls.origin = f"https://localhost:{cls.port}"
 
-    def send(self, method, path, body=None, source="127.0.0.2", direct=False, **fields):
+    def send(self, method, path, body=None, source=None, direct=False, **fields):
+        source = source or next(SOURCES)
         if direct:
             link = http.client.HTTPConnection(self.admin.url.removeprefix("http://"), source_address=(source, 0))
         else:
             tls = ssl.create_default_context(cafile=self.certificate)
             link = http.client.HTTPSConnection("localhost", self.port, context=tls, source_address=(source, 0))
-        fields = {"Authorization": self.admin.authorization} | {k.replace("_", "-"): v for k, v in fields.items()}
+        fields = {"Authorization": self.authorization} | {k.replace("_", "-"): v for k, v in fields.items()}
         if isinstance(body, dict):
             body, fields["Content-Type"] = json.dumps(body), "application/json"
         link.request(method, path, body, {name: value for name, value in fields.items() if value})
@@ -74,14 +80,16 @@ class ReverseProxyTests(unittest.TestCase):
         self.assertEqual(self.send("GET", link.removeprefix(self.origin), Authorization="").text, "hello")
 
     def test_the_audit_log_has_the_client_and_not_what_it_claims(self):
+        def entries(name):
+            response = self.send("POST", "/flow/v2/audit-logs/search", {"filter": {"entityKey": name}})
+            return json.loads(response.text)["items"]
+
         for name, source, direct in [("behind", "127.0.0.3", False), ("beside", "127.0.0.4", True)]:
             body = {"groupId": name, "name": name}
             self.assertEqual(
                 self.send("POST", "/flow/v2/groups", body, source, direct, X_Forwarded_For="127.0.0.99").status, 201
             )
-            entry = json.dumps(
-                wait_for("the entry", lambda name=name: self.admin.search("/v2/audit-logs", entityKey=name))
-            )
+            entry = json.dumps(wait_for("the entry", lambda name=name: entries(name)))
             self.assertIn(f'"{source}"', entry)
 
     def test_each_client_has_its_own_rate(self):

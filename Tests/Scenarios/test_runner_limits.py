@@ -10,7 +10,7 @@ from contextlib import closing
 
 from connectors import REST, Echo, task_model
 from ftps_nodes import PASSWORD, Nodes
-from harness import binary_under_test, long, start_thalweg, temporary_folder, wait_for
+from harness import TIMEOUT_SECONDS, binary_under_test, long, start_thalweg, temporary_folder, wait_for
 from plugin_support import Plugins, lab
 
 
@@ -24,7 +24,8 @@ class TenantTests(unittest.TestCase):
             "allow-folder": [cls.folder / "shared", f"north={cls.folder}/north", f"south={cls.folder}/south"],
             "allow-host": [f"north={cls.server.host}"],
             "allow-command": ["north=/bin/sh", "/bin/sleep"],
-            "max-time": ["5m", "south=1s"],
+            # No job of this tenant has to finish in time.
+            "max-time": ["5m", "east=1s"],
             "max-memory-megabytes": ["256", "north=512"],
         }
         options = [f"--runner-{name}={value}" for name, values in allowed.items() for value in values]
@@ -37,7 +38,7 @@ class TenantTests(unittest.TestCase):
         thalweg.environment["THALWEG_TOKEN"] = token
         cls.api = thalweg.api
         cls.api.authorization = f"Bearer {token}"
-        for tenant in ("north", "south"):
+        for tenant in ("north", "south", "east"):
             thalweg.cli("tenants", "create", tenant)
 
     def run_step(self, tenant, **step):
@@ -58,11 +59,20 @@ class TenantTests(unittest.TestCase):
         before = len(self.server.requests)
         self.assertEqual(self.run_step("north", http={"url": self.server.url})["status"], 200)
         self.assertIn("NOT_ALLOWED", self.run_step("south", http={"url": self.server.url}))
-        for tenant in ("north", "south"):
-            self.thalweg.cli("connections", "set", "shop", "--type", "http", "--setting", f"url={self.server.url}", "--tenant", tenant)
-            tried = self.thalweg.cli("connections", "test", "shop", "--tenant", tenant, check=False)
-            self.assertEqual(tried.returncode == 0, tenant == "north", tried)
-        self.assertEqual(len(self.server.requests) - before, 2)
+
+        def works(tenant):
+            def try_in_time():
+                tried = self.thalweg.cli("connections", "test", "shop", "--tenant", tenant, check=False)
+                return "no answer within" not in tried.stdout + tried.stderr and tried
+
+            connection = {"type": "http", "settings": {"url": self.server.url}}
+            self.api.call("PUT", f"/thalweg/v1/connections/shop?tenantId={tenant}", connection)
+            return wait_for("the connection test", try_in_time).returncode == 0
+
+        self.assertFalse(works("south"))
+        self.assertEqual(len(self.server.requests) - before, 1)
+        self.assertTrue(works("north"))
+        self.assertGreater(len(self.server.requests) - before, 1)
 
     def test_connectors(self):
         path = self.thalweg.root / "fetch.bpmn"
@@ -80,7 +90,7 @@ class TenantTests(unittest.TestCase):
         path = self.folder / "north/shop.db"
         self.run_step("north", job="none", **{"if": "false"})
         self.run_step("south", job="none", **{"if": "false"})
-        with closing(sqlite3.connect(path, isolation_level=None)) as database:
+        with closing(sqlite3.connect(path, timeout=TIMEOUT_SECONDS, isolation_level=None)) as database:
             database.execute("create table orders (id integer primary key)")
             for tenant in ("north", "south"):
                 self.thalweg.cli("connections", "set", "orders", "--type", "sqlite", "--setting", f"path={path}", "--tenant", tenant)
@@ -107,7 +117,7 @@ class TenantTests(unittest.TestCase):
         self.assertIn("256 MiB", self.run_step("south", pdf={"html": "a", "saveTo": "a.pdf", "limits": {"memoryMegabytes": 512}}))
 
     def test_time(self):
-        self.assertIn("TIMEOUT", self.run_step("south", shell={"command": ["/bin/sleep", "600"]}))
+        self.assertIn("TIMEOUT", self.run_step("east", shell={"command": ["/bin/sleep", "600"]}))
         self.assertIn("300 s", self.run_step("north", shell={"script": "true"}, timeout="6m"))
         self.assertIn("300 s", self.run_step("north", pdf={"html": "a", "saveTo": "a.pdf", "limits": {"seconds": 301}}))
 
