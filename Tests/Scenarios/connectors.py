@@ -2,11 +2,13 @@
 
 import itertools
 import json
+import os
 import threading
 import unittest
 import urllib.parse
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 from xml.sax.saxutils import quoteattr
 
 from harness import wait_for
@@ -154,7 +156,9 @@ class ConnectorCase(unittest.TestCase):
         """In the last instance's variables, incidents and logs, or in any file of the node."""
         paths = ["/v2/variables", "/v2/incidents", "/v2/jobs", "/thalweg/v1/job-logs"]
         stored = json.dumps([self.search(path) for path in paths], ensure_ascii=False).encode()
-        for file in [self.thalweg.root / "log1", *(self.thalweg.root / "node1").rglob("*")]:
+        # Unlike `rglob`, this skips a folder that the node removes meanwhile.
+        files = [Path(folder, name) for folder, _, names in os.walk(self.thalweg.root / "node1") for name in names]
+        for file in [self.thalweg.root / "log1", *files]:
             if file.is_file():
                 with suppress(FileNotFoundError), file.open("rb") as content:
                     stored += content.read(4 << 20)

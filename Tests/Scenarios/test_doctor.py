@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 import unittest
+from contextlib import suppress
 from pathlib import Path
 
 from harness import PROJECT, binary_under_test, start_thalweg, temporary_folder, wait_for
@@ -16,6 +17,7 @@ def findings(result):
     assert result.returncode == (1 if found else 0), result
     assert all(finding["fix"] for finding in found), found
     # These depend on the machine and its load.
+    found = [finding for finding in found if "writes to its disk take more than" not in finding["problem"]]
     return [finding for finding in found if finding["check"] not in ("sync", "sandbox")]
 
 
@@ -50,13 +52,21 @@ class DoctorTests(unittest.TestCase):
         self.assertNotIn("work", unserved())
 
     def check_descriptors(self, node):
-        def sockets(process):
-            links = [os.path.realpath(path) for path in Path(f"/proc/{process}/fd").iterdir() if int(path.name) > 2]
-            return {link.rpartition("/")[2] for link in links if "socket:" in link}
+        """Descriptors, threads and other processes may end while /proc is read."""
 
-        children = [
-            child for path in Path(f"/proc/{node}/task").glob("*/children") for child in path.read_text().split()
-        ]
+        def sockets(process):
+            links = set()
+            for path in Path(f"/proc/{process}/fd").iterdir():
+                with suppress(FileNotFoundError):
+                    if int(path.name) > 2:
+                        links.add(os.readlink(path))
+            return {link for link in links if link.startswith("socket:")}
+
+        children = []
+        for process in filter(str.isdigit, os.listdir("/proc")):
+            with suppress(OSError):
+                if f"\nPPid:\t{node}\n".encode() in Path(f"/proc/{process}/status").read_bytes():
+                    children.append(process)
         self.assertEqual(len(children), 1)
         if os.geteuid() == 0:
             self.assertEqual(sockets(node) & sockets(children[0]), set())

@@ -26,7 +26,8 @@ class Parts(unittest.TestCase):
         cls.plugins = Plugins(cls.api)
         (cls.files / "granted").mkdir()
         needs = {"hosts": ["127.0.0.1"], "folders": [str(cls.files / "granted")]}
-        write(lab(needs=needs), cls.folder / "lab")
+        # The node ignores the hidden name, so it never installs a part of the folder.
+        write(lab(needs=needs), cls.folder / ".lab").rename(cls.folder / "lab")
         (cls.folder / "escape.zip").write_bytes(zipped(package("escape") | {"../outside": "a"}))
         cls.found = cls.plugins.wait("lab", "installed")
         cls.enabling = cls.thalweg.cli("plugins", "enable", "lab").stdout
