@@ -5,6 +5,7 @@ import os
 import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from urllib.parse import quote
 from urllib.request import Request
 
 from harness import Api, program, start_thalweg, temporary_folder, wait_for
@@ -27,10 +28,11 @@ class Access(unittest.TestCase):
 
     def user(self, name, resource, *permissions, tenant="<default>"):
         """Logs in with a token as the password."""
-        self.thalweg.cli("users", "create", name, "--no-password")
-        self.thalweg.cli("tenants", "add", tenant, "--user", name)
-        self.thalweg.cli("permissions", "grant", "--user", name, "DOCUMENT", resource, *permissions)
-        token = json.loads(self.thalweg.cli("tokens", "create", "--user", name, "--json").stdout)
+        self.api.call("POST", "/v2/users", {"username": name})
+        self.api.call("PUT", f"/v2/tenants/{quote(tenant)}/users/{name}")
+        grant = {"ownerId": name, "ownerType": "USER", "resourceType": "DOCUMENT", "resourceId": resource}
+        self.api.call("POST", "/v2/authorizations", grant | {"permissionTypes": permissions})
+        token = self.api.call("POST", "/thalweg/v1/tokens", {"username": name})
         client = Dav(self.api.url, name, token["token"])
         client.token = token
         return client
