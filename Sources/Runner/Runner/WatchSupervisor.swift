@@ -39,7 +39,14 @@ struct WatchSupervisor {
         repeat {
             let types = settings.watchTypes + plugins.watchTypes
             guard !types.isEmpty || !keeper.watches.isEmpty else { continue }
-            let status = await keeper.poll(types: types)
+            // Not cancelled with this task: it could arrive after the release, and take a watch again.
+            let polling = Task { [keeper] in
+                var next = keeper
+                let status = await next.poll(types: types)
+                return (next, status)
+            }
+            let (next, status) = await polling.value
+            keeper = next
             isRefused = keeper.watches.isEmpty && [401, 403, 404, 405].contains(status)
         } while (try? await Task.sleep(for: isRefused ? Self.refusedInterval : interval)) != nil
         await Task { [keeper] in await keeper.releaseAll() }.value
@@ -54,6 +61,9 @@ struct WatchSupervisor {
             try? await Task.sleep(for: .milliseconds(20))
         }
         var last = self
+        last.collectEnded()
+        // A watcher that is slow to end loses its watch too, and with it the right to deliver.
+        last.watches = [:]
         _ = await last.poll(types: [])
     }
 
@@ -96,7 +106,7 @@ struct WatchSupervisor {
             root: APIRequest.ownRoot,
             path: "/watches/poll" + (self.connection.tenant.map { "?tenantId=\($0.percentEncoded)" } ?? ""),
             body: .json(body),
-            timeout: types.isEmpty ? .seconds(2) : min(.seconds(10), max(.seconds(1), lease / 4)),
+            timeout: types.isEmpty ? .seconds(5) : min(.seconds(10), max(.seconds(1), lease / 4)),
             isForAllTenants: true,
             subject: "the watches of triggers"
         )
