@@ -1,7 +1,6 @@
 """User tasks without `zeebe:userTask`, which are both a job and a task in the inbox."""
 
 from connectors import ConnectorCase, model
-from event_stream import latest
 from harness import start_thalweg
 
 TYPE = "io.camunda.zeebe:userTask"
@@ -15,8 +14,6 @@ class JobUserTaskTests(ConnectorCase):
     def setUpClass(cls):
         cls.thalweg = start_thalweg(cls.addClassCleanup, runner=False)
         cls.api = cls.thalweg.api
-        # Until a new server has reached its feature level, such a job gets no task.
-        latest(cls.api)
 
     def deploy(self, name, extensions, task="task"):
         body = f"""<startEvent id="start"/><sequenceFlow id="flow" sourceRef="start" targetRef="{task}"/>

@@ -6,7 +6,6 @@ import unittest
 import zlib
 from collections import Counter
 
-from event_stream import latest
 from harness import LONG, SEED, start_thalweg
 from regions import Run, cancel, deploy, parallel, region, task
 
@@ -98,7 +97,6 @@ class Histories(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.thalweg = start_thalweg(cls.addClassCleanup, runner=False)
-        latest(cls.thalweg.api)
 
     def play(self, seed, settings):
         """Whatever the isolation: it ends, and each step is in effect once if its region commits, and else not."""

@@ -35,7 +35,6 @@ ON_MESSAGE = tag("messageEventDefinition", messageRef="news")
 def setUpModule():
     global thalweg
     thalweg = start_thalweg(unittest.addModuleCleanup, runner=False)
-    latest(thalweg.api)
 
 
 def start(*blocks, roots="", **variables):

@@ -4,7 +4,6 @@ import json
 import random
 import unittest
 
-from event_stream import latest
 from harness import LONG, SEED, start_thalweg, wait_for
 
 
@@ -17,7 +16,6 @@ class RunRetries(unittest.TestCase):
     def setUpClass(cls):
         cls.site = start_thalweg(cls.addClassCleanup, runner=False)
         cls.api = cls.site.api
-        latest(cls.api)
 
     def setUp(self):
         self.name = self._testMethodName[5:40]
