@@ -1,5 +1,8 @@
 """What the tests of the event stream share: a reader, and small models."""
 
+import sqlite3
+from contextlib import closing, suppress
+
 from harness import PROJECT, wait_for
 
 READ = "/thalweg/v1/events/read"
@@ -50,6 +53,17 @@ def read(api, after, **request):
 
     wait_for("all groups", is_at_end)
     return events, after
+
+
+def wait_until_archived(data, text):
+    """Until a node's history has an event with this text. An instance's rows can get there before its events."""
+
+    def has_it(path):
+        # The server may be creating or deleting the file.
+        with suppress(sqlite3.OperationalError), closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as file:
+            return file.execute("SELECT 1 FROM entry WHERE instr(payload, ?)", [text.encode()]).fetchall()
+
+    wait_for("the history", lambda: any(map(has_it, data.glob("history/*/*/*.db"))))
 
 
 def start(api, process, **request):

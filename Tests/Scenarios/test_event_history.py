@@ -3,14 +3,12 @@
 import json
 import random
 import shutil
-import sqlite3
 import unittest
 from collections import namedtuple
-from contextlib import closing, suppress
 from datetime import datetime
 
 from backups import archived
-from event_stream import READ, latest, read, start
+from event_stream import READ, latest, read, start, wait_until_archived
 from harness import LONG, SEED, Thalweg, long, temporary_folder, wait_for
 from lakes import HARMS, LAKE, Reader, copy_lake, flush, instant, verify
 from subscribers import ALLOW_LOOPBACK, OWN, Receiver, subscribe
@@ -107,22 +105,13 @@ class Site(unittest.TestCase):
         self.serve(is_ready)
         self.api.call("POST", f"{LAKE}/resume", {})
 
-    def has_archived_events(self, group, business_id):
-        """An instance's rows can reach the history before its events, so only the latter are searched."""
-        query = "SELECT 1 FROM entry WHERE instr(payload, ?)"
-        for path in self.thalweg.root.glob(f"node1/history/{group}/*/*.db"):
-            # The server may be creating or deleting the file.
-            with suppress(sqlite3.OperationalError), closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as file:
-                if file.execute(query, [business_id.encode()]).fetchall():
-                    return True
-        return False
-
     def outlast_the_retention(self):
         cursor = latest(self.api)
         self.load(1)
 
         # What is only in the log would get into a partition of the later time.
-        wait_for("the history", lambda: all(self.has_archived_events(*newest) for newest in self.newest.items()))
+        for name in self.newest.values():
+            wait_until_archived(self.thalweg.root / "node1", name)
         self.thalweg.kill_node(1)
         self.hours += 3
         self.serve()

@@ -4,16 +4,27 @@ import base64
 import hmac
 import random
 import re
-import sqlite3
 import subprocess
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, suppress
+from contextlib import suppress
 from datetime import datetime
 from urllib.request import Request
 
-from event_stream import ONE_TASK_EVENTS, READ, activate, kind, latest, one_task, outline, read, start, user_task
+from event_stream import (
+    ONE_TASK_EVENTS,
+    READ,
+    activate,
+    kind,
+    latest,
+    one_task,
+    outline,
+    read,
+    start,
+    user_task,
+    wait_until_archived,
+)
 from harness import PROJECT, SEED, Api, Server, binary_under_test, free_port, start_thalweg, temporary_folder, wait_for
 from servers import OPENER
 from webdav import basic
@@ -355,15 +366,6 @@ class Durability(unittest.TestCase):
                 content += file.read_bytes() if file.suffix != ".db-shm" else b""
         return content
 
-    def has_archived_events(self, text):
-        """An instance's rows can reach the history before its events, so only the latter are searched."""
-        for path in self.folder.glob("data/history/1/*/*.db"):
-            # The server may be creating the file.
-            with suppress(sqlite3.OperationalError), closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as file:
-                if file.execute("SELECT 1 FROM entry WHERE instr(payload, ?)", [text]).fetchall():
-                    return True
-        return False
-
     def assert_expires(self, api, cursor):
         def refusal():
             status, problem = api.send("POST", READ, {"after": cursor, "limit": 1})
@@ -377,7 +379,7 @@ class Durability(unittest.TestCase):
         api.deploy(one_task("aged"))
         finish(api, "aged")
         # What is only in the log would get into a partition of the later time.
-        wait_for("the history", lambda: self.has_archived_events(b"aged"))
+        wait_until_archived(self.folder / "data", "aged")
         self.server.stop()
 
         api = self.serve("data", "--history-retention", "1h", "--clock-ahead", "2h")
