@@ -1,9 +1,14 @@
 package import StateMachine
 
 /// The client for which the current task runs queries.
-package enum QueryClient {
+package struct QueryClient: Sendable {
+    // Not the bare closure: optimised code of Swift 6.3.1 crashes when it binds a task-local value of a function type.
+    @TaskLocal package static var current = QueryClient(hasLeft: { false })
+
     /// Heavy queries ask it while they run.
-    @TaskLocal package static var hasLeft: @Sendable () -> Bool = { false }
+    package let hasLeft: @Sendable () -> Bool
+
+    package init(hasLeft: @escaping @Sendable () -> Bool) { self.hasLeft = hasLeft }
 }
 
 extension QueryError {
@@ -33,7 +38,7 @@ extension QueryGateway {
                 result.leaveOut(page.missingGroups)
                 return result
             }
-            if QueryClient.hasLeft() { throw QueryError.abandoned }
+            if QueryClient.current.hasLeft() { throw QueryError.abandoned }
             search.position = .after([last.values[0]])
         }
     }

@@ -52,6 +52,14 @@ import Testing
         }
     }
 
+    /// Only optimised code crashes, so no other test of a debug build would notice (swiftlang/swift#88321).
+    @Test func `no task-local value is a closure`() throws {
+        for file in try Project.files(in: "Sources") where file.has(any: ["@TaskLocal"]) {
+            let closures = file.lines.filter { $0.has("@TaskLocal") && $0.has("->") }
+            #expect(closures.isEmpty, "\(file.path): wrap the closure in a struct")
+        }
+    }
+
     @Test func `files are named after what is in them`() throws {
         let banned = ["Utils", "Util", "Helpers", "Helper", "Manager", "Misc"]
         for file in try Self.files() {

@@ -25,7 +25,7 @@ final class QueryLanes: Sendable {
             heavyQueries.add(1, ordering: .relaxed)
         }
         do {
-            return try await run(body, on: heavy, QueryEffort(isAbandoned: QueryClient.hasLeft))
+            return try await run(body, on: heavy, QueryEffort(isAbandoned: QueryClient.current.hasLeft))
         } catch is QueryEffort.Stopped {
             abandonedQueries.add(1, ordering: .relaxed)
             throw QueryError.abandoned

@@ -18,9 +18,9 @@ extension Call {
                     itemPermission: self.itemPermission
                 )
             } ?? self.backend.queries
-        let hasLeft: @Sendable () -> Bool = { [client] in client.hasLeft }
+        let caller = QueryClient(hasLeft: { [client] in client.hasLeft })
         do {
-            return try await QueryClient.$hasLeft.withValue(hasLeft) { try await query(queries, consistency) }
+            return try await QueryClient.$current.withValue(caller) { try await query(queries, consistency) }
         } catch let error as QueryError {
             switch error.code {
             case .timeLimit: throw Problem(status: 504, title: "DEADLINE_EXCEEDED", detail: error.reason)
