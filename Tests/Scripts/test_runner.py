@@ -84,4 +84,6 @@ class Runner(unittest.TestCase):
             usual = [job for job in suites.everything(1, 0, skips_slow=False) if job.has_tests]
         drills = sorted(job.name for job in long if job.name.startswith("drill "))
         self.assertEqual(drills, sorted(f"drill {file.stem}" for file in (PROJECT / "chaos").glob("*.yaml")))
-        self.assertEqual([job.name for job in usual if job not in long and job.stage != "manual and scripts"], [])
+        commands = [job.command for job in long]
+        missing = [job.name for job in usual if job.command not in commands and job.stage != "manual and scripts"]
+        self.assertEqual(missing, [])

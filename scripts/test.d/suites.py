@@ -11,6 +11,7 @@ from scheduler import CORES, SLOTS, Job, Lane
 
 PRODUCTS = ".build/debug"
 TOOLS, SERVER, BUNDLE, SIMULATOR = "setup", "build thalweg", "build thalwegPackageTests", "build thalweg-simulate"
+RELEASE, RELEASE_BINARY = "build the release", ".build/release/thalweg"
 BROWSER = "Web/ConsoleTests/browser"
 
 # Swift test targets that use sockets, clocks or servers. All others only compute.
@@ -154,10 +155,20 @@ def selection(targets: Sequence[str], filters: Sequence[str]) -> list[Job]:
     return [tools(), *builds, replace(tests, needs=[TOOLS, *(job.name for job in builds)])]
 
 
+def release() -> Job:
+    command = ["swift", "build", "--configuration", "release", "--static-swift-stdlib", "--product", "thalweg"]
+    return Job("release build", RELEASE, command, Lane.BUILD)
+
+
+def on_release(jobs: Sequence[Job]) -> list[Job]:
+    """Python tests on the program that users get. CI tests a debug build, which hides faults of optimised code."""
+    binary = {"THALWEG_BINARY": str(Path(RELEASE_BINARY).absolute())}
+    return [replace(job, needs=[TOOLS, RELEASE], environment=binary) for job in jobs]
+
+
 def drills(part: str) -> list[Job]:
     """At full length and one at a time, on a release build, because they have time limits."""
-    command = ["swift", "build", "--configuration", "release", "--static-swift-stdlib", "--product", "thalweg"]
-    builds = [Job("release build", "build the release", command, Lane.BUILD)]
+    builds = [release()]
     previous = ""
     if part == "upgrade":
         builds.append(Job("release build", "build the previous release", ["scripts/build-release"], Lane.BUILD))
@@ -165,7 +176,7 @@ def drills(part: str) -> list[Job]:
     jobs = []
     for name in sorted(file.stem for file in Path("chaos").glob("*.yaml")):
         if part == next(key for key, patterns in DRILL_PARTS.items() if any(fnmatch(name, p) for p in patterns)):
-            line = f"exec .build/release/thalweg drill chaos/{name}.yaml --report drill-report/{name} {previous}"
+            line = f"exec {RELEASE_BINARY} drill chaos/{name}.yaml --report drill-report/{name} {previous}"
             needs = [job.name for job in builds]
             jobs.append(Job(part, f"drill {name}", ["sh", "-c", line], Lane.SERVERS, needs, SLOTS[Lane.SERVERS]))
     return builds + jobs
@@ -173,20 +184,21 @@ def drills(part: str) -> list[Job]:
 
 def long_parts(seed: int, minutes: float) -> dict[str, Callable[[], list[Job]]]:
     """The parts of --long, by name."""
-    for_python = [tools(), build("thalweg")]
-    for_swift = [*for_python, build("thalwegPackageTests")]
+    for_python = [tools(), release()]
+    for_swift = [tools(), build("thalweg"), build("thalwegPackageTests")]
 
     def scenarios(letters: str) -> list[Job]:
         jobs = python_files("scenarios", "Tests/Scenarios")
-        return for_python + [job for job in jobs if fnmatch(job.name, f"Scenarios/test_[{letters}]*")]
+        return for_python + on_release([job for job in jobs if fnmatch(job.name, f"Scenarios/test_[{letters}]*")])
 
     return {
         "computation": lambda: for_swift + computation(),
-        "servers": lambda: for_swift + servers() + python_files("past releases", "Tests/Upgrades"),
+        "servers": lambda: for_swift + servers(),
         "clusters": lambda: for_swift + packages() + clusters(),
         "scenarios-a-l": partial(scenarios, "a-l"),
         "scenarios-m-z": partial(scenarios, "!a-l"),
-        "console": lambda: for_python + browser() + console_pages(),
+        "console": lambda: for_python + on_release(browser()) + console_pages(),
+        "past-releases": lambda: for_python + on_release(python_files("past releases", "Tests/Upgrades")),
         "bench": partial(selection, ["ThalwegBenchTests"], []),
         "simulation": lambda: [build("thalweg-simulate"), *simulations(seed, minutes)],
         **{part: partial(drills, part) for part in DRILL_PARTS},
