@@ -190,7 +190,8 @@ final class HistoryRunner: Sendable {
             work.indexer.switchTo(folder: replacement.folder)
             state.withLock { state in
                 state.generation = replacement.generation
-                state.replacement = nil
+                // Another snapshot may have been installed meanwhile. The next round switches to that one.
+                if state.replacement?.generation == replacement.generation { state.replacement = nil }
             }
         }
         if let damage = archiver.damage { throw damage }
