@@ -42,7 +42,8 @@ package struct SQLiteError: Error, Sendable, Hashable, CustomStringConvertible {
     /// No space is left on the device, or a quota or size limit was met.
     package var isDiskFull: Bool {
         if self.primaryCode == SQLITE_FULL { return true }
-        return self.primaryCode == SQLITE_IOERR && [28, 122].contains(self.systemErrorNumber)
+        // A wrong checksum sets no error number, so SQLite reports whichever the thread had last.
+        return self.primaryCode == SQLITE_IOERR && !self.isCorrupt && [28, 122].contains(self.systemErrorNumber)
     }
 
     /// The code for data that SQLite stores intact but whose content is invalid.

@@ -183,6 +183,15 @@ struct DatabaseTests {
         #expect(try database.int64("SELECT count(*) FROM t") == 0)
     }
 
+    @Test func `a wrong checksum is no full disk, whatever error number the thread had last`() {
+        let (checksumCode, writeCode): (Int32, Int32) = (8202, 778)
+        let damage = SQLiteError(extendedCode: checksumCode, message: "", operation: "", systemErrorNumber: ENOSPC)
+        let write = SQLiteError(extendedCode: writeCode, message: "", operation: "", systemErrorNumber: ENOSPC)
+
+        #expect(damage.isCorrupt && !damage.isDiskFull)
+        #expect(write.isDiskFull && !write.isCorrupt)
+    }
+
     @Test func `checkpoints tell what they did, and the WAL's pages are counted`() throws {
         let database = try self.open(DatabaseOptions(autocheckpointPages: 0))
         try database.execute("CREATE TABLE t (i)")
