@@ -203,23 +203,20 @@ extension DataFolder {
     /// A node that has lost its log must not start: it could contradict its own votes and acknowledgements.
     private static func checkLog(_ path: String, _ file: IdentityFile) throws {
         guard file.marks.contains(.log), !SegmentRaftLog.isThere(in: "\(path)/log") else { return }
-        let what =
-            "The log in '\(path)/log' is gone, and with it what this server acknowledged. "
+        let what = "The log in '\(path)/log' is gone, and with it what this server acknowledged. "
         guard file.marks.contains(.cluster) else {
             throw DataFolderError(
                 what
                     + "If a file system is not mounted there, mount it; else restore the whole folder from a backup, "
-                    + "or "
-                    + "give another folder with --data to begin anew"
+                    + "or give another folder with --data to begin anew"
             )
         }
         let node = file.identity.nodeID
         throw DataFolderError(
             what
                 + "Node \(node) may have voted and confirmed what it does not know any more, so it must not start. "
-                + "If a "
-                + "file system is not mounted there, mount it; else remove the node ('thalweg cluster remove \(node)') "
-                + "and let it join anew, with an empty folder and under another id ('thalweg cluster join')"
+                + "If a file system is not mounted there, mount it; else remove the node ('thalweg cluster remove "
+                + "\(node)') and let it join anew, with an empty folder and under another id ('thalweg cluster join')"
         )
     }
 

@@ -110,7 +110,7 @@ extension FaultInjector {
         } catch {
             record.prove(
                 "node \(node + 1) refuses to start without its log: \("\(error)".suffix(300))",
-                "\(error)".contains("The log of this server is missing")
+                "\(error)".contains("so it must not start")
             )
         }
         self.cluster.markUnwanted(node)
