@@ -81,23 +81,17 @@ import Tiers
 
     @Test(.long)
     func `every table is narrowed down to the row and the field`() throws {
-        // A watched name is all key: it has no field that could differ.
-        for (table, _) in Schema.installed.replicatedTables where !["membership", "watched_name"].contains(table) {
+        for (table, _) in Schema.installed.replicatedTables where table != "membership" {
             try withFolders { left, right in
                 let key = try texts(
                     "SELECT group_concat(name) FROM pragma_table_info('\(table)') WHERE pk > 0",
                     left.database
                 )[0]
-                let column = try #require(
-                    try texts(
-                        "SELECT name FROM pragma_table_info('\(table)') WHERE pk = 0 AND type = 'INTEGER'",
-                        left.database
-                    ).last
-                        ?? texts(
-                            "SELECT name FROM pragma_table_info('\(table)') WHERE pk = 0",
-                            left.database
-                        ).last
-                )
+                let fields = "SELECT name FROM pragma_table_info('\(table)') WHERE pk = 0"
+                // A row that is all key has no field that could differ.
+                guard let column = try texts(fields + " ORDER BY type = 'INTEGER', cid", left.database).last else {
+                    return
+                }
                 let row = "(\(key)) IN (SELECT \(key) FROM \(table) LIMIT 1)"
                 let isBytes =
                     try texts(
