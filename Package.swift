@@ -1028,7 +1028,6 @@ let targets: [Target] = [
 
     .library(
         "Tools/Drills",
-        .cold,
         uses: ["Encodings", "JSON", "Linearizability", "ProcessKit", "Randomness", argumentParser, yams]
     ),
     .library(
