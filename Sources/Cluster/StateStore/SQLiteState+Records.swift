@@ -13,6 +13,7 @@ extension SQLiteState {
     @_specialize(where Element == LoopItemsRecord)
     @_specialize(where Element == LoopInstanceRecord)
     @_specialize(where Element == GatewayRecord)
+    @_specialize(where Element == DefinitionRecord)
     package func row<Element: Record>(_ type: Element.Type, _ id: Element.ID) throws -> Element? {
         try table(Element.self).get(id)
     }
