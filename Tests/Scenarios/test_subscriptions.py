@@ -100,6 +100,20 @@ class Subscriptions(Case):
             self.assertIn(f'{{"n":{number}}}', follower.stdout.readline())
         self.assertEqual((follower.wait(), self.pull()["events"]), (0, []))
 
+    def test_the_command_follows_a_seek_before_its_acknowledgement(self):
+        self.subscribe()
+        # More than the pipe holds, so the command cannot acknowledge it until the test has read it.
+        self.publish("x" * 30_000)
+        command = [self.thalweg.binary, "subscriptions", "pull", self.name, "--follow", "--limit", "2", "--json"]
+        options = {"env": self.thalweg.environment, "stdout": subprocess.PIPE, "bufsize": 0, "pipesize": 4096}
+        follower = self.enterContext(subprocess.Popen([*command, "--url", self.api.url], **options))
+        self.addCleanup(follower.kill)
+        self.assertEqual(follower.stdout.read(1), b"{")
+        self.api.call("POST", f"{self.path}/seek", {"to": "latest"})
+        self.publish(2)
+        output, _ = follower.communicate(timeout=120)
+        self.assertEqual((follower.returncode, numbers([json.loads(output.splitlines()[1])])), (0, [2]))
+
     def test_events_come_again_until_they_are_acknowledged(self):
         self.publish(0)
         self.subscribe()

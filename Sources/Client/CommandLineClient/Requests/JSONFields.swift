@@ -6,7 +6,7 @@ package struct JSONFields: Equatable, Sendable {
 
     package init() {}
 
-    /// Sets a member once; nil leaves it out.
+    /// Setting nil changes nothing, so a member that is already there stays.
     package subscript(name: String) -> JSONValue? {
         get { self.object[name] }
         set {
@@ -14,6 +14,8 @@ package struct JSONFields: Equatable, Sendable {
             self.object.set(name, newValue)
         }
     }
+
+    package mutating func remove(_ name: String) { _ = self.object.remove(name) }
 
     package var isEmpty: Bool { self.object.isEmpty }
     package var value: JSONValue { .object(self.object) }

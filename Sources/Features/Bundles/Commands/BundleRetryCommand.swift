@@ -63,7 +63,7 @@ struct BundleRetryCommand: AsyncParsableCommand {
     private static func retryAll(of bundle: String, _ fields: JSONFields, in session: Session) async throws {
         let key = try await BundleCommand.definition(of: bundle, in: session).text("processDefinitionKey")
         var (body, items) = (fields, [JSONValue]())
-        repeat {
+        while true {
             var request = APIRequest(
                 .post,
                 "bundles",
@@ -76,9 +76,10 @@ struct BundleRetryCommand: AsyncParsableCommand {
             request.timeout = .seconds(120)
             let answer = try await session.connection.send(request)
             items += answer.member("items")?.arrayValue ?? []
-            body["after"] = answer.member("next")?.stringValue.map { .string($0) }
-            if body["after"] != nil, !session.isJSON { Console.note("\(items.count) runs so far") }
-        } while body["after"] != nil
+            guard let next = answer.member("next") else { break }
+            body["after"] = next
+            if !session.isJSON { Console.note("\(items.count) runs so far") }
+        }
         try session.show(JSONValue(members: ["items": .array(items)])) {
             items.isEmpty
                 ? ["no earlier version of \(bundle) has a failed run"]
