@@ -10,7 +10,7 @@ from datetime import datetime
 from backups import archived
 from event_stream import READ, latest, read, start, wait_until_archived
 from harness import LONG, SEED, Thalweg, long, temporary_folder, wait_for
-from lakes import HARMS, LAKE, Reader, copy_lake, flush, instant, verify
+from lakes import HARMS, LAKE, Reader, copy_lake, flush, instant, lose_journal, lose_table, put_table_back, verify
 from subscribers import ALLOW_LOOPBACK, OWN, Receiver, subscribe
 
 COMPLETED, RESTORED = "thalweg.instance.completed", "thalweg.stream.restored"
@@ -226,6 +226,59 @@ class History(Site):
         self.check()
         self.assertEqual(self.in_lake("lost/instances"), self.lost)
         self.assertEqual(len({event["id"] for event in self.pulled}), 6 + 3 + 1 + 6)
+
+    def test_restores_that_repeat_and_undo_each_other(self):
+        self.boot("--backup-log-every", "never")
+        self.load(1)
+        early = self.take_backup()
+        self.load(2)
+        late = self.take_backup()
+        # The events of the restores of one backup have the same position and time.
+        for backup in (early, early, late, early):
+            flush(self.api)
+            self.go_back(backup)
+            self.assertEqual(self.in_lake(), set(self.instances))
+            self.assertCountEqual(self.reader("column", self.lake, "lost/instances", "process_instance_key"), self.lost)
+        self.assertEqual(self.reader("column", self.lake, "lost/events", "type").count(RESTORED), 3)
+        self.check()
+
+    def test_lost_rows_stay_apart_and_a_restore_fills_gaps(self):
+        self.boot("--backup-log-every", "never")
+        self.load(1)
+        backup = self.take_backup()
+        self.load(2)
+        copy = self.thalweg.root / "copy"
+        copy_lake(self.api, self.lake, copy)
+
+        def repair_after(harm):
+            self.thalweg.kill_node(1)
+            harm(self.lake, copy)
+            self.serve()
+            self.api.call("POST", f"{LAKE}/resume", {})
+            self.assertTrue(verify(self.api)["isSound"], harm)
+
+        # The new journal has lower numbers than the names of the files.
+        for _ in range(5):
+            verify(self.api)
+        self.load(1)
+        flush(self.api)
+        repair_after(lose_journal)
+        self.go_back(backup)
+        self.assertEqual(self.reader("files_with", self.lake / "instances", "order-3-"), [])
+
+        # The copy has rows of the lost period, first with a history that can judge them, then without.
+        repair_after(put_table_back)
+        self.assertEqual(self.in_lake(), set(self.instances))
+        self.outlast_the_retention()
+        repair_after(put_table_back)
+        self.assertEqual(self.in_lake(), set(backup.instances))
+        self.assertCountEqual(self.reader("column", self.lake, "lost/instances", "process_instance_key"), self.lost)
+
+        repair_after(lose_table)
+        self.assertEqual(self.in_lake(), set())
+        self.go_back(backup)
+        self.assertEqual(self.in_lake(), set(self.instances))
+        self.assertTrue(verify(self.api)["isSound"])
 
     def test_only_who_has_missed_an_event_expires(self):
         self.boot("--backup-log-every", "never")

@@ -77,9 +77,11 @@ struct LakePump {
         // Orders apply to all that was acknowledged before them.
         var batch = try await read(into: writer, isLinearizable: !orders.isEmpty)
         while !orders.isEmpty, batch.hasMore { batch = try await read(into: writer, isLinearizable: true) }
-        let isDue = !orders.isEmpty || .now >= commitDue
+        let settles = writer.entry.hasUnsettledRestore && !batch.hasMore && batch.unavailable == nil
+        let isDue = !orders.isEmpty || settles || .now >= commitDue
         if isDue { try await commit(writer) }
-        let repair = writer.needsRepair ? try await compare(writer, repairs: true) : nil
+        let repair = writer.needsRepair ? try await compare(writer, to: .repair) : nil
+        if settles, repair == nil { _ = try await compare(writer, to: .settleRestore) }
         if !orders.isEmpty || .now >= inspectionDue { try await inspect(writer) }
         for pending in orders {
             let order = pending.order
@@ -91,7 +93,7 @@ struct LakePump {
                 if order.action == .repair, let repair {
                     repair
                 } else if order.action == .verify || order.action == .repair {
-                    try await compare(writer, repairs: order.action == .repair)
+                    try await compare(writer, to: order.action == .repair ? .repair : .verify)
                 } else {
                     try await queue.run { try Self.carryOut(order, with: writer) }
                 }
@@ -102,9 +104,9 @@ struct LakePump {
         return batch.hasMore
     }
 
-    private func compare(_ writer: LakeWriter, repairs: Bool) async throws -> JSONValue {
+    private func compare(_ writer: LakeWriter, to purpose: LakeComparison.Purpose) async throws -> JSONValue {
         defer { service.progress.withLock { $0?.verifying = nil } }
-        return try await LakeComparison.run(writer, reader, on: queue, repairs: repairs) { day in
+        return try await LakeComparison.run(writer, reader, on: queue, to: purpose) { day in
             service.progress.withLock { $0?.verifying = day }
         }
     }

@@ -11,18 +11,28 @@ import Parquet
 ///
 /// Like the writer, it is used by one task at a time, and blocks on the writer's queue.
 final class LakeComparison: @unchecked Sendable {
+    enum Purpose {
+        case verify, repair
+        /// A repair that nobody has ordered. It skips days with damaged files, of which there may be copies.
+        case settleRestore
+    }
+
     private let writer: LakeWriter
     private let scope: RetainedHistory.Scope
-    private let repairs: Bool
+    private let purpose: Purpose
     /// For the rows that the tables may have, and for those that they must have.
     private let builders: (allowed: RowBuilder, required: RowBuilder)
     private var findings: [String: TableFindings] = [:]
     private var tables: [String: TableDay] = [:]
     /// Whether a missing row was taken for erased.
     private var hasDoubts = false
+    /// The paths of the damaged files that stay in their tables.
+    private var unrepaired: [String] = []
 
-    private init(_ writer: LakeWriter, _ scope: RetainedHistory.Scope, repairs: Bool) {
-        (self.writer, self.scope, self.repairs) = (writer, scope, repairs)
+    private var repairs: Bool { purpose != .verify }
+
+    private init(_ writer: LakeWriter, _ scope: RetainedHistory.Scope, to purpose: Purpose) {
+        (self.writer, self.scope, self.purpose) = (writer, scope, purpose)
         builders = (RowBuilder(VariableRules()), RowBuilder(writer.entry.rules))
         builders.required.erased = writer.rows.erased
     }
@@ -35,11 +45,11 @@ final class LakeComparison: @unchecked Sendable {
         _ writer: LakeWriter,
         _ reader: EventReader,
         on queue: BlockingQueue,
-        repairs: Bool,
+        to purpose: Purpose,
         progress: (String) -> Void
     ) async throws -> JSONValue {
         var history = try await RetainedHistory(upTo: writer.cursor, reader)
-        let comparison = LakeComparison(writer, history.scope, repairs: repairs)
+        let comparison = LakeComparison(writer, history.scope, to: purpose)
         var days = Set(writer.tables.values.flatMap { $0.files.values.map(\.day) }).sorted()[...]
         while let day = [days.first, history.nextDay].compactMap({ $0 }).min() {
             days = days.drop { $0 == day }
@@ -55,7 +65,14 @@ final class LakeComparison: @unchecked Sendable {
     }
 
     private func begin(_ day: String) throws {
-        tables = try writer.tables.mapValues { try TableDay(day, of: $0, in: writer, scope, repairs: repairs) }
+        // Those of lost periods first.
+        for log in writer.sortedTables.reversed() {
+            let lost = tables[LakeWriter.lostPrefix + log.folder]
+            tables[log.folder] = try TableDay(day, of: log, lost: lost, in: writer, scope, repairs: repairs)
+        }
+        let damaged = tables.flatMap { folder, table in table.damaged.map { "\(folder)/\($0.path)" } }
+        if purpose != .repair { unrepaired += damaged }
+        if purpose == .settleRestore, !damaged.isEmpty { tables = [:] }
     }
 
     private func compare(_ events: [CloudEvent]) throws {
@@ -83,8 +100,8 @@ final class LakeComparison: @unchecked Sendable {
 
     private func finishDay() throws {
         var actions: [String: [JSONValue]] = [:]
-        for (folder, table) in exchange(&tables, with: [:]) {
-            try table.finish(&findings[folder, default: TableFindings()], &actions)
+        for folder in writer.sortedTables.map(\.folder) {
+            try tables.removeValue(forKey: folder)?.finish(&findings[folder, default: TableFindings()], &actions)
         }
         if !actions.isEmpty { try writer.commit("REPAIR", actions) }
     }
@@ -92,17 +109,14 @@ final class LakeComparison: @unchecked Sendable {
     private func finish() throws -> JSONValue {
         let rebuilt = writer.entry.rebuilding
         let gaps = repairs ? writer.sortedTables.compactMap(gap) : []
-        if repairs { try writer.commitRepair(gaps: gaps, purges: findings.values.contains(where: \.hasErasedRows)) }
+        if repairs { try writer.commitRepair(gaps: gaps, purges: findings.values.contains(where: \.needsPurge)) }
+        for path in unrepaired {
+            writer.damaged[path] = DamagedFile(path: path, reason: "it is missing or damaged").description
+        }
         var problems = rebuilt.sorted().map { "The log of '\($0)' was rebuilt from its files" }
         let items = writer.sortedTables.map { log in
             let found = findings[log.folder] ?? TableFindings()
-            for file in found.damagedFiles {
-                let path = "\(log.folder)/\(file.path)"
-                problems.append("'\(path)' is missing or damaged")
-                if !repairs {
-                    writer.damaged[path] = DamagedFile(path: path, reason: "it is missing or damaged").description
-                }
-            }
+            problems += found.damagedFiles.map { "'\(log.folder)/\($0.path)' is missing or damaged" }
             return JSONValue(members: [
                 "name": .string(log.folder), "rows": .int(found.rows), "missingRows": .int(found.missing),
                 "extraRows": .int(found.extra), "damagedFiles": .int(Int64(found.damagedFiles.count)),

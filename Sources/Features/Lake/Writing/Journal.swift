@@ -38,6 +38,8 @@ struct JournalEntry {
     var unrecordedEnd = EventCursor()
     /// The losses that were accepted, as `lake status` shows them.
     var gaps: [JSONValue] = []
+    /// Whether a restore may have brought back the events of gaps or of lost periods, and no repair has followed.
+    var hasUnsettledRestore = false
 
     fileprivate var bytes: [UInt8] {
         func texts(_ list: [String]) -> JSONValue { .array(list.map { .string($0) }) }
@@ -55,6 +57,7 @@ struct JournalEntry {
             "operation": .string(operation), "actions": .object(tables), "origin": .string(origin),
             "marks": .object(states), "rebuilding": texts(rebuilding.sorted()), "excluded": texts(rules.excluded),
             "masked": texts(rules.masked), "unrecordedEnd": .string(unrecordedEnd.text), "gaps": .array(gaps),
+            "hasUnsettledRestore": .bool(hasUnsettledRestore),
         ]).serialized()
     }
 }
@@ -76,6 +79,7 @@ extension JournalEntry {
         (rebuilding, gaps) = (Set(texts("rebuilding")), json["gaps"].arrayValue ?? [])
         rules = VariableRules(excluded: texts("excluded"), masked: texts("masked"))
         unrecordedEnd = EventCursor(json.text("unrecordedEnd")) ?? cursor
+        hasUnsettledRestore = json["hasUnsettledRestore"] == .bool(true)
     }
 }
 

@@ -42,6 +42,8 @@ final class LakeWriter: @unchecked Sendable {
 
     private let journal: Journal
     private var fileCount = 0
+    /// Files that were there before this writer, and have a higher epoch because the journal was lost or put back.
+    private var inherited: Set<String> = []
 
     /// Finishes the previous writer's last commit, and fences that writer.
     ///
@@ -58,8 +60,10 @@ final class LakeWriter: @unchecked Sendable {
         }
         var reasons: [String: String] = [:]
         for folder in folders {
+            let paths = try settings.store.list(folder)
+            for path in paths where Self.epoch(of: path) ?? 0 > epoch { inherited.insert("\(folder)/\(path)") }
             do {
-                let log = try Self.open(folder, after: last, in: settings.store)
+                let log = try Self.open(folder, with: paths, after: last, in: settings.store)
                 if log.version >= 0 || !folder.hasPrefix(Self.lostPrefix) { tables[folder] = log }
             } catch let damage as LogDamage {
                 reasons[folder] = damage.description
@@ -79,9 +83,14 @@ final class LakeWriter: @unchecked Sendable {
     }
 
     /// - Throws: `LogDamage` if other programs cannot open the table, or it is not where the journal has left it.
-    private static func open(_ folder: String, after last: JournalEntry, in store: any FileStore) throws -> DeltaTable {
+    private static func open(
+        _ folder: String,
+        with listed: [String],
+        after last: JournalEntry,
+        in store: any FileStore
+    ) throws -> DeltaTable {
         guard !last.rebuilding.contains(folder) else { throw LogDamage("The repair of '\(folder)' has not finished") }
-        let paths = try store.list(folder).filter { !$0.hasSuffix(".tmp") }
+        let paths = listed.filter { !$0.hasSuffix(".tmp") }
         guard last.number >= 0 || paths.allSatisfy({ $0.hasPrefix("_") || epoch(of: $0) != nil }) else {
             throw StoreFailure("'\(folder)' has files that are not the lake's. Give --lake a new folder")
         }
@@ -149,6 +158,8 @@ final class LakeWriter: @unchecked Sendable {
     /// Commits a cursor that does not follow from reading, together with the rows that it takes back and the gaps that
     /// it leaves. Replaced files go at once, so that a rebuilt log cannot adopt rows of a lost period.
     func commitJump(to next: EventCursor, _ actions: [String: [JSONValue]], gaps: [JSONValue]) throws {
+        let fillsGaps = next.lineage != cursor.lineage && !entry.gaps.isEmpty
+        if fillsGaps || !cursor.belongs(to: next.lineage) { entry.hasUnsettledRestore = true }
         (cursor, entry.cursor, entry.isPurging) = (next, next, !actions.isEmpty)
         entry.unrecordedEnd = entry.unrecordedEnd.continued(in: next.lineage) ?? next
         for folder in entry.rebuilding where actions[folder] != nil { entry.marks[folder]?.rows = nil }
@@ -157,11 +168,11 @@ final class LakeWriter: @unchecked Sendable {
         if entry.isPurging { try purge() }
     }
 
-    /// - Parameter purges: deletes replaced files at once, because they have erased rows.
+    /// - Parameter purges: deletes replaced files at once, because they have rows that were erased or lost.
     func commitRepair(gaps: [JSONValue], purges: Bool) throws {
         (entry.rebuilding, damaged, needsRepair, differs) = ([], [:], false, false)
         note(gaps)
-        entry.isPurging = purges
+        (entry.isPurging, entry.hasUnsettledRestore) = (purges, false)
         try commit("REPAIR", [:])
         if purges { try purge() }
     }
@@ -251,7 +262,8 @@ final class LakeWriter: @unchecked Sendable {
         for log in tables.values {
             for path in try settings.store.list(log.folder) where log.files[path] == nil {
                 // A later writer may be about to commit its files. An earlier one no longer can.
-                guard let author = Self.epoch(of: path), author <= epoch, log.removalTime(of: path) ?? 0 < horizon
+                guard let author = Self.epoch(of: path), author <= epoch || inherited.contains("\(log.folder)/\(path)"),
+                    log.removalTime(of: path) ?? 0 < horizon
                 else { continue }
                 try settings.store.remove("\(log.folder)/\(path)")
             }

@@ -13,6 +13,8 @@ struct RowIdentity {
     /// Columns that neither masks nor later releases change.
     private let keyColumns: [Int]
     private let textColumns: [Int]
+    /// In the order of their names, since a table that has grown has them in another order than a new one.
+    private let allColumns: [(place: Int, isText: Bool)]
 
     /// - Parameter fields: those with which rows are read.
     init(_ fields: [ParquetField]) {
@@ -23,6 +25,7 @@ struct RowIdentity {
             fields[$0].name.hasSuffix("_key") && !fields[$0].name.hasSuffix("definition_key")
         }
         textColumns = [idColumn, column("source"), column("state")].compactMap { $0 }
+        allColumns = fields.indices.sorted { fields[$0].name < fields[$1].name }.map { ($0, fields[$0].kind == .text) }
     }
 
     struct Row {
@@ -30,14 +33,16 @@ struct RowIdentity {
         let group: GroupID
         let sequence: Int64?
         let time: GroupTime
+        /// Identifies a row without a sequence. Two changes of a variable in one millisecond have the same.
+        let contentHash: Int
 
         /// Whether its event follows a position of its group. Rows that another cluster has left are older.
         func follows(_ position: EventPosition) -> Bool {
             sequence.map { $0 > position.sequence && time >= position.time } ?? (time > position.time)
         }
 
-        /// Nil without a sequence.
-        var hash: Int? { sequence.map { [Int64(group.rawValue), $0, time.rawValue].hashValue } }
+        /// Nil without a sequence. The position is not enough, because restores use sequences and times again.
+        var hash: Int? { sequence.map { [Int64(group.rawValue), $0, Int64(contentHash)].hashValue } }
     }
 
     func row(_ row: Int, of columns: [ColumnValues]) -> Row {
@@ -47,7 +52,8 @@ struct RowIdentity {
             instance: integer(instanceColumn),
             group: stated ?? earlierGroup(row, of: columns),
             sequence: integer(sequenceColumn),
-            time: GroupTime((integer(timeColumn) ?? 0) / 1_000)
+            time: GroupTime((integer(timeColumn) ?? 0) / 1_000),
+            contentHash: contentHash(row, of: columns)
         )
     }
 
@@ -60,8 +66,17 @@ struct RowIdentity {
         return keys.first.flatMap { Key($0).group } ?? 1
     }
 
-    /// For rows without a sequence. Two changes of a variable in one millisecond have the same.
-    func contentHash(_ row: Int, of columns: [ColumnValues]) -> Int {
+    /// Of all values. It identifies rows of lost periods, which may differ in nothing but a variable's value.
+    func fullHash(_ row: Int, of columns: [ColumnValues]) -> Int {
+        var hasher = Hasher()
+        for (place, isText) in allColumns {
+            let column = columns[place]
+            if isText { hasher.combine(column.bytes(at: row)) } else { hasher.combine(column.integer(at: row)) }
+        }
+        return hasher.finalize()
+    }
+
+    private func contentHash(_ row: Int, of columns: [ColumnValues]) -> Int {
         var hasher = Hasher()
         for column in keyColumns { hasher.combine(columns[column].integer(at: row)) }
         for column in textColumns { hasher.combine(columns[column].bytes(at: row)) }
