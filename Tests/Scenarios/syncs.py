@@ -3,6 +3,7 @@
 import itertools
 import json
 import subprocess
+from decimal import Decimal
 
 from harness import wait_for
 
@@ -115,7 +116,7 @@ class Run:
         if incidents := self.incidents():
             raise AssertionError(incidents[0]["errorMessage"])
         key = self.search("variables", name="outputs")[0]["variableKey"]
-        return json.loads(self.thalweg.api.call("GET", f"/v2/variables/{key}")["value"])["result"]
+        return json.loads(self.thalweg.api.call("GET", f"/v2/variables/{key}")["value"], parse_float=Decimal)["result"]
 
     def error(self):
         if not (incidents := self.incidents()):

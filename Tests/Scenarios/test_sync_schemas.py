@@ -88,6 +88,29 @@ class SchemaTests(unittest.TestCase):
 
     # Keys
 
+    def test_keys_that_each_database_spells_differently_arrive(self):
+        for source, target, columns, keys in [
+            (self.lite, self.pg, "real", ["9e999", "-9e999"]),
+            (self.lite, self.my, "decimal(50,10)", ["1e-7", "-1.5e-7", "1e21"]),
+            (self.lite, self.pg, "numeric", ["1e-7", "1.25e21"]),
+            (self.pg, self.lite, "numeric", ["1e-7", "1e18", "1e21", "2.50"]),
+        ]:
+            with self.subTest(source=source.kind, target=target.kind, keys=keys):
+                table = self.tables(source, target, f"id {columns} primary key")
+                source.sql(f"insert into {table} values ({'), ('.join(keys)})")
+                sync = self.sync(source, target, table, deletes=True)
+                self.assertEqual([writes(sync.run()), writes(sync.run())], [(len(keys), 0, 0), (0, 0, 0)])
+                found = [float(key) for (key,) in target.sql(f"select id from {table}")]
+                self.assertCountEqual(found, map(float, keys))
+
+    def test_a_padded_reference_finds_its_key_in_a_column_without_padding(self):
+        table = unique("t")
+        for database, type in [(self.pg, "char(6)"), (self.pg2, "text")]:
+            database.sql(f"create table {table} (id {type} primary key, parent {type} references {table})")
+        insert(self.pg, table, [("a", None), ("b", "a")])
+        self.assertEqual(self.sync(self.pg, self.pg2, table).run()["quarantine"], [])
+        self.assertCountEqual(self.pg2.sql(f"select * from {table}"), [("a", None), ("b", "a")])
+
     def test_a_key_that_the_target_takes_for_the_same_is_updated_in_place(self):
         for target, collation, mode in [
             (self.my, "", "full"),

@@ -63,6 +63,17 @@ struct Column {
         return text.dropFirst(4).hasPrefix("-00-") || text.dropFirst(7).hasPrefix("-00")
     }
 
+    /// A value of this column without what only its own type needs, so that a key and a reference to it stay equal.
+    func portable(_ value: SQLValue) -> SQLValue {
+        switch value {
+        case .text(let text) where isPadded: .text(Self.trimmed(text, " "))
+        // How SQLite is given an infinite key.
+        case .number("9e999") where kind == .float: .text("Infinity")
+        case .number("-9e999") where kind == .float: .text("-Infinity")
+        default: value
+        }
+    }
+
     /// The value as this column would hold it, in one spelling. The database still finds its row by it.
     func keyForm(_ value: SQLValue) -> SQLValue {
         if case .integer = value, kind == .integer { return value }

@@ -66,7 +66,7 @@ struct Translation {
 
     private func carried(_ given: SQLValue, from input: Column, to output: Column) throws -> SQLValue {
         let (from, to) = (input.description, output.description)
-        var value = given
+        var value = input.portable(given)
         if from.zone != to.zone || !to.zone.isUTC, [.date, .timestamp, .zonedTimestamp].contains(to.kind) {
             value = to.localized(from.typed(value), from: from.zone)
         }

@@ -28,7 +28,7 @@ extension ColumnDescription {
         }
         guard let text = value.text else { return value }
         switch kind {
-        case .decimal: return scale.flatMap { Numeral.rounded(text, scale: $0) }.map { SQLValue(numeral: $0) } ?? value
+        case .decimal: return decimal(text, in: dialect).map { SQLValue(numeral: $0) } ?? value
         case .float: return float(scale.flatMap { Numeral.rounded(text, scale: $0) } ?? text, in: dialect) ?? value
         case .timestamp, .zonedTimestamp, .time: return dialect == .sqlite ? value : time(text, in: dialect) ?? value
         case .text where dialect == .mysql && (baseType == "enum" || baseType == "set"): return try labels(text)
@@ -39,6 +39,18 @@ extension ColumnDescription {
             return try withNumericAffinity(value, text)
         default: return value
         }
+    }
+
+    /// Nil if the column prints the number as it is given.
+    private func decimal(_ text: String, in dialect: Dialect) -> String? {
+        func plain(scale: Int?) -> String? {
+            scale.flatMap { Numeral.rounded(text, scale: $0) } ?? Numeral.withoutExponent(text)
+        }
+        guard dialect == .sqlite else { return plain(scale: scale) }
+        guard let double = Double(text), double.isFinite else { return nil }
+        // SQLite keeps a whole number as an integer.
+        if let whole = Int64(plain(scale: 0) ?? text), Double(whole) == double { return String(whole) }
+        return String(double)
     }
 
     private func float(_ text: String, in dialect: Dialect) -> SQLValue? {
