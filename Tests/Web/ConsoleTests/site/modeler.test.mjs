@@ -281,7 +281,9 @@ test('random edits keep a model whole, and undo brings back every character', ()
     for (const [name, source] of isLong ? files : examples) {
         const session = new ModelSession(source);
         const known = faultsOf(session.document);
-        for (let step = 0; step < (isLong ? 60 : 12) && session.document.shapes.length > 1; step += 1) {
+        // A model that is pasted into itself grows exponentially, until undo has no room for its first steps.
+        const isEditable = () => session.document.shapes.length > 1 && session.source.length < source.length + 100_000;
+        for (let step = 0; step < (isLong ? 60 : 12) && isEditable(); step += 1) {
             const { element } = pick([...session.document.shapes, ...session.document.edges]);
             const operation = pick(operations);
             try {
