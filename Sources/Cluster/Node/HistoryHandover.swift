@@ -69,7 +69,8 @@ struct HistoryHandover {
         if let step = leavingStep.take() { leavingSteps.append((step, replica.archivedInAll)) }
         let givenBefore = given
         giveEnded()
-        pace.note(ended: given - givenBefore, groups: connections.placement.visibleCount, now: clock.now)
+        let (saved, groups) = (files.state.position.appliedIndex, connections.placement.visibleCount)
+        pace.note(ended: given - givenBefore, saved: saved, groups: groups, now: clock.now)
         replica.saver.stretch(by: pace.saveStretch)
     }
 

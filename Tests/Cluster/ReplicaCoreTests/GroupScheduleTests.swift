@@ -82,20 +82,32 @@ import Testing
     }
 
     @Test(
-        arguments: [(200, 8, 8), (500, 8, 4), (200, 3, 3), (200, 1, 1), (3_000, 8, 1), (10, 8, 1), (30, 1_000, 8)]
+        arguments: [(200, 8, 8), (500, 8, 4), (200, 3, 8), (200, 1, 8), (3_000, 8, 1), (10, 8, 1), (30, 1_000, 8)]
             as [(Int, Int, Int64)]
     )
-    func `a group with a part of the load writes less often`(rate: Int, groups: Int, stretch: Int64) {
+    func `a group below the full rate writes less often`(rate: Int, groups: Int, stretch: Int64) {
         var pace = WriteSchedule(now: 0)
-        pace.note(ended: rate, groups: groups, now: 999)
+        pace.note(ended: rate, saved: 0, groups: groups, now: 999)
         #expect(pace.stretch == 1)
-        pace.note(ended: 0, groups: groups, now: 1_000)
+        pace.note(ended: 0, saved: 0, groups: groups, now: 1_000)
         #expect(pace.stretch == stretch)
         #expect(pace.saveStretch == min(stretch, 4))
 
-        pace.note(ended: 0, groups: groups, now: 6_000)
+        pace.note(ended: 0, saved: 0, groups: groups, now: 6_000)
 
         #expect(pace.stretch == 1)
+    }
+
+    @Test(arguments: [(1, 1), (3, 3), (100, 8)] as [(Int, Int64)])
+    func `while searches force saves, only the number of groups stretches the intervals`(groups: Int, stretch: Int64) {
+        var pace = WriteSchedule(now: 0)
+        pace.note(ended: 100, saved: 1, groups: groups, now: 500)
+        pace.note(ended: 100, saved: 2, groups: groups, now: 1_000)
+        #expect(pace.stretch == stretch)
+
+        pace.note(ended: 1_000, saved: 3, groups: groups, now: 6_000)
+
+        #expect(pace.stretch == 8)
     }
 
     @Test func `hosts that began at different times come to tick together`() throws {

@@ -38,7 +38,7 @@ package final class HistoryArchiver {
     ///   - packedFrom: the smallest batch of instances that is packed. Searches visit every pack, so packs should be
     ///     few.
     /// - Throws: `StateStoreError` or `SQLiteError` if the newest partition cannot be opened.
-    package init(live: StateFile, folder: HistoryFolder, retention: Duration, packedFrom: Int = 256) throws {
+    package init(live: StateFile, folder: HistoryFolder, retention: Duration, packedFrom: Int = 64) throws {
         let seconds = min(max(retention.components.seconds, 10), 3_155_760_000)
         self.live = live
         self.folder = folder
