@@ -97,7 +97,7 @@ class EditorTests(BrowserTest):
         text = example("one-task", "foreign").replace("<zeebe:task", '<x:y xmlns:x="urn:x"><!-- z --></x:y><zeebe:task')
         page = self.open(self.node, "editor")
         choose_file(page, "broken.bpmn", "<definitions>")
-        self.expect_told(page, "broken.bpmn is not a BPMN model")
+        self.expect_told(page, "broken.bpmn cannot be read")
         choose_file(page, "foreign.bpmn", text)
         page.locator(".canvas [data-element=Task_Work]").dblclick()
         page.keyboard.type("Rest")

@@ -303,7 +303,7 @@ class DeskTests(BrowserTest):
         page.get_by_role("button", name="Integration").press("Enter")
         page.keyboard.press("Tab")
         page.keyboard.press("Enter")
-        expect(page.locator(".row-link", has_text="erp")).to_be_visible()
+        expect(page.get_by_role("link", name="erp", exact=True)).to_be_visible()
         page.keyboard.press("j")
         name = page.locator(":focus").inner_text()
         page.keyboard.press("Enter")
