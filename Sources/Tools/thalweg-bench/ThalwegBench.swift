@@ -15,7 +15,7 @@ struct ThalwegBench: ParsableCommand {
             RunCommand.self, WaitingCommand.self, ReadsCommand.self, SoakCommand.self, RetentionCommand.self,
             MigrationCommand.self, RaftCommand.self, EngineCommand.self, ClusterCommand.self, RecoveryCommand.self,
             GroupsCommand.self, LoginCommand.self, LoopsCommand.self, ObjectsCommand.self, JobsCommand.self,
-            SpeedCommand.self, DecisionsCommand.self, CompareCommand.self,
+            SpeedCommand.self, DecisionsCommand.self, CompareCommand.self, InstructionsCommand.self,
         ],
         defaultSubcommand: RunCommand.self
     )

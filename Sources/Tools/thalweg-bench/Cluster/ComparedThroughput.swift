@@ -15,10 +15,10 @@ struct ComparedThroughput {
     private var clients: Int { self.load.clients }
 
     /// - Parameter etcd: nil where it is not installed.
-    /// - Returns: the median rate, and how many instances were created in all.
+    /// - Returns: the median rate, how many instances were created in all, and whether the clients used the leader.
     @discardableResult
     func run(_ cluster: ThalwegCluster, _ etcd: EtcdCluster?, _ model: Model, _ report: inout Report) throws -> (
-        rate: Double, instances: Int
+        rate: Double, instances: Int, isAtLeader: Bool
     ) {
         let definitionKey = try cluster.deploy(model)
         let route = try etcd.map { try self.fasterRoute($0) }
@@ -64,7 +64,7 @@ struct ComparedThroughput {
         } else {
             try InstanceCost(id: self.id, results: results, puts: puts, hasAims: !model.isTypical).add(to: &report)
         }
-        return (rate.value, keys.count)
+        return (rate.value, keys.count, isDirect)
     }
 
     /// Runs a turn and adds how late its packets were, where they are delayed.

@@ -135,7 +135,7 @@ final class ThalwegCluster {
         }
         arguments += self.serveOptions
         node.server = try node.place.within {
-            try ServerProcess(self.servers.executable, arguments, logPath: node.logPath)
+            try ServerProcess(self.servers.wrapper + [self.servers.executable] + arguments, logPath: node.logPath)
         }
     }
 
@@ -236,12 +236,13 @@ final class ThalwegCluster {
     private func wait(until isDone: () throws -> Bool, meanwhile: () throws -> Void = { try pause(seconds: 0.01) })
         throws
     {
-        let end = monotonicNanoseconds() + .nanoseconds(seconds: Self.readyLimitSeconds)
+        let limit = Self.readyLimitSeconds * self.servers.slowdown
+        let end = monotonicNanoseconds() + .nanoseconds(seconds: limit)
         while try !isDone() {
             guard monotonicNanoseconds() < end else {
                 let log = self.nodes.map { "node \($0.number): " + (Files.text($0.logPath) ?? "").suffix(1_000) }
                 throw BenchError(
-                    "Expected a healthy cluster within \(Self.readyLimitSeconds) s, but got none\n"
+                    "Expected a healthy cluster within \(limit) s, but got none\n"
                         + log.joined(separator: "\n")
                 )
             }

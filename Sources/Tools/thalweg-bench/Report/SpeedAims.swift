@@ -4,6 +4,8 @@ extension Aim {
     static let throughput = Aim(direction: .atLeast, limit: 1, floor: 0.6)
     /// Completed tasks of the typical process to puts of etcd.
     static let typicalTasks = Aim(direction: .atLeast, limit: 1)
+    /// The duration of the typical process at half load to that on idle nodes.
+    static let durationAtHalfLoad = Aim(direction: .atMost, limit: 3)
     /// The rate with TLS and tokens to that without.
     static let withLogin = Aim(direction: .atLeast, limit: 0.9)
     /// The rate of eight groups to that of one, on full cores.

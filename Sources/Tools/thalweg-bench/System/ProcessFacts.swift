@@ -8,15 +8,22 @@ struct ProcessFacts {
     init(processID: pid_t) { self.folder = "/proc/\(processID)" }
 
     /// The largest resident size so far, in bytes.
-    var peakResidentBytes: Int? { self.status("VmHWM:") }
+    var peakResidentBytes: Int? { self.number("VmHWM:", in: "status").map { $0 * 1024 } }
 
     /// The resident size now, in bytes.
-    var residentBytes: Int? { self.status("VmRSS:") }
+    var residentBytes: Int? { self.number("VmRSS:", in: "status").map { $0 * 1024 } }
 
     /// Files and sockets.
     var openFiles: Int { Files.names(in: self.folder + "/fd").count }
 
     var threads: Int { Files.names(in: self.folder + "/task").count }
+
+    /// How often its threads have gone to sleep, and so were woken. Threads that have ended do not count.
+    var wakeUps: Int {
+        Files.names(in: self.folder + "/task").reduce(0) { sum, thread in
+            sum + (self.number("voluntary_ctxt_switches:", in: "task/\(thread)/status") ?? 0)
+        }
+    }
 
     /// Processor time of all threads in seconds, in user and in kernel mode.
     var processorSeconds: Double {
@@ -28,10 +35,10 @@ struct ProcessFacts {
     }
 
     /// Bytes that the process made the kernel write to disks.
-    var writtenBytes: Int { self.counter("write_bytes:") }
+    var writtenBytes: Int { self.number("write_bytes:", in: "io") ?? 0 }
 
     /// Bytes that the process passed to calls that write, to any file.
-    var passedBytes: Int { self.counter("wchar:") }
+    var passedBytes: Int { self.number("wchar:", in: "io") ?? 0 }
 
     /// The seconds that the named thread has spent running and waiting for a core; nil if there is no such thread.
     func threadSeconds(_ name: String) -> (running: Double, waiting: Double)? {
@@ -45,21 +52,10 @@ struct ProcessFacts {
         return nil
     }
 
-    private func counter(_ name: String) -> Int {
-        guard let text = Files.text(self.folder + "/io") else { return 0 }
-        for line in text.split(separator: "\n") where line.hasPrefix(name) {
-            return line.split(separator: " ").last.flatMap { Int($0) } ?? 0
-        }
-        return 0
-    }
-
-    private func status(_ name: String) -> Int? {
-        guard let text = Files.text(self.folder + "/status") else { return nil }
-        for line in text.split(separator: "\n") where line.hasPrefix(name) {
-            let fields = line.split(whereSeparator: { $0 == " " || $0 == "\t" })
-            return fields.count > 1 ? Int(fields[1]).map { $0 * 1024 } : nil
-        }
-        return nil
+    /// The number after a name at the start of a line.
+    private func number(_ name: String, in file: String) -> Int? {
+        let line = Files.text("\(self.folder)/\(file)")?.split(separator: "\n").first { $0.hasPrefix(name) }
+        return line?.split(whereSeparator: \.isWhitespace).dropFirst().first.flatMap { Int($0) }
     }
 }
 

@@ -9,6 +9,9 @@ struct ServerLauncher {
     var folder: TemporaryFolder
     /// Where the servers' standard error goes.
     let logPath: String
+    /// The command that runs a cluster's nodes, if any, and how many times slower it makes their clocks.
+    var wrapper: [String] = []
+    var slowdown = 1.0
 
     func newPath(_ name: String) -> String { self.folder.newPath(name) }
 
@@ -17,7 +20,7 @@ struct ServerLauncher {
     /// - Parameter arguments: what follows `serve --data FOLDER --port 0`.
     func start(data: String? = nil, arguments: [String] = []) throws -> ServerProcess {
         let command = ["serve", "--data", data ?? self.newPath("data"), "--port", "0"] + arguments
-        return try ServerProcess(self.executable, command, logPath: self.logPath)
+        return try ServerProcess([self.executable] + command, logPath: self.logPath)
     }
 }
 
@@ -26,9 +29,8 @@ final class ServerProcess {
     let process: ChildProcess
     let port: UInt16
 
-    /// - Parameter arguments: all of them, `serve` included.
-    init(_ executable: String, _ arguments: [String], logPath: String) throws {
-        self.process = try ClusterLauncher.launch([executable] + arguments, log: logPath)
+    init(_ command: [String], logPath: String) throws {
+        self.process = try ClusterLauncher.launch(command, log: logPath)
         self.port = try ClusterLauncher.port(of: self.process, log: logPath, seconds: 120)
     }
 
