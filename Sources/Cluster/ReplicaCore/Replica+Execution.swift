@@ -201,6 +201,7 @@ extension Replica {
         for (id, answer) in outcome.repeats { outbox.add(.answerAgain(id, answer)) }
         for (id, instance) in outcome.awaited { outbox.add(.awaits(id, instance: instance)) }
         for entry in outcome.parked { commands.park(entry) }
+        for topic in outcome.offered { commands.wakeWatches(topic) }
         for effect in outcome.effects {
             switch effect {
             case .answer(let id, let answer): outbox.answer(id, .answered(answer))

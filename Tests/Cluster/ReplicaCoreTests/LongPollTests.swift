@@ -18,6 +18,21 @@ import Testing
         #expect(harness.replica.parkedRequests == 0)
     }
 
+    @Test func `a waiting poll gets a job with the commit that creates it, and not before`() throws {
+        let harness = try ReplicaHarness()
+        try harness.define()
+        let poll = try harness.submit(ReplicaHarness.activate(), waitsFor: 10_000)
+        let index = harness.replica.appliedIndex
+        harness.holdsPersisting = true
+
+        try harness.submit(ReplicaHarness.create)
+        #expect(harness.answers[poll] == nil)
+        try harness.persistOnce()
+
+        #expect(harness.jobs(poll)?.count == 1)
+        #expect(harness.replica.appliedIndex == index.next)
+    }
+
     @Test func `each job wakes one, the one that has waited longest`() throws {
         let harness = try ReplicaHarness()
         try harness.define()
@@ -66,15 +81,17 @@ import Testing
     }
 
     @Test func `a poll that is given up after it was woken passes the job on`() throws {
-        let harness = try ReplicaHarness()
+        var limits = ReplicaLimits()
+        (limits.commandsPerBatch, limits.openBatches) = (1, 1)
+        let harness = try ReplicaHarness(limits: limits)
         try harness.define()
         let first = try harness.submit(ReplicaHarness.activate(), waitsFor: 10_000)
         let second = try harness.submit(ReplicaHarness.activate(), waitsFor: 10_000)
         harness.holdsPersisting = true
         try harness.submit(ReplicaHarness.create)
-        let other = harness.newRequest()
-        // The creation commits and another batch is under way when the first poll is given up.
-        try harness.finishPersisting(with: [.abandoned(first), harness.submission(other, ReplicaHarness.create)])
+        // The creation has filled its batch, so the first poll waits for the next one.
+        #expect(harness.replica.parkedRequests == 1)
+        try harness.finishPersisting(with: [.abandoned(first)])
 
         #expect(harness.jobs(second)?.count == 1)
     }

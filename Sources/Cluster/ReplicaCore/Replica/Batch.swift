@@ -66,6 +66,8 @@ struct BatchOutcome {
     var known: Set<RequestID> = []
     var parked: [ParkedRequests.Entry] = []
     var effects: [Effect] = []
+    /// The topics of new work for which a long poll was woken before the commit.
+    var offered: [Topic] = []
     var commands = 0
     var rejections = 0
 
@@ -79,5 +81,6 @@ struct BatchOutcome {
         known.formUnion(other.known)
         parked += other.parked
         effects += other.effects
+        offered += other.offered
     }
 }

@@ -68,8 +68,22 @@ final class BatchExecutor {
 
     // MARK: Executing
 
-    /// Executes queued commands until the batch is full.
+    /// Executes queued commands until the batch is full, and then offers the batch's new work to long polls. Waking
+    /// them only at the commit would make their workers wait for a second one.
     func execute(into batch: inout BatchInProgress) throws {
+        try executeQueued(into: &batch)
+        guard commands.parkedCount > 0, commands.queue.isEmpty else { return }
+        for effect in exchange(&batch.outcome.effects, with: []) {
+            if case .available(let topic) = effect, commands.wakePoll(topic) {
+                batch.outcome.offered.append(topic)
+            } else {
+                batch.outcome.effects.append(effect)
+            }
+        }
+        try executeQueued(into: &batch)
+    }
+
+    private func executeQueued(into batch: inout BatchInProgress) throws {
         let limit = batch.time < isolatedUntil ? 1 : limits.commandsPerBatch
         while batch.outcome.commands < limit, batch.eventBytes.count < limits.bytesPerBatch,
             batch.work < limits.workPerBatch,

@@ -68,7 +68,18 @@ final class PendingCommands {
     /// Wakes the oldest request that waits for a topic, and all its watches. Watches take no job, so none may use up
     /// another request's wake-up.
     func wake(_ topic: Topic) {
-        if let woken = parked.wake(topic) { queue.appendUrgent(.client(woken)) }
+        _ = wakePoll(topic)
+        wakeWatches(topic)
+    }
+
+    /// - Returns: whether a request waited.
+    func wakePoll(_ topic: Topic) -> Bool {
+        guard let woken = parked.wake(topic) else { return false }
+        queue.appendUrgent(.client(woken))
+        return true
+    }
+
+    func wakeWatches(_ topic: Topic) {
         for watch in parked.wakeWatches(topic, first: own) { queue.appendUrgent(.client(watch)) }
     }
 
