@@ -80,7 +80,9 @@ extension String {
     /// Whether both have the same bytes. `==` treats a precomposed é and an e with a combining accent as equal;
     /// databases, digests and documents do not.
     public func hasSameBytes(as other: String) -> Bool {
-        utf8.count == other.utf8.count && utf8.elementsEqual(other.utf8)
+        guard utf8.count == other.utf8.count else { return false }
+        var (left, right) = (self, other)
+        return left.withUTF8 { left in right.withUTF8 { left.elementsEqual($0) } }
     }
 
     /// A hash that is consistent with `hasSameBytes`.

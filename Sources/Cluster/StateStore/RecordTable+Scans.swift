@@ -87,8 +87,9 @@ extension RecordTable {
 
     /// The position of an in-memory index, which is built on first use.
     func memoryIndex(_ index: Index?) throws -> Int {
-        let wanted = index.flatMap { $0.name.isEmpty ? nil : $0 }
-        if let known = indexes.firstIndex(where: { $0.index?.name == wanted?.name }) { return known }
+        let name = index?.name ?? ""
+        if let known = indexNames.firstIndex(of: name) { return known }
+        let wanted = name.isEmpty ? nil : index
         var made = MemoryIndex(index: wanted, order: IndexOrder(wanted, of: Element.table, columns))
         precondition(made.order.rising.count <= 1 || layout.hasRowID, "Expected keys that tell what is older")
         for (place, column) in made.order.rising.enumerated() {
@@ -104,6 +105,7 @@ extension RecordTable {
         }
         layer.orders.append(places(of: layer, in: &made))
         indexes.append(made)
+        indexNames.append(name)
         return indexes.count - 1
     }
 

@@ -84,6 +84,8 @@ final class RecordTable<Element: Record>: AnyRecordTable {
 
     /// The indexes that scans have used, and the unique ones.
     @exclusivity(unchecked) var indexes: [MemoryIndex] = []
+    /// Their names, which are cheaper to search; empty for the key's order.
+    @exclusivity(unchecked) var indexNames: [String] = []
     /// The columns that they need.
     @exclusivity(unchecked) var indexedColumns: UInt64 = 0
     private let hasUniqueIndex: Bool

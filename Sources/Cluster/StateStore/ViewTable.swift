@@ -170,17 +170,15 @@ extension ViewTable {
             "(\($0.own).deletedAt IS NOT NULL AND \($0.own).version >= 0)"
         },
         "processInstance.hasIncident": .boolean(
-            { "(\($0.own).state IN (0, 3) AND \(openIncident(inOrBelow: "SELECT \($0.own).processInstanceKey")))" },
+            { openIncident(inOrBelow: "SELECT \($0.own).processInstanceKey", if: "\($0.own).state IN (0, 3)") },
             whenTrue: { "\($0.own).processInstanceKey IN (\(withIncident) SELECT instance FROM affected)" }
         ),
         // A call activity has the incidents of what it called.
         "elementInstance.hasIncident": .boolean(
             { aliases in
-                """
-                (\(aliases.own).incidentKey IS NOT NULL \
-                OR \(aliases.own).type = 'callActivity' AND \(aliases.own).state < 4 \
-                AND \(openIncident(inOrBelow: callee(of: aliases.own))))
-                """
+                let isCalling = "\(aliases.own).state < 4 AND \(aliases.own).type = 'callActivity'"
+                let isBelow = openIncident(inOrBelow: callee(of: aliases.own), if: isCalling)
+                return "(\(aliases.own).incidentKey IS NOT NULL OR \(isBelow))"
             },
             whenTrue: { aliases in
                 """
@@ -229,13 +227,16 @@ extension ViewTable {
 
     /// SQL of whether an instance, or one that it called, directly or through others, has an open incident. Only what
     /// is active can have one.
-    /// - Parameter first: SQL that gives the key of the instance.
-    private static func openIncident(inOrBelow first: String) -> String {
+    /// - Parameters:
+    ///   - first: SQL that gives the key of the instance.
+    ///   - isActive: spares other rows the search. In a value, SQLite would evaluate both sides of an AND.
+    private static func openIncident(inOrBelow first: String, if isActive: String) -> String {
         """
-        EXISTS(WITH RECURSIVE called(instance) AS (\(first) UNION ALL \
+        CASE WHEN \(isActive) THEN EXISTS(WITH RECURSIVE called(instance) AS (\(first) UNION ALL \
         SELECT child.processInstanceKey FROM called JOIN process_instance child \
         ON child.parentProcessInstanceKey = called.instance WHERE child.state IN (0, 3)) \
-        SELECT 1 FROM called JOIN incident open ON open.processInstanceKey = called.instance AND open.state = 0)
+        SELECT 1 FROM called JOIN incident open ON open.processInstanceKey = called.instance AND open.state = 0) \
+        ELSE 0 END
         """
     }
 

@@ -23,8 +23,9 @@ package struct RowTally {
     package var size: Int { counts.count }
 
     package mutating func add(_ values: [ViewValue], key: Int64, count: Int64 = 1) {
-        let known = counts[values] ?? (key, 0)
-        counts[values] = (min(known.firstKey, key), known.count + count)
+        guard let known = counts.index(forKey: values) else { return counts[values] = (key, count) }
+        let sum = counts.values[known]
+        counts.values[known] = (min(sum.firstKey, key), sum.count + count)
     }
 
     /// Adds the result for other rows.

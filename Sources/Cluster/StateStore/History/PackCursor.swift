@@ -74,12 +74,10 @@ final class PackCursor: TableCursor {
             switch part {
             case .key:
                 guard let key = values.integer(place) else { continue }
-                guard let found = try storage.row(layout, key: key) else { return }
-                runs = [try Run(found.rows, [Int32(found.row)], 0..<1, isReversed: false)]
-                return
+                return try begin(storage.row(layout, key: key))
             case .instance:
                 guard let key = values.integer(place) else { continue }
-                return try beginInstance(key)
+                return try begin(storage.rows(layout, instance: key))
             case .keyBelow(let orEqual):
                 guard let bound = values.integer(place), orEqual || bound > .min else { continue }
                 guard narrow(to: .min...(orEqual ? bound : bound - 1)) else { return }
@@ -108,16 +106,8 @@ final class PackCursor: TableCursor {
         return true
     }
 
-    private func beginInstance(_ key: Int64) throws {
-        for head in try storage.packs(layout, instance: key) {
-            let rows = try storage.rows(head, layout)
-            let found = try rows.rows(ofInstance: key)
-            // All of them are in one pack.
-            guard found.isEmpty else {
-                runs = [try Run(rows, found, found.indices, isReversed: false)]
-                return
-            }
-        }
+    private func begin(_ found: (rows: PackedRows, places: [Int32])?) throws {
+        if let found { runs = [try Run(found.rows, found.places, found.places.indices, isReversed: false)] }
     }
 
     // MARK: Advancing

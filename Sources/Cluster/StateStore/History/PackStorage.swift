@@ -75,6 +75,8 @@ final class PackStorage {
         WHERE tableNumber = ? AND firstInstance BETWEEN ? AND ? AND lastInstance >= ?
         """
     private static let headsPerRead = 16
+    /// The keys of neighbouring packs overlap, so one would not be enough.
+    private static let recentPacks = 3
 
     private let database: Database
     private let cache: PackCache
@@ -82,8 +84,8 @@ final class PackStorage {
     private let decompressor = Decompressor()
     private var statements: [String: Statement] = [:]
     private var spans: [UInt64: Span] = [:]
-    /// The pack of the last hit, by table. The next row is often there too.
-    private var last: [UInt64: (head: Head, rows: PackedRows)] = [:]
+    /// The packs of the last hits, by table, the newest first. The next row is often there too.
+    private var recent: [UInt64: [PackedRows]] = [:]
 
     /// - Parameter partition: distinguishes these packs from those of other partitions in the cache.
     init(_ database: Database, partition: GroupTime, cache: PackCache) {
@@ -113,7 +115,7 @@ final class PackStorage {
     /// Drops cached lookups, since other connections may have written meanwhile.
     func beginSnapshot() {
         spans = [:]
-        last = [:]
+        recent = [:]
     }
 
     private func statement(_ sql: String) throws -> Statement {
@@ -182,34 +184,51 @@ final class PackStorage {
     // MARK: Looking for rows
 
     /// The pack that has the row with a key, and the row's place in it.
-    func row(_ layout: PackedLayout, key: Int64) throws -> (rows: PackedRows, row: Int)? {
-        let table = layout.table.number
-        if let last = last[table], last.head.keys.contains(key), let row = try last.rows.row(withKey: key) {
-            return (last.rows, row)
+    func row(_ layout: PackedLayout, key: Int64) throws -> (rows: PackedRows, places: [Int32])? {
+        try find(layout, in: packs(layout, key: key)) { try $0.row(withKey: key).map { [Int32($0)] } ?? [] }
+    }
+
+    /// The pack that has the rows of an instance, and their places in it.
+    func rows(_ layout: PackedLayout, instance: Int64) throws -> (rows: PackedRows, places: [Int32])? {
+        try find(layout, in: packs(layout, instance: instance)) { try $0.rows(ofInstance: instance) }
+    }
+
+    private func find(
+        _ layout: PackedLayout,
+        in candidates: @autoclosure () throws -> [Head],
+        _ places: (PackedRows) throws -> [Int32]
+    ) throws -> (rows: PackedRows, places: [Int32])? {
+        let known = recent[layout.table.number] ?? []
+        for rows in known {
+            if case let found = try places(rows), !found.isEmpty { return (rows, found) }
         }
-        guard let span = try span(table) else { return nil }
-        let statement = try statement(Self.headsByKey)
-        try statement.bind(1, Int64(table))
-        try statement.bind(2, key.subtracting(span.keys))
-        try statement.bind(3, key)
-        try statement.bind(4, key)
-        for head in try heads(statement) {
+        for head in try candidates() {
             let rows = try rows(head, layout)
-            guard let row = try rows.row(withKey: key) else { continue }
-            last[table] = (head, rows)
-            return (rows, row)
+            guard case let found = try places(rows), !found.isEmpty else { continue }
+            recent[layout.table.number] = [rows] + known.prefix(Self.recentPacks - 1)
+            return (rows, found)
         }
         return nil
+    }
+
+    /// The packs that may have the row with a key.
+    private func packs(_ layout: PackedLayout, key: Int64) throws -> [Head] {
+        guard let span = try span(layout.table.number) else { return [] }
+        return try heads(Self.headsByKey, layout, around: key, span: span.keys)
     }
 
     /// The packs that may have rows of an instance.
     func packs(_ layout: PackedLayout, instance: Int64) throws -> [Head] {
         guard let span = try span(layout.table.number) else { return [] }
-        let statement = try statement(Self.headsByInstance)
+        return try heads(Self.headsByInstance, layout, around: instance, span: span.instances)
+    }
+
+    private func heads(_ sql: String, _ layout: PackedLayout, around key: Int64, span: Int64) throws -> [Head] {
+        let statement = try statement(sql)
         try statement.bind(1, Int64(layout.table.number))
-        try statement.bind(2, instance.subtracting(span.instances))
-        try statement.bind(3, instance)
-        try statement.bind(4, instance)
+        try statement.bind(2, key.subtracting(span))
+        try statement.bind(3, key)
+        try statement.bind(4, key)
         return try heads(statement)
     }
 

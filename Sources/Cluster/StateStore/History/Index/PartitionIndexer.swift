@@ -121,8 +121,9 @@ final class PartitionIndexer {
         let width = IndexFile.kindFields.count
         try read(.processInstance, ["businessId"] + IndexFile.kindFields + IndexFile.dateFields, of: keys) { row in
             let values = Array(row.values[1...width])
-            let kind = try kindIDs[values] ?? file.kind(values)
-            kindIDs[values] = kind
+            let known = kindIDs[values]
+            let kind = try known ?? file.kind(values)
+            if known == nil { kindIDs[values] = kind }
             guard try file.addInstance(row.key, kind: kind, dates: row.values.dropFirst(1 + width)) else { return }
             kinds[row.key] = .integer(kind)
             if row.values[0] != .null { try file.addTerm(.null, row.values[0], of: row.key) }
