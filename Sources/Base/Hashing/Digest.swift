@@ -2,13 +2,16 @@ import COpenSSL
 
 /// SHA-256, by OpenSSL.
 package enum Digest {
+    /// With `EVP_sha256()`, OpenSSL would look the algorithm up for each hash. It is immutable.
+    nonisolated(unsafe) private static let algorithm = EVP_MD_fetch(nil, "SHA256", nil)
+
     /// The 32 bytes of the hash.
     package static func of(_ bytes: [UInt8]) -> [UInt8] { bytes.withUnsafeBytes { of(bytes: $0) } }
 
     /// The same for a raw buffer.
     package static func of(bytes: UnsafeRawBufferPointer) -> [UInt8] {
         var hash = [UInt8](repeating: 0, count: 32)
-        let isDone = EVP_Digest(bytes.baseAddress, bytes.count, &hash, nil, EVP_sha256(), nil) == 1
+        let isDone = EVP_Digest(bytes.baseAddress, bytes.count, &hash, nil, algorithm, nil) == 1
         precondition(isDone, "Expected OpenSSL to have SHA-256")
         return hash
     }

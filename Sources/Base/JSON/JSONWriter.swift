@@ -100,7 +100,8 @@ package struct JSONWriter {
     }
 
     /// An integer in quotes, as keys are written in bodies for clients whose numbers have 53 bits.
-    package mutating func quotedInt(_ value: some FixedWidthInteger) {
+    @_specialize(where Number == Int64)
+    package mutating func quotedInt<Number: FixedWidthInteger>(_ value: Number) {
         self.prepareValue()
         self.bytes.append(UInt8(ascii: "\""))
         self.appendDecimal(value)
@@ -120,7 +121,8 @@ package struct JSONWriter {
     }
 
     /// Bytes of one valid value, written as they are.
-    package mutating func raw(_ value: some Collection<UInt8>) {
+    @_specialize(where Bytes == [UInt8])
+    package mutating func raw<Bytes: Collection<UInt8>>(_ value: Bytes) {
         self.prepareValue()
         self.bytes.append(contentsOf: value)
     }
@@ -153,7 +155,9 @@ package struct JSONWriter {
         self.string(value)
     }
 
-    package mutating func member(_ key: String, _ value: some FixedWidthInteger) {
+    @_specialize(where Number == Int64)
+    @_specialize(where Number == Int32)
+    package mutating func member<Number: FixedWidthInteger>(_ key: String, _ value: Number) {
         self.key(key)
         self.int(value)
     }
@@ -174,7 +178,8 @@ package struct JSONWriter {
     }
 
     /// A member whose value is valid JSON already.
-    package mutating func member(_ key: String, raw value: some Collection<UInt8>) {
+    @_specialize(where Bytes == [UInt8])
+    package mutating func member<Bytes: Collection<UInt8>>(_ key: String, raw value: Bytes) {
         self.key(key)
         self.raw(value)
     }
@@ -185,7 +190,8 @@ package struct JSONWriter {
         if let value { self.string(value) } else { self.null() }
     }
 
-    package mutating func stringsMember(_ key: String, _ values: some Sequence<String>) {
+    @_specialize(where Texts == [String])
+    package mutating func stringsMember<Texts: Sequence<String>>(_ key: String, _ values: Texts) {
         self.array(key, values) { $0.string($1) }
     }
 
@@ -254,7 +260,8 @@ package struct JSONWriter {
     }
 
     private mutating func appendDecimal(_ value: some FixedWidthInteger) {
-        self.bytes.append(contentsOf: String(value).utf8)
+        var digits = String(value)
+        digits.withUTF8 { self.bytes.append(contentsOf: $0) }
     }
 
     private mutating func appendQuoted(_ text: String) {

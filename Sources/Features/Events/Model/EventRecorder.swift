@@ -12,7 +12,7 @@ final class EventRecorder: EventObserver {
     func willApply(_ event: Event, in transaction: Transaction) throws {
         guard transaction.featureLevel >= EventsNoted.since, let kind = kinds.kind(of: event) else { return }
         notes.place = transaction.events.count
-        try kind.note(event, in: &notes, transaction)
+        try kind.note(event.content, in: &notes, transaction)
     }
 
     func finish(_ transaction: Transaction) throws {
@@ -60,7 +60,10 @@ struct StreamedKinds {
 }
 
 extension StreamedEvent {
-    fileprivate static func note(_ event: Event, in notes: inout EventNotes, _ transaction: Transaction) throws {
-        try (event.content as? Self)?.note(in: &notes, transaction)
+    /// - Parameter event: of this very type. A checked cast would cost half as much as writing the note.
+    fileprivate static func note(_ event: some EventKind, in notes: inout EventNotes, _ transaction: Transaction) throws
+    {
+        precondition(type(of: event) == Self.self)
+        try unsafeBitCast(event, to: Self.self).note(in: &notes, transaction)
     }
 }

@@ -114,7 +114,7 @@ package struct RequestObject {
         in bounds: ClosedRange<Number> = Number.min...Number.max
     ) throws(Problem) -> Number? {
         guard let range = self.range(name) else { return nil }
-        let expected = "an integer from \(bounds.lowerBound) to \(bounds.upperBound)"
+        var expected: String { "an integer from \(bounds.lowerBound) to \(bounds.upperBound)" }
         guard Self.kind(of: self.bytes[range.lowerBound]) == "a number" else {
             throw self.mismatch(expected, name, range)
         }

@@ -17,7 +17,7 @@ struct IncomingBody: Sendable {
         let count = self.bytes.count + part.readableBytes
         if self.share == nil, count > BodyBudget.freeBytes { self.share = BodyBudget.Share(of: budget) }
         guard self.share?.resize(to: count) ?? true else { return false }
-        self.bytes.append(contentsOf: part.readableBytesView)
+        part.withUnsafeReadableBytes { self.bytes.append(contentsOf: $0) }
         return true
     }
 

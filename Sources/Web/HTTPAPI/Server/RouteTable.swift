@@ -34,7 +34,7 @@ struct RouteTable: Sendable {
         // The root has one segment, which is empty.
         for segment in route.pattern.split(separator: "/", omittingEmptySubsequences: false).dropFirst() {
             let isParameter = segment.first == "{"
-            let known = isParameter ? self.nodes[node].parameterChild : self.child(of: node, at: segment)
+            let known = isParameter ? self.nodes[node].parameterChild : self.child(of: node, at: Array(segment.utf8))
             let child = known ?? self.nodes.count
             if known == nil {
                 self.nodes.append(Node(segment: Array(segment.utf8)))
@@ -54,38 +54,38 @@ struct RouteTable: Sendable {
         self.nodes[node].routes.append((route.method, position))
     }
 
-    private func child(of node: Int, at segment: Substring) -> Int? {
-        let (bytes, length) = (segment.utf8, segment.utf8.count)
+    private func child(of node: Int, at segment: some Collection<UInt8>) -> Int? {
+        let length = segment.count
         for child in self.nodes[node].children where child.length == length {
-            if self.nodes[child.node].segment.elementsEqual(bytes) { return child.node }
+            if self.nodes[child.node].segment.elementsEqual(segment) { return child.node }
         }
         return nil
     }
 
+    /// The node that a path leads to, and the place of its last parameter.
+    private func walk(_ path: UnsafeBufferPointer<UInt8>) -> (node: Int, parameter: Range<Int>)? {
+        guard path.first == UInt8(ascii: "/") else { return nil }
+        var (node, parameter, start) = (0, 0..<0, 1)
+        while true {
+            let end = path[start...].firstIndex(of: UInt8(ascii: "/")) ?? path.count
+            if let child = self.child(of: node, at: path[start..<end]) {
+                node = child
+            } else if start < end, let child = self.nodes[node].parameterChild {
+                (node, parameter) = (child, start..<end)
+            } else {
+                return nil
+            }
+            if let child = self.nodes[node].restChild { return (child, end..<path.count) }
+            if end == path.count { return (node, parameter) }
+            start = end + 1
+        }
+    }
+
     /// - Parameter path: without query; begins with a slash.
     func match(_ method: HTTPMethod, _ path: Substring) -> Match {
-        var node = 0
-        var parameter: Substring = ""
-        guard path.utf8.first == UInt8(ascii: "/") else { return .unknownPath }
-        var rest = path.utf8.dropFirst()
-        while true {
-            let end = rest.firstIndex(of: UInt8(ascii: "/")) ?? rest.endIndex
-            let segment = path[rest.startIndex..<end]
-            if let child = self.child(of: node, at: segment) {
-                node = child
-            } else if !segment.isEmpty, let child = self.nodes[node].parameterChild {
-                node = child
-                parameter = segment
-            } else {
-                return .unknownPath
-            }
-            if let child = self.nodes[node].restChild {
-                (node, parameter) = (child, path[end...])
-                break
-            }
-            if end == rest.endIndex { break }
-            rest = rest[rest.index(after: end)...]
-        }
+        var text = path
+        guard let (node, place) = text.withUTF8(self.walk) else { return .unknownPath }
+        let parameter = place.isEmpty ? "" : Substring(path.utf8.dropFirst(place.lowerBound).prefix(place.count))
         let candidates = self.nodes[node].routes
         if let candidate = candidates.first(where: { $0.method == method }) {
             return .found(route: candidate.route, parameter: parameter)

@@ -99,10 +99,14 @@ struct Variables: EnginePart, UsesDataTypes, UsesRegions, UsesServiceData, UsesV
             }
             return VariableDocument(entries)
         }
+        let scopes = try chain.reversed().map { try state.variables(scope: $0, processInstance: instance) }
+            .filter { !$0.isEmpty }
+        // Usually one scope has them all, and no name can hide another.
+        if scopes.count == 1 { return VariableDocument(scopes[0].map { .init(name: $0.name, value: $0.value) }) }
         var entries: [VariableDocument.Entry] = []
         var positions: [TextID: Int] = [:]
-        for scope in chain.reversed() {
-            for found in try state.variables(scope: scope, processInstance: instance) {
+        for variables in scopes {
+            for found in variables {
                 if let position = positions[TextID(found.name)] {
                     entries[position].value = found.value
                 } else {
