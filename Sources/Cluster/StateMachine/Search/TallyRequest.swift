@@ -23,7 +23,10 @@ package struct RowTally {
     package var size: Int { counts.count }
 
     package mutating func add(_ values: [ViewValue], key: Int64, count: Int64 = 1) {
-        guard let known = counts.index(forKey: values) else { return counts[values] = (key, count) }
+        guard let known = counts.index(forKey: values) else {
+            counts[values] = (key, count)
+            return
+        }
         let sum = counts.values[known]
         counts.values[known] = (min(sum.firstKey, key), sum.count + count)
     }

@@ -18,7 +18,7 @@ struct CallgrindCounts {
     private var isInCall = false
 
     init(profile: [UInt8]) throws {
-        let lines = String(decoding: profile, as: UTF8.self).utf8.split(separator: UInt8(ascii: "\n")).map(Substring.init)
+        let lines = profile.split(separator: UInt8(ascii: "\n")).map { Substring(decoding: $0, as: UTF8.self) }
         guard lines.contains(where: { $0.hasPrefix("events: Ir sysCount") }) else {
             throw BenchError("The profile does not count instructions and system calls. Check valgrind's version")
         }

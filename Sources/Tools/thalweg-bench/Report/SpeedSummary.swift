@@ -20,7 +20,12 @@ enum SpeedSummary {
         Row(label: "  events of each", id: "cluster.typical.log", unit: .bytes),
         Row(label: "  duration at half load, p50", id: "cluster.typical.latency", unit: .milliseconds),
         Row(label: "  p99", id: "cluster.typical.latency", detail: "p99", unit: .milliseconds),
-        Row(label: "  to that on idle nodes", id: "cluster.typical.latency.ratio", unit: .ratio, aim: .durationAtHalfLoad),
+        Row(
+            label: "  to that on idle nodes",
+            id: "cluster.typical.latency.ratio",
+            unit: .ratio,
+            aim: .durationAtHalfLoad
+        ),
         Row(label: "TLS and tokens to none", id: "login.ratio", unit: .ratio, aim: .withLogin),
         Row(label: "  instances on three nodes", id: "cluster.tls.ratio", unit: .ratio),
         Row(label: "eight groups to one", id: "groups.unlimited.ratio", unit: .ratio, aim: .eightGroups),
