@@ -5,6 +5,10 @@ import PackageDescription
 /// The test targets that `scripts/test --target` names.
 let chosenTests = Context.environment["THALWEG_TEST_TARGETS"]?.split(separator: " ").map(String.init)
 
+/// The targets that `scripts/build-optimized` has compiled to LLVM bitcode, so that the linker optimises them together.
+let bitcodeTargets = Context.environment["THALWEG_BITCODE_TARGETS"]?.split(separator: " ").map(String.init) ?? []
+let bitcode = SwiftSetting.unsafeFlags(["-Xfrontend", "-emit-bc", "-Xfrontend", "-lto=llvm-thin"])
+
 /// The benchmark program takes long to compile, so its tests are built only when they are named.
 func isBuilt(test name: String) -> Bool { chosenTests?.contains(name) ?? (name != "ThalwegBenchTests") }
 
@@ -61,12 +65,13 @@ let linkerFlags: [String] = {
         uses dependencies: [Dependency] = [],
         exclude: [String] = []
     ) -> Target {
-        .target(
-            name: name ?? Self.name(of: folder),
+        let name = name ?? Self.name(of: folder)
+        return .target(
+            name: name,
             dependencies: dependencies,
             path: "Sources/\(folder)",
             exclude: exclude,
-            swiftSettings: optimization.settings
+            swiftSettings: optimization.settings + (bitcodeTargets.contains(name) ? [bitcode] : [])
         )
     }
 

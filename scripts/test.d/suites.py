@@ -1,5 +1,7 @@
 """The jobs of scripts/test: what is built, what is tested, and in which order."""
 
+import os
+import shlex
 import sys
 from collections.abc import Callable, Sequence
 from dataclasses import replace
@@ -11,7 +13,10 @@ from scheduler import CORES, SLOTS, Job, Lane
 
 PRODUCTS = ".build/debug"
 TOOLS, SERVER, BUNDLE, SIMULATOR = "setup", "build thalweg", "build thalwegPackageTests", "build thalweg-simulate"
-RELEASE, RELEASE_BINARY = "build the release", ".build/release/thalweg"
+RELEASE = "build the release"
+# The long parts test this program instead of a release build, such as that of scripts/build-optimized.
+GIVEN_RELEASE = os.environ.get("THALWEG_RELEASE_BINARY")
+RELEASE_BINARY = GIVEN_RELEASE or ".build/release/thalweg"
 BROWSER = "Web/ConsoleTests/browser"
 
 # Swift test targets that use sockets, clocks or servers. All others only compute.
@@ -157,7 +162,7 @@ def selection(targets: Sequence[str], filters: Sequence[str]) -> list[Job]:
 
 def release() -> Job:
     command = ["swift", "build", "--configuration", "release", "--static-swift-stdlib", "--product", "thalweg"]
-    return Job("release build", RELEASE, command, Lane.BUILD)
+    return Job("release build", RELEASE, [GIVEN_RELEASE, "--version"] if GIVEN_RELEASE else command, Lane.BUILD)
 
 
 def on_release(jobs: Sequence[Job]) -> list[Job]:
@@ -176,7 +181,8 @@ def drills(part: str) -> list[Job]:
     jobs = []
     for name in sorted(file.stem for file in Path("chaos").glob("*.yaml")):
         if part == next(key for key, patterns in DRILL_PARTS.items() if any(fnmatch(name, p) for p in patterns)):
-            line = f"exec {RELEASE_BINARY} drill chaos/{name}.yaml --report drill-report/{name} {previous}"
+            binary = shlex.quote(RELEASE_BINARY)
+            line = f"exec {binary} drill chaos/{name}.yaml --report drill-report/{name} {previous}"
             needs = [job.name for job in builds]
             jobs.append(Job(part, f"drill {name}", ["sh", "-c", line], Lane.SERVERS, needs, SLOTS[Lane.SERVERS]))
     return builds + jobs
