@@ -171,6 +171,12 @@ def on_release(jobs: Sequence[Job]) -> list[Job]:
     return [replace(job, needs=[TOOLS, RELEASE], environment=binary) for job in jobs]
 
 
+def on_given_release(jobs: Sequence[Job]) -> list[Job]:
+    """Tests that start the debug build, unless a program is given. Those that link the server's code cannot change."""
+    binary = {"THALWEG_BINARY": str(Path(GIVEN_RELEASE).absolute())} if GIVEN_RELEASE else {}
+    return [replace(job, environment={**job.environment, **binary}) for job in jobs]
+
+
 def drills(part: str) -> list[Job]:
     """At full length and one at a time, on a release build, because they have time limits."""
     builds = [release()]
@@ -199,8 +205,8 @@ def long_parts(seed: int, minutes: float) -> dict[str, Callable[[], list[Job]]]:
 
     return {
         "computation": lambda: for_swift + computation(),
-        "servers": lambda: for_swift + servers(),
-        "clusters": lambda: for_swift + packages() + clusters(),
+        "servers": lambda: for_swift + on_given_release(servers()),
+        "clusters": lambda: for_swift + on_given_release(packages() + clusters()),
         "scenarios-a-l": partial(scenarios, "a-l"),
         "scenarios-m-z": partial(scenarios, "!a-l"),
         "console": lambda: for_python + on_release(browser()) + console_pages(),
