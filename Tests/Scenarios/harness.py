@@ -111,8 +111,8 @@ class Thalweg(Installation):
 
     def _has_feature_level(self):
         """A new server behaves like the first release until it has raised its level. With login, it does not tell."""
-        replies = [api.send("GET", "/thalweg/v1/cluster/status") for api in self.apis.values()]
-        return all(code != 200 or status["featureLevel"] == status["supportedFeatureLevel"] for code, status in replies)
+        needs_login = self.api.send("GET", "/thalweg/v1/cluster/status")[0] in (401, 403)
+        return needs_login or all(api.has_newest_level() for api in self.apis.values())
 
     def kill_node(self, node):
         self.processes[node].kill()

@@ -13,7 +13,7 @@ from pathlib import Path
 from xml.sax.saxutils import escape
 
 from connectors import REST, ConnectorCase, Echo, model, properties
-from harness import LONG, PROJECT, SEED, Thalweg, long, start_thalweg, temporary_folder, wait_for
+from harness import LONG, PROJECT, SEED, Thalweg, long, start_thalweg, temporary_folder
 
 NOTE = "contained a credential"
 # Has the form of a token, which is enough to have the keys fetched.
@@ -34,14 +34,6 @@ def fetches_keys(api, name, server):
     api.authorization = None
     assert status == 503, problem
     return len(server.requests) > before
-
-
-def wait_for_newest_level(api):
-    def has_it():
-        status = api.call("GET", "/thalweg/v1/cluster/status")
-        return status["featureLevel"] == status["supportedFeatureLevel"]
-
-    wait_for("the feature level", has_it)
 
 
 def in_json(text, **options):
@@ -83,7 +75,6 @@ class OutboundTests(ConnectorCase):
         alarms = temporary_folder(cls.addClassCleanup) / "alarms.json"
         alarms.write_text(json.dumps({"channels": channels}))
         cls.thalweg = start_thalweg(cls.addClassCleanup, options=["--camunda-connectors", "--alarms", str(alarms)])
-        wait_for_newest_level(cls.thalweg.api)
 
     def setUp(self):
         self.server = Echo(self.addCleanup)
@@ -168,7 +159,7 @@ class OlderModelTests(unittest.TestCase):
         deploy_webhook(thalweg.boot().api, "old", server.url + "/keys")
         thalweg.stop()
         thalweg.binary = current
-        wait_for_newest_level(thalweg.boot().api)
+        thalweg.boot()
         self.assertTrue(fetches_keys(thalweg.api, "old", server))
         self.assertRegex(thalweg.log(), "older model.*--webhook-allow-network|--webhook-allow-network.*older model")
         deploy_webhook(thalweg.api, "new", server.url + "/keys")

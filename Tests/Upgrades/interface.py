@@ -217,7 +217,6 @@ def collect(binary: Path, release: str) -> Entries:
         exercise(api, release)
         for method, path, body in api.responses:
             entries.update((f"response of {route(method, path)}", name) for name in value_fields(body))
-        workload.wait_for_level(api)
         entries.update(of_features(site, api))
         for node in apis:
             node.authorization = api.authorization

@@ -134,6 +134,17 @@ class Api:
     def search(self, path: str, **conditions: Json) -> list[Json]:
         return list(self.call("POST", f"{path}/search", {"filter": conditions, "page": {"limit": 1000}})["items"])
 
+    def has_newest_level(self) -> bool:
+        """Whether the cluster and its first group of instances have the highest feature level of the binary."""
+        status = self.call("GET", "/thalweg/v1/cluster/status")
+        if status["featureLevel"] != status["supportedFeatureLevel"]:
+            return False
+        # The status has only the cluster's level, which the group adopts a moment later. This command needs level 3,
+        # and is refused for that before it finds that its key does not exist.
+        unused_key = (2 << 51) - 1
+        path = f"/v2/element-instances/{unused_key}/variables?withKey=true"
+        return self.send("PUT", path, {"variables": {"probe": 1}})[0] not in (409, 503, 504)
+
     def deploy(self, files: dict[str, str], tenant: str | None = None) -> None:
         head = '--part\r\nContent-Disposition: form-data; name="resources"; filename="{}"\r\n\r\n'
         body = "".join(f"{head.format(name)}{content}\r\n" for name, content in files.items())

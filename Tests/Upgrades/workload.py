@@ -64,12 +64,7 @@ def server_options(release: str) -> list[str]:
 
 def wait_for_level(api: Api) -> None:
     """Waits until the cluster has the highest feature level that the binary supports."""
-
-    def has_risen() -> bool:
-        status = api.call("GET", f"{OWN}/cluster/status")
-        return bool(status["featureLevel"] == status["supportedFeatureLevel"])
-
-    wait_for("the feature level", has_risen)
+    wait_for("the feature level", api.has_newest_level)
 
 
 def basic_login() -> str:
@@ -92,6 +87,8 @@ def set_up(api: Api, release: str) -> None:
     api.authorization = basic_login()
     # A token without `expiresInSeconds` never expires.
     api.authorization = "Bearer " + api.call("POST", f"{OWN}/tokens", {"name": "fixture"})["token"]
+    # A new cluster keeps no events until its level has risen.
+    wait_for_level(api)
     api.deploy(files | {"work.bundle.yaml": models.BUNDLE})
     api.call("POST", "/v2/users", {"username": "grace", "password": "another long password", "name": "Grace"})
     api.call("PUT", "/v2/roles/developer/users/grace")
