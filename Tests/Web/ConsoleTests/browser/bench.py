@@ -168,7 +168,7 @@ def open_tab(node, page, options):
     node.client.deploy(example("one-task"))
     page.goto(f"{node.address}/#/about")
     grown = growth(page, node.client, options.hours)
-    for name, title in [("usedSize", "bytes of the heap"), ("nodes", "nodes"), ("jsEventListeners", "listeners")]:
+    for name, title in [("dataBytes", "bytes of data"), ("nodes", "nodes"), ("jsEventListeners", "listeners")]:
         yield f"a tab open for {options.hours} h: more {title}", f"{grown[name]:,}", f"{SLACK[name]:,}"
 
 

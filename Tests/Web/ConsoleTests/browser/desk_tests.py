@@ -303,6 +303,8 @@ class DeskTests(BrowserTest):
         page.get_by_role("button", name="Integration").press("Enter")
         page.keyboard.press("Tab")
         page.keyboard.press("Enter")
+        # The overview may have a link of the same name.
+        expect(page.locator("h1")).to_have_text("Connections")
         expect(page.get_by_role("link", name="erp", exact=True)).to_be_visible()
         page.keyboard.press("j")
         name = page.locator(":focus").inner_text()

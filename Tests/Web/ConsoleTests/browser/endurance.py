@@ -1,10 +1,30 @@
 """Whether a tab grows while it stays open, with its clock run fast."""
 
+import json
+
 from playwright.sync_api import expect
 
-# By how much each figure may differ without anything being kept: compiled code, and what was shown just then.
-SLACK = {"nodes": 200, "jsEventListeners": 20, "usedSize": 1_000_000}
+# By how much each figure may differ without anything being kept, because of what was shown just then.
+SLACK = {"nodes": 200, "jsEventListeners": 20, "dataBytes": 100_000}
 STEP_SECONDS = 30
+
+
+def data_bytes(tools):
+    """The size of the scripts' live data. The heap's size would include compiled code, which grows by up to 1 MB."""
+    chunks = []
+
+    def add(event):
+        chunks.append(event["chunk"])
+
+    tools.on("HeapProfiler.addHeapSnapshotChunk", add)
+    tools.send("HeapProfiler.takeHeapSnapshot")
+    tools.remove_listener("HeapProfiler.addHeapSnapshotChunk", add)
+    heap = json.loads("".join(chunks))
+    layout = heap["snapshot"]["meta"]
+    fields, type_names = layout["node_fields"], layout["node_types"][0]
+    types, sizes = (heap["nodes"][fields.index(name) :: len(fields)] for name in ("type", "self_size"))
+    # Native objects are the browser's own, such as its record of every request for the test's driver.
+    return sum(size for kind, size in zip(types, sizes) if type_names[kind] not in ("code", "native"))
 
 
 def growth(page, api, hours):
@@ -38,7 +58,7 @@ def growth(page, api, hours):
 
     def size():
         tools.send("HeapProfiler.collectGarbage")
-        return tools.send("Memory.getDOMCounters") | tools.send("Runtime.getHeapUsage")
+        return tools.send("Memory.getDOMCounters") | {"dataBytes": data_bytes(tools)}
 
     # Until all modules are there, and compiled.
     wander(80)
