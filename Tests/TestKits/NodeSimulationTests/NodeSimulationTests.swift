@@ -8,7 +8,7 @@ import Tiers
 /// `SEED=n scripts/test --filter NodeSimulation`.
 @Suite struct NodeSimulationTests {
     /// The seeds that must show all faults between them.
-    static let first = Array(1...20) + [33] as [UInt64]
+    static let first = Array(1...20) + [33, 38] as [UInt64]
 
     @Test(.long)
     func `whole nodes under faults of all kinds keep what they promised, and clients get on`() {
