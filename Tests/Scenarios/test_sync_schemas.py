@@ -91,6 +91,7 @@ class SchemaTests(unittest.TestCase):
     def test_keys_that_each_database_spells_differently_arrive(self):
         for source, target, columns, keys in [
             (self.lite, self.pg, "real", ["9e999", "-9e999"]),
+            (self.lite, self.pg, "double precision", ["0.1", "1e15", "-2.5e15", "1.1805916e21", "1e23", "1e300"]),
             (self.lite, self.my, "decimal(50,10)", ["1e-7", "-1.5e-7", "1e21"]),
             (self.lite, self.pg, "numeric", ["1e-7", "1.25e21"]),
             (self.pg, self.lite, "numeric", ["1e-7", "1e18", "1e21", "2.50"]),

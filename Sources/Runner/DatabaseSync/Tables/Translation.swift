@@ -27,7 +27,9 @@ struct Translation {
         (self.inputs, keyCount, self.steps, self.zeroDatesAsNull) = (inputs, end.key.count, steps, zeroDatesAsNull)
         spelledByServer = steps.indices.filter { place in
             let (_, output, isPlain) = steps[place]
-            return !isPlain && output.dialect == .postgres && output.kind == .other
+            guard !isPlain, output.dialect == .postgres else { return false }
+            if output.kind == .float { return !output.description.isSingle(in: .postgres) }
+            return output.kind == .other
                 && !["uuid", "enum", "bit", "bit varying"].contains(output.description.baseType)
         }
     }
@@ -85,12 +87,20 @@ struct Translation {
     /// Completes the results of `apply`.
     func respell(_ rows: inout [[SQLValue]?], except untouched: [Int] = [], in session: any DatabaseSession) throws {
         for place in spelledByServer where !untouched.contains(place) {
-            let type = SQL(raw: steps[place].output.description.type)
-            for chunk in rows.indices.filter({ rows[$0]?[place].isNull == false }).chunks(of: 1_000) {
+            let output = steps[place].output
+            let type = SQL(raw: output.description.type)
+            let uncertain = rows.indices.filter { Self.isSpellingUncertain(rows[$0]?[place] ?? .null, in: output) }
+            for chunk in uncertain.chunks(of: 1_000) {
                 let casts = chunk.map { row -> SQL in "cast(\(rows[row]?[place] ?? .null) as \(type))" }
                 let spelled = try session.rows("select \(SQL(joining: casts))").first ?? []
                 for (row, value) in zip(chunk, spelled) { rows[row]?[place] = value }
             }
         }
+    }
+
+    /// From 1e15 on, PostgreSQL may print a double differently from Swift, such as 1e23 as `9.999999999999999e+22`.
+    private static func isSpellingUncertain(_ value: SQLValue, in column: Column) -> Bool {
+        guard column.kind == .float else { return !value.isNull }
+        return value.text.flatMap { Double($0) }.map { $0.isFinite && abs($0) >= 1e15 } ?? false
     }
 }
