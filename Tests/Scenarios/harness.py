@@ -106,13 +106,13 @@ class Thalweg(Installation):
         if len(self.nodes) > 1:
             self.found_cluster()
         self.apis = dict(zip(self.nodes, self.start(self.options)))
-        wait_for("the feature level", self._has_feature_level)
         return self
 
-    def _has_feature_level(self):
-        """A new server behaves like the first release until it has raised its level. With login, it does not tell."""
-        needs_login = self.api.send("GET", "/thalweg/v1/cluster/status")[0] in (401, 403)
-        return needs_login or all(api.has_newest_level() for api in self.apis.values())
+    def boot_with(self, binary):
+        """An older release, or one that upgrades a folder, is ready before its feature level has risen."""
+        self.binary = binary
+        wait_for("the feature level", self.boot().api.has_newest_level)
+        return self
 
     def kill_node(self, node):
         self.processes[node].kill()

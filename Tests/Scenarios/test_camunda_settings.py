@@ -214,8 +214,8 @@ class UpgradeTests(ConnectorCase):
             start("moved")
             return api.send("POST", "/inbound/guard", {})[0], is_kept, self.variables()["result"]["status"]
 
-        current, self.thalweg.binary = self.thalweg.binary, release
-        self.thalweg.boot().api.deploy(files)
+        current = self.thalweg.binary
+        self.thalweg.boot_with(release).api.deploy(files)
         start("person")
         self.thalweg.kill_node(1)
         self.thalweg.binary = current

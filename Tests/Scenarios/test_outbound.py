@@ -155,11 +155,10 @@ class OlderModelTests(unittest.TestCase):
         older = os.environ.get("THALWEG_OLDER_BINARY") or subprocess.check_output(built, text=True).strip()
         thalweg = Thalweg(temporary_folder(self.addCleanup), options=["--camunda-connectors"], runner=False)
         self.addCleanup(thalweg.kill)
-        server, current, thalweg.binary = Echo(self.addCleanup), thalweg.binary, Path(older)
-        deploy_webhook(thalweg.boot().api, "old", server.url + "/keys")
+        server, current = Echo(self.addCleanup), thalweg.binary
+        deploy_webhook(thalweg.boot_with(Path(older)).api, "old", server.url + "/keys")
         thalweg.stop()
-        thalweg.binary = current
-        thalweg.boot()
+        thalweg.boot_with(current)
         self.assertTrue(fetches_keys(thalweg.api, "old", server))
         self.assertRegex(thalweg.log(), "older model.*--webhook-allow-network|--webhook-allow-network.*older model")
         deploy_webhook(thalweg.api, "new", server.url + "/keys")

@@ -15,6 +15,9 @@ struct OpenedGroup {
     var status: RaftLog.GroupStatus
     /// The generation that the group starts on.
     var source: SnapshotExchange.Source
+
+    /// Whether nothing was ever applied.
+    var isNew: Bool { source.generation == 0 && status.isEmpty && status.snapshot.index <= Founding.index }
 }
 
 /// Opens a group's files and starts its replica.
@@ -101,8 +104,8 @@ struct GroupStarter {
         let (status, states, generation) = (opened.status, opened.source.folder, opened.source.generation)
         // Retain the whole log until the history has reported its position.
         if opened.source.history != nil { runner.historyIndex.withLock { $0 = .zero } }
-        // If nothing was ever applied, the last run may have ended before it created the state.
-        let isNew = generation == 0 && status.isEmpty && status.snapshot.index <= Founding.index
+        // The last run may have ended before it created the state.
+        let isNew = opened.isNew
         let founders = generation == 0 ? self.founders(of: status) : nil
         let marker = crashFile.marker(group: runner.group)
         let raft = raftConfiguration(opened)

@@ -54,12 +54,7 @@ struct NodeParts: Sendable {
         let ahead = base.configuration.clockAhead
         let timeWatch = TimeCheck(clock: base.clock, allowed: ahead, runners: groups.possible, logger: logger)
         let context = NodeContext(
-            commands: NodeCommands(
-                groups: groups,
-                supportedLevel: base.configuration.catalogue.featureLevel,
-                node: base.node,
-                clock: base.clock
-            ),
+            commands: Self.commands(base, isFounding: starter.members != nil && opened.allSatisfy(\.isNew)),
             vitals: NodeVitals(certificates: settings?.certificates, clock: base.clock),
             base: base,
             files: files,
@@ -101,6 +96,12 @@ struct NodeParts: Sendable {
         }
         let pace = FileScan.Pace(secondsBetweenPasses: base.configuration.scanInterval)
         scan = FileScan(log: base.log, sources: { files.all }, damages: base.damages, logger: logger, pace: pace)
+    }
+
+    private static func commands(_ base: NodeBase, isFounding: Bool) -> NodeCommands {
+        let (groups, level) = (base.groups, base.configuration.catalogue.featureLevel)
+        let wait = FirstLevelWait(isFounding: isFounding, groups: groups, supported: level, logger: base.logger)
+        return NodeCommands(groups: groups, supportedLevel: level, firstLevel: wait, node: base.node, clock: base.clock)
     }
 
     private static func starter(_ base: NodeBase, _ settings: ClusterSettings?) -> GroupStarter {

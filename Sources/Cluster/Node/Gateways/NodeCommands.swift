@@ -12,19 +12,22 @@ package struct NodeCommands: CommandGateway {
     private let groups: NodeGroups
     private let supportedLevel: FeatureLevel
     private let spread: RoutedCommands
+    let firstLevel: FirstLevelWait
 
-    init(groups: NodeGroups, supportedLevel: FeatureLevel, node: NodeID, clock: NodeClock) {
+    init(groups: NodeGroups, supportedLevel: FeatureLevel, firstLevel: FirstLevelWait, node: NodeID, clock: NodeClock) {
         self.groups = groups
         self.supportedLevel = supportedLevel
+        self.firstLevel = firstLevel
         spread = RoutedCommands(groups: groups, node: node, clock: clock)
     }
 
     package func submit(_ command: Command, options: RequestOptions) async -> RequestOutcome {
+        if let reason = await firstLevel.wait(atMost: options.timeout) { return .refused(reason: reason) }
         var command = command
         if command.traceParent != nil, groups.clusterLevel < TraceParent.since { command.traceParent = nil }
         var outcome = await submitOnce(command, options: options)
         var (pause, waited) = (Duration.milliseconds(50), Duration.zero)
-        // A new cluster or group starts at the first level, and reaches the supported one within seconds.
+        // An upgraded cluster, or a group that is added, reaches the supported level within seconds.
         while case .answered(.rejected(let rejection)) = outcome, rejection.needsFeatureLevel,
             waited + pause <= min(Self.levelPatience, options.timeout), (try? await Task.sleep(for: pause)) != nil
         {

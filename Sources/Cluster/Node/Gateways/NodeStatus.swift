@@ -27,6 +27,7 @@ package struct NodeStatus: StatusGateway {
     let backups: BackupService?
     let scan: FileScan
     let timeWatch: TimeCheck
+    let firstLevel: FirstLevelWait
     let queries: PlacedQueries
     let services: [any NodeService]
 
@@ -114,7 +115,7 @@ package struct NodeStatus: StatusGateway {
             return "this node has not heard of a leader of group \(unknown.group) yet"
         }
         if groups.placement.counts == nil { return "this node has not received the placement of groups yet" }
-        return damages.trouble ?? timeTrouble
+        return damages.trouble ?? timeTrouble ?? firstLevel.reason
     }
 
     /// The groups that no node can serve, provided that another group of instances has a leader. They do not affect

@@ -276,11 +276,6 @@ class Cluster(contextlib.ExitStack):
         for node in self.nodes:
             node.wait_until_ready(sets_up=node is self.nodes[0])
             node.client.token = self.nodes[0].client.token
-        eventually(self._has_all_features, "the feature level")
-
-    def _has_all_features(self):
-        status = self.nodes[0].client.ask("GET", "/thalweg/v1/cluster/status")
-        return status["featureLevel"] == status["supportedFeatureLevel"]
 
     def folders(self, number):
         """The certificates of a node, which are made here, and where its data will be."""
