@@ -1,6 +1,7 @@
 """Work that reaches a new installation at once follows today's rules, not those of the first feature level."""
 
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 from event_stream import ONE_TASK_EVENTS, activate, one_task, outline, read, start
@@ -48,3 +49,15 @@ class FirstStartTests(unittest.TestCase):
         self.assertIn("[3]", warning)
         thalweg.restart_node(3)
         wait_for("the feature level", api.has_newest_level)
+
+    def test_the_wait_counts_towards_a_long_poll(self):
+        """A runner counts its lease from the start of its poll, so a poll that lasted longer would use it up."""
+        _, api = self.launch(3, absent=[3])
+        poll = {"type": "early", "timeout": 60_000, "maxJobsToActivate": 1, "requestTimeout": 2_000}
+        with ThreadPoolExecutor() as pool:
+            response = pool.submit(api.send, "POST", "/v2/jobs/activation", poll)
+            api.deploy(one_task("early"))
+            start(api, "early")
+        status, body = response.result()
+        # A slow first election can outlast the request's own time limit.
+        self.assertTrue(status == 503 or body == {"jobs": []}, body)

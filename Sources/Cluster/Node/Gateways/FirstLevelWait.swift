@@ -34,7 +34,6 @@ final class FirstLevelWait: Sendable {
 
     /// - Returns: why work must still wait after that time, or nil.
     func wait(atMost timeout: Duration) async -> String? {
-        guard reason != nil else { return nil }
         let end = ContinuousClock.now + timeout
         while let reason {
             guard .now < end, (try? await Task.sleep(for: .milliseconds(20))) != nil else { return reason }

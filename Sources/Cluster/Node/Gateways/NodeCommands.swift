@@ -22,8 +22,16 @@ package struct NodeCommands: CommandGateway {
     }
 
     package func submit(_ command: Command, options: RequestOptions) async -> RequestOutcome {
-        if let reason = await firstLevel.wait(atMost: options.timeout) { return .refused(reason: reason) }
-        var command = command
+        var (command, options) = (command, options)
+        if firstLevel.reason != nil {
+            // A runner counts its lease from the start of its long poll, so the wait must not extend the poll.
+            let pollEnd = options.longPolling.map { ContinuousClock.now + $0 }
+            if let reason = await firstLevel.wait(atMost: options.timeout) { return .refused(reason: reason) }
+            options.longPolling = pollEnd.map { $0 - .now }
+            if let left = options.longPolling, left <= .zero, let empty = command.content.emptyAnswer {
+                return .answered(empty)
+            }
+        }
         if command.traceParent != nil, groups.clusterLevel < TraceParent.since { command.traceParent = nil }
         var outcome = await submitOnce(command, options: options)
         var (pause, waited) = (Duration.milliseconds(50), Duration.zero)
