@@ -18,6 +18,12 @@ private final class Heard: Sendable {
         #expect(ports.allSatisfy { FreePorts.any.contains(Int($0)) })
     }
 
+    @Test func `a port that was given out stays claimed while nothing listens on it`() throws {
+        let port = try FreePorts.find(1)[0]
+
+        #expect(!FreePorts.claim(Int(port)))
+    }
+
     @Test func `a port that was given out is not given out again`() throws {
         let first = try FreePorts.find(200)
 
