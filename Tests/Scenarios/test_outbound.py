@@ -16,6 +16,8 @@ from connectors import REST, ConnectorCase, Echo, model, properties
 from harness import LONG, PROJECT, SEED, Thalweg, long, start_thalweg, temporary_folder
 
 NOTE = "contained a credential"
+# So many characters of a longer secret are hidden even without the rest.
+HIDDEN_PREFIX = 64
 # Has the form of a token, which is enough to have the keys fetched.
 TOKEN = ".".join(base64.urlsafe_b64encode(part).decode().rstrip("=") for part in (b'{"alg":"RS256"}', b"{}", b"s" * 256))
 
@@ -114,7 +116,8 @@ class OutboundTests(ConnectorCase):
             secret = generator.choice(["k", "/", "ü"]) + "".join(pieces) + "Lm93vRt2"
             self.set_secret("ECHOED", secret)
             echoes = {name: f"[{write(secret)}]" for name, write in ESCAPES.items()}
-            near = secret[:-1] + "3"
+            is_long = len(urllib.parse.quote(secret)) > HIDDEN_PREFIX
+            near = f"{secret[:4]}x{secret[5:]}" if is_long else secret[:-1] + "3"
             others = {name: f"[{write(near)}]" for name, write in ESCAPES.items() if name != "Base64"}
             inner = [base64.urlsafe_b64encode(f"{user}:{secret}!".encode()).decode() for user in ("a", "ab", "abc")]
             url = self.server.serve("/data", {"echoes": echoes, "others": others, "inner": inner})
@@ -123,6 +126,15 @@ class OutboundTests(ConnectorCase):
             self.assertEqual(body["others"], others, secret)
             for text in body["inner"]:
                 self.assertRegex(text, r"^[\w-]{2,6}\*\*\*[\w=-]{0,6}$", secret)
+            self.assertEqual(self.log().count(NOTE), 1)
+
+    def test_the_start_of_a_long_secret_is_hidden_without_its_end(self):
+        for secret in ["Lm93vRt2" * 10, "k" + "😀" * 6 + "Lm93vRt2"]:
+            self.set_secret("ECHOED", secret)
+            start = urllib.parse.quote(secret)[:HIDDEN_PREFIX]
+            url = self.server.serve("/data", [f"{start}...", f"{start[:-1]}..."])
+            result = self.complete(REST, {"url": url, "queryParameters": '={key: "{{secrets.ECHOED}}"}'})["result"]
+            self.assertEqual(result["body"], ["***...", f"{start[:-1]}..."], secret)
             self.assertEqual(self.log().count(NOTE), 1)
 
     def test_the_failure_of_an_http_job_has_no_echo(self):
