@@ -121,34 +121,15 @@ let linkerFlags: [String] = {
     }
 }
 
-let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
-let grpcCore: Target.Dependency = .product(name: "GRPCCore", package: "grpc-swift-2")
-let grpcProtobuf: Target.Dependency = .product(name: "GRPCProtobuf", package: "grpc-swift-protobuf")
-let httpClient: Target.Dependency = .product(name: "AsyncHTTPClient", package: "async-http-client")
-let httpTypes: Target.Dependency = .product(name: "HTTPTypes", package: "swift-http-types")
-let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
-let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
-let mustache: Target.Dependency = .product(name: "Mustache", package: "swift-mustache")
-let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
-let nioHPACK: Target.Dependency = .product(name: "NIOHPACK", package: "swift-nio-http2")
-let nioHTTP1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
-let nioHTTP2: Target.Dependency = .product(name: "NIOHTTP2", package: "swift-nio-http2")
-let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
-let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl")
-let nioTLS: Target.Dependency = .product(name: "NIOTLS", package: "swift-nio")
-let subprocess: Target.Dependency = .product(name: "Subprocess", package: "swift-subprocess")
-let swiftProtobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
-let systemPackage: Target.Dependency = .product(name: "SystemPackage", package: "swift-system")
-let unixSignals: Target.Dependency = .product(name: "UnixSignals", package: "swift-service-lifecycle")
-let yams: Target.Dependency = .product(name: "Yams", package: "Yams")
-
 let systemLibraries: [Target] = [
     .system("CExpat", pkgConfig: "expat", apt: "libexpat1-dev"),
     .system("CFileIdentity"),
     .system("CLibuv", pkgConfig: "libuv", apt: "libuv1-dev"),
+    .system("CNghttp2", pkgConfig: "libnghttp2", apt: "libnghttp2-dev"),
     .system("COpenSSL", pkgConfig: "openssl", apt: "libssl-dev"),
     .system("CProcessor"),
     .system("CSQLite", pkgConfig: "sqlite3", apt: "libsqlite3-dev"),
+    .system("CYaml", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
     .system("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
     .system("CZstd", pkgConfig: "libzstd", apt: "libzstd-dev"),
 ]
@@ -161,24 +142,28 @@ let targets: [Target] = [
     .clang("Base/CCurl"),
     .clang("Base/CLDAP"),
     .library("Base/Checksum", .hot, uses: ["CProcessor"]),
+    .library("Base/CommandParsing"),
     .library("Base/Compression", .hot, uses: ["CZlib", "CZstd"]),
     .library("Base/DMN", uses: ["FEEL", "JSON", "XMLReading"]),
     .library("Base/Encodings", .hot),
     .library("Base/Encryption", uses: ["COpenSSL"]),
     .library("Base/FEEL", .hot, uses: ["Encodings", "Randomness"]),
-    .library(
-        "Base/FileStores",
-        uses: ["Hashing", "OutboundHTTP", "ProcessKit", "XMLReading", httpClient, nioCore, nioHTTP1]
-    ),
+    .library("Base/FileStores", uses: ["Hashing", "HTTPMessages", "OutboundHTTP", "ProcessKit", "XMLReading"]),
     .library("Base/Forms", uses: ["FEEL", "JSON"]),
     .library("Base/Hashing", uses: ["COpenSSL"]),
+    .library("Base/HTTPFraming", .hot),
+    .library("Base/HTTPMessages", .hot),
     .library("Base/Identifiers", .hot),
     .library("Base/JSON", .hot),
     .library("Base/JSONSchema", .hot, uses: ["FEEL", "JSON"]),
+    .library("Base/Lifecycle"),
     .library("Base/Linearizability", .hot),
+    .library("Base/Logs"),
     .library("Base/MailTransport", uses: ["Hashing", "ProcessKit"]),
-    .library("Base/OutboundHTTP", uses: ["Hashing", httpClient, nioCore, nioHTTP1, nioSSL]),
+    .library("Base/Networking", .hot),
+    .library("Base/OutboundHTTP", uses: ["Hashing", "HTTPMessages"]),
     .library("Base/ProcessKit", uses: ["COpenSSL", "Encodings", "JSON"]),
+    .library("Base/Protobuf", .hot),
     .library("Base/Randomness", .hot),
     .library("Base/SQLite", .hot, uses: ["CSQLite"]),
     .library("Base/StorageFiles", .hot, uses: ["CFileIdentity"]),
@@ -203,7 +188,7 @@ let targets: [Target] = [
     .library("Cluster/ClusterState", .hot, uses: ["Records", "StateMachine"]),
     .library(
         "Cluster/ClusterTransport",
-        uses: ["Checksum", "CLibuv", "COpenSSL", "Identifiers", "RaftCore", logging, swiftProtobuf],
+        uses: ["Checksum", "CLibuv", "COpenSSL", "Identifiers", "Logs", "RaftCore"],
         exclude: ["Wire/Wire.proto"]
     ),
     .library("Cluster/Comparison", .hot, uses: ["Identifiers", "Records", "StateMachine"]),
@@ -213,8 +198,8 @@ let targets: [Target] = [
         "Cluster/Node",
         uses: [
             "BackupCore", "ClusterCertificates", "ClusterTransport", "Comparison", "Encryption", "FileStores",
-            "Gateway", "Hashing", "Identifiers", "InstanceRecords", "JSON", "Outcomes", "ProcessKit", "RaftCore",
-            "RaftLog", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore", "Waiting", logging, nioPosix,
+            "Gateway", "Hashing", "Identifiers", "InstanceRecords", "JSON", "Logs", "Outcomes", "ProcessKit",
+            "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore", "Waiting",
         ]
     ),
     .library("Cluster/Outcomes", .hot, uses: ["StateMachine"]),
@@ -239,15 +224,14 @@ let targets: [Target] = [
     .tests("Cluster/ClusterCertificatesTests", uses: ["ClusterCertificates"]),
     .tests(
         "Cluster/ClusterTransportTests",
-        uses: ["Checksum", "ClusterTransport", "Identifiers", "RaftCore", "Randomness", logging, swiftProtobuf]
+        uses: ["Checksum", "ClusterTransport", "Identifiers", "Logs", "RaftCore", "Randomness"]
     ),
     .tests("Cluster/ComparisonTests", uses: ["Comparison", "Identifiers", "ProcessEngine", "Records"]),
     .tests(
         "Cluster/NodeTests",
         uses: [
-            "Comparison", "Gateway", "Identifiers", "InstalledFeatures", "Node", "Outcomes", "ProcessEngine",
+            "Comparison", "Gateway", "Identifiers", "InstalledFeatures", "Logs", "Node", "Outcomes", "ProcessEngine",
             "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite", "StateStore", "TestCatalogue", "Waiting",
-            logging,
         ]
     ),
     .tests("Cluster/RaftCoreTests", uses: ["Identifiers", "RaftCore", "Randomness"]),
@@ -283,8 +267,7 @@ let targets: [Target] = [
     .library(
         "Web/Authentication",
         uses: [
-            "CLDAP", "COpenSSL", "Encodings", "Encryption", "Hashing", "JSON", "OutboundHTTP", httpClient, logging,
-            nioCore, nioHTTP1,
+            "CLDAP", "COpenSSL", "Encodings", "Encryption", "Hashing", "HTTPMessages", "JSON", "Logs", "OutboundHTTP",
         ]
     ),
     .clang("Web/CConsoleSite"),
@@ -292,17 +275,17 @@ let targets: [Target] = [
     .library(
         "Web/HTTPAPI",
         uses: [
-            "Authentication", "Console", "Encodings", "Gateway", "Identifiers", "JSON", "OutboundHTTP", "Outcomes",
-            "StateMachine", lifecycle, logging, nioCore, nioHTTP1, nioHTTP2, nioPosix, nioSSL, nioTLS,
+            "Authentication", "Console", "Encodings", "Gateway", "HTTPMessages", "Identifiers", "JSON", "Lifecycle",
+            "Logs", "OutboundHTTP", "Outcomes", "StateMachine",
         ]
     ),
     .tests("Web/AuthenticationTests", uses: ["Authentication", "Hashing"]),
     .tests(
         "Web/HTTPAPITests",
         uses: [
-            "Comparison", "Compression", "Encodings", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "Identity",
-            "IdentityFeature", "InstalledFeatures", "JSON", "Outcomes", "ProcessEngine", "ProcessesFeature",
-            "Randomness", "RunnersFeature", "StateMachine", httpTypes, lifecycle, logging, nioCore, nioHTTP1, nioPosix,
+            "Comparison", "Compression", "Encodings", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers",
+            "Identity", "IdentityFeature", "InstalledFeatures", "JSON", "Lifecycle", "Logs", "Outcomes",
+            "ProcessEngine", "ProcessesFeature", "Randomness", "RunnersFeature", "StateMachine",
         ]
     ),
 
@@ -311,17 +294,17 @@ let targets: [Target] = [
     .library(
         "Client/CommandLineClient",
         uses: [
-            "BPMNModel", "ClusterCertificates", "Encodings", "JSON", "OutboundHTTP", "ProcessKit", "Suggestions",
-            argumentParser, httpClient, nioCore, nioHTTP1, nioPosix, nioSSL,
+            "BPMNModel", "ClusterCertificates", "CommandParsing", "Encodings", "HTTPMessages", "JSON", "OutboundHTTP",
+            "ProcessKit", "Suggestions",
         ]
     ),
     .library("Client/ResourceFiles", uses: ["CommandLineClient", "TextFiles"]),
     .tests(
         "Client/CommandLineClientTests",
         uses: [
-            "AlarmsCommands", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient", "FeatureKit",
-            "InstalledFeatures", "JSON", "ObjectsCommands", "ProcessesCommands", "ProcessKit", argumentParser, nioCore,
-            nioHTTP1, nioPosix,
+            "AlarmsCommands", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient", "CommandParsing",
+            "FeatureKit", "HTTPMessages", "InstalledFeatures", "JSON", "ObjectsCommands", "ProcessesCommands",
+            "ProcessKit",
         ]
     ),
 
@@ -349,8 +332,8 @@ let targets: [Target] = [
         named: "BuiltInJobs",
         uses: [
             "BPMNModel", "CJobs", "CommandLineClient", "ConnectorKit", "Databases", "DatabaseSync", "DMN", "Encodings",
-            "FEEL", "Hashing", "JobKit", "JobSchema", "JSON", "JSONSchema", "Mail", "PDF", "ProcessKit", "RemoteFiles",
-            "Rows", "WebAccess", httpClient, nioCore, nioHTTP1, nioSSL,
+            "FEEL", "Hashing", "HTTPMessages", "JobKit", "JobSchema", "JSON", "JSONSchema", "Mail", "PDF", "ProcessKit",
+            "RemoteFiles", "Rows", "WebAccess",
         ]
     ),
     .library("Runner/JobSchema", uses: ["JSON"]),
@@ -368,8 +351,8 @@ let targets: [Target] = [
     .library(
         "Runner/PluginHost",
         uses: [
-            "BuiltInJobs", "CJobs", "CommandLineClient", "COpenSSL", "Hashing", "JobKit", "JobSchema", "JSON",
-            "PluginManifest", "ProcessKit", "Rows", "WebAccess", httpClient, nioCore, nioHTTP1,
+            "BuiltInJobs", "CJobs", "CommandLineClient", "COpenSSL", "Hashing", "HTTPMessages", "JobKit", "JobSchema",
+            "JSON", "PluginManifest", "ProcessKit", "Rows", "WebAccess",
         ]
     ),
     .library("Runner/PluginManifest", uses: ["JSON", "JSONSchema"]),
@@ -384,15 +367,12 @@ let targets: [Target] = [
     .library(
         "Runner/Runner",
         uses: [
-            "BuiltInJobs", "CommandLineClient", "ConnectorKit", "FEEL", "JobKit", "JobSchema", "JSON", "OutboundHTTP",
-            "PluginHost", "PluginManifest", "ProcessKit", "Rows", "TimeZones", argumentParser, nioSSL,
+            "BuiltInJobs", "CommandLineClient", "CommandParsing", "ConnectorKit", "FEEL", "JobKit", "JobSchema", "JSON",
+            "OutboundHTTP", "PluginHost", "PluginManifest", "ProcessKit", "Rows", "TimeZones",
         ]
     ),
-    .library("Runner/Templates", uses: ["FEEL", "JobKit", "JobSchema", "JSON", mustache]),
-    .library(
-        "Runner/WebAccess",
-        uses: ["Compression", "JobKit", "JSON", "OutboundHTTP", "ProcessKit", httpClient, nioCore, nioHTTP1, nioSSL]
-    ),
+    .library("Runner/Templates", uses: ["FEEL", "JobKit", "JobSchema", "JSON"]),
+    .library("Runner/WebAccess", uses: ["Compression", "HTTPMessages", "JobKit", "JSON", "OutboundHTTP", "ProcessKit"]),
     .tests(
         "Runner/BuiltInJobsTests",
         uses: [
@@ -410,23 +390,20 @@ let targets: [Target] = [
         named: "AlarmsFeature",
         uses: [
             "Alarms", "AlarmsCommands", "CAlarmsConsole", "Channels", "ClusterTransport", "CommandLineClient",
-            "Console", "FeatureKit", "Gateway", "Health", "HTTPAPI", "Identifiers", "JSON", "Node", "Outcomes",
-            "RaftCore", "Records", "ReplicaCore", "StateMachine", "StateStore", "Waiting", argumentParser, logging,
-            nioHTTP1,
+            "CommandParsing", "Console", "FeatureKit", "Gateway", "Health", "HTTPAPI", "HTTPMessages", "Identifiers",
+            "JSON", "Logs", "Node", "Outcomes", "RaftCore", "Records", "ReplicaCore", "StateMachine", "StateStore",
+            "Waiting",
         ]
     ),
     .library(
         "Features/Alarms/Channels",
-        uses: [
-            "Alarms", "Health", "Identifiers", "JSON", "MailTransport", "OutboundHTTP", "ProcessKit", subprocess,
-            systemPackage,
-        ]
+        uses: ["Alarms", "Health", "Identifiers", "JSON", "MailTransport", "OutboundHTTP", "ProcessKit"]
     ),
     .library(
         "Features/Alarms/Commands",
         named: "AlarmsCommands",
         .cold,
-        uses: ["CommandLineClient", "JSON", argumentParser]
+        uses: ["CommandLineClient", "CommandParsing", "JSON"]
     ),
     .clang("Features/Alarms/Console", named: "CAlarmsConsole", exclude: ["assets"]),
     .library("Features/Alarms/Health", uses: ["Alarms", "Identifiers", "JSON", "Records", "StateMachine"]),
@@ -440,8 +417,8 @@ let targets: [Target] = [
         named: "AuthoringFeature",
         uses: [
             "Authentication", "BuiltInJobs", "CAuthoringConsole", "Console", "DMN", "Encodings", "FeatureKit", "FEEL",
-            "Forms", "Gateway", "HTTPAPI", "Identifiers", "JobSchema", "JSON", "ProcessEngine", "ProcessesFeature",
-            "TimeZones", nioHTTP1,
+            "Forms", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JobSchema", "JSON", "ProcessEngine",
+            "ProcessesFeature", "TimeZones",
         ]
     ),
     .clang("Features/Authoring/Console", named: "CAuthoringConsole", exclude: ["assets"]),
@@ -449,8 +426,8 @@ let targets: [Target] = [
         "Features/Backup",
         named: "BackupFeature",
         uses: [
-            "BackupCommands", "CommandLineClient", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON",
-            "StateMachine", nioHTTP1,
+            "BackupCommands", "CommandLineClient", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers",
+            "JSON", "StateMachine",
         ]
     ),
     .library(
@@ -458,8 +435,8 @@ let targets: [Target] = [
         named: "BackupCommands",
         .cold,
         uses: [
-            "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient", "Gateway", "HTTPAPI", "JSON", "Node",
-            "ProcessKit", argumentParser, logging,
+            "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient", "CommandParsing", "Gateway", "HTTPAPI",
+            "JSON", "Logs", "Node", "ProcessKit",
         ]
     ),
     .library(
@@ -467,8 +444,8 @@ let targets: [Target] = [
         named: "BundlesFeature",
         uses: [
             "Authentication", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "BundlesCommands",
-            "CBundlesConsole", "CommandLineClient", "Console", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers",
-            "JSON", "Node", "PluginManifest", "PluginStore", "ProcessEngine", "StateMachine", nioHTTP1,
+            "CBundlesConsole", "CommandLineClient", "Console", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages",
+            "Identifiers", "JSON", "Node", "PluginManifest", "PluginStore", "ProcessEngine", "StateMachine",
         ]
     ),
     .library(
@@ -476,8 +453,8 @@ let targets: [Target] = [
         named: "BundlesCommands",
         .cold,
         uses: [
-            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "JobKit", "JSON",
-            "ProcessesCommands", "ResourceFiles", "Rows", argumentParser,
+            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "CommandParsing", "JobKit",
+            "JSON", "ProcessesCommands", "ResourceFiles", "Rows",
         ]
     ),
     .clang("Features/Bundles/Console", named: "CBundlesConsole", exclude: ["assets"]),
@@ -486,14 +463,14 @@ let targets: [Target] = [
         named: "ChangesFeature",
         uses: [
             "BundlesFeature", "Changes", "ChangesCommands", "CommandLineClient", "FeatureKit", "Gateway", "HTTPAPI",
-            "JSON", "ModelEditing", "ProcessEngine", "ProcessesFeature", nioHTTP1,
+            "HTTPMessages", "JSON", "ModelEditing", "ProcessEngine", "ProcessesFeature",
         ]
     ),
     .library(
         "Features/Changes/Commands",
         named: "ChangesCommands",
         .cold,
-        uses: ["CommandLineClient", "JSON", argumentParser]
+        uses: ["CommandLineClient", "CommandParsing", "JSON"]
     ),
     .library("Features/Changes/Editing", named: "ModelEditing"),
     .library(
@@ -506,8 +483,8 @@ let targets: [Target] = [
         named: "ClusterAdminFeature",
         uses: [
             "CClusterAdminConsole", "ClusterAdminCommands", "ClusterState", "CommandLineClient", "Comparison",
-            "Console", "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON", "Outcomes", "ProcessEngine",
-            "StateMachine", nioHTTP1,
+            "Console", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Outcomes",
+            "ProcessEngine", "StateMachine",
         ]
     ),
     .library(
@@ -515,8 +492,8 @@ let targets: [Target] = [
         named: "ClusterAdminCommands",
         .cold,
         uses: [
-            "ClusterCertificates", "CommandLineClient", "Gateway", "JSON", "Node", "ProcessKit", "StateMachine",
-            "StateStore", argumentParser, logging, subprocess, systemPackage,
+            "ClusterCertificates", "CommandLineClient", "CommandParsing", "Gateway", "JSON", "Logs", "Node",
+            "ProcessKit", "StateMachine", "StateStore",
         ]
     ),
     .clang("Features/ClusterAdmin/Console", named: "CClusterAdminConsole", exclude: ["assets"]),
@@ -525,16 +502,16 @@ let targets: [Target] = [
         named: "ConnectorsFeature",
         uses: [
             "Authentication", "BPMNModel", "BPMNParsing", "CommandLineClient", "ConnectorKit", "Connectors",
-            "ConnectorsCommands", "Encodings", "FeatureKit", "FEEL", "Gateway", "Hashing", "HTTPAPI", "Identifiers",
-            "JobKit", "JSON", "ObjectsFeature", "OutboundHTTP", "ProcessEngine", "ProcessesFeature", "Runners",
-            "RunnersFeature", "StateMachine", logging, nioHTTP1,
+            "ConnectorsCommands", "Encodings", "FeatureKit", "FEEL", "Gateway", "Hashing", "HTTPAPI", "HTTPMessages",
+            "Identifiers", "JobKit", "JSON", "Logs", "ObjectsFeature", "OutboundHTTP", "ProcessEngine",
+            "ProcessesFeature", "Runners", "RunnersFeature", "StateMachine",
         ]
     ),
     .library(
         "Features/Connectors/Commands",
         named: "ConnectorsCommands",
         .cold,
-        uses: ["CommandLineClient", "JSON", "ProcessKit", argumentParser]
+        uses: ["CommandLineClient", "CommandParsing", "JSON", "ProcessKit"]
     ),
     .library(
         "Features/Connectors/Model",
@@ -546,47 +523,47 @@ let targets: [Target] = [
         named: "DataTypesFeature",
         uses: [
             "BPMNModel", "CDataTypesConsole", "CommandLineClient", "Console", "DataTypesCommands", "FeatureKit",
-            "Gateway", "HTTPAPI", "JSON", "JSONSchema", "Objects", "ProcessEngine", "ProcessesFeature", "Subscriptions",
-            nioHTTP1,
+            "Gateway", "HTTPAPI", "HTTPMessages", "JSON", "JSONSchema", "Objects", "ProcessEngine", "ProcessesFeature",
+            "Subscriptions",
         ]
     ),
     .library(
         "Features/DataTypes/Commands",
         named: "DataTypesCommands",
         .cold,
-        uses: ["CommandLineClient", "JSON", "JSONSchema", "ProcessKit", "TextFiles", argumentParser]
+        uses: ["CommandLineClient", "CommandParsing", "JSON", "JSONSchema", "ProcessKit", "TextFiles"]
     ),
     .clang("Features/DataTypes/Console", named: "CDataTypesConsole", exclude: ["assets"]),
     .library(
         "Features/Decisions",
         named: "DecisionsFeature",
         uses: [
-            "CommandLineClient", "DecisionsCommands", "Encodings", "FeatureKit", "Gateway", "HTTPAPI", "JSON",
-            "ProcessEngine", "ProcessesFeature", nioHTTP1,
+            "CommandLineClient", "DecisionsCommands", "Encodings", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages",
+            "JSON", "ProcessEngine", "ProcessesFeature",
         ]
     ),
     .library(
         "Features/Decisions/Commands",
         named: "DecisionsCommands",
         .cold,
-        uses: ["CommandLineClient", "JSON", argumentParser]
+        uses: ["CommandLineClient", "CommandParsing", "JSON"]
     ),
     .library(
         "Features/Doctor",
         named: "DoctorFeature",
         .cold,
         uses: [
-            "Authentication", "BuiltInJobs", "ClusterCertificates", "CommandLineClient", "FeatureKit", "Gateway",
-            "HTTPAPI", "Identifiers", "IdentityFeature", "JobSchema", "JSON", "Node", "PluginHost", "ProcessKit",
-            "StateMachine", argumentParser, nioHTTP1,
+            "Authentication", "BuiltInJobs", "ClusterCertificates", "CommandLineClient", "CommandParsing", "FeatureKit",
+            "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "IdentityFeature", "JobSchema", "JSON", "Node",
+            "PluginHost", "ProcessKit", "StateMachine",
         ]
     ),
     .library(
         "Features/Events",
         named: "EventsFeature",
         uses: [
-            "ClusterState", "EventCatalogue", "EventReading", "EventStream", "FeatureKit", "Gateway", "HTTPAPI",
-            "Identifiers", "JSON", "Node", "Records", "StateMachine", argumentParser, nioHTTP1,
+            "ClusterState", "CommandParsing", "EventCatalogue", "EventReading", "EventStream", "FeatureKit", "Gateway",
+            "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Node", "Records", "StateMachine",
         ]
     ),
     .library(
@@ -605,7 +582,7 @@ let targets: [Target] = [
         named: "EventReading",
         uses: [
             "ClusterState", "ClusterTransport", "EventStream", "Gateway", "HTTPAPI", "Identifiers", "JSON", "Node",
-            "RaftCore", "RaftLog", "Records", "ReplicaCore", "StateMachine", "StateStore", nioPosix,
+            "RaftCore", "RaftLog", "Records", "ReplicaCore", "StateMachine", "StateStore",
         ]
     ),
     .library("Features/FeatureKit", uses: ["CommandLineClient", "Console", "HTTPAPI", "Node"]),
@@ -613,43 +590,36 @@ let targets: [Target] = [
         "Features/Fleet",
         named: "FleetFeature",
         uses: [
-            "CFleetConsole", "Console", "FeatureKit", "Gateway", "HTTPAPI", "JSON", "Node", "OutboundHTTP",
-            "StateMachine", argumentParser, httpClient, nioCore, nioHTTP1, nioSSL,
+            "CFleetConsole", "CommandParsing", "Console", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages", "JSON",
+            "Node", "OutboundHTTP", "StateMachine",
         ]
     ),
     .clang("Features/Fleet/Console", named: "CFleetConsole", exclude: ["assets"]),
-    .library(
-        "Features/FTPS",
-        uses: ["HTTPAPI", "Identifiers", "Shares", lifecycle, nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS]
-    ),
+    .library("Features/FTPS", uses: ["HTTPAPI", "HTTPMessages", "Identifiers", "Lifecycle", "Shares"]),
     .library(
         "Features/GRPC",
         named: "GRPCGateway",
         uses: [
-            "Compression", "Encodings", "Gateway", "GRPCMessages", "HTTPAPI", "JSON", "ProcessEngine", grpcCore,
-            lifecycle, nioCore, nioHPACK, nioHTTP1, nioHTTP2, swiftProtobuf,
+            "Compression", "Encodings", "Gateway", "GRPCMessages", "HTTPAPI", "HTTPMessages", "JSON", "Lifecycle",
+            "ProcessEngine",
         ]
     ),
-    .library(
-        "Features/GRPC/Messages",
-        named: "GRPCMessages",
-        uses: [grpcCore, grpcProtobuf, swiftProtobuf],
-        exclude: ["Gateway.proto", "Health.proto"]
-    ),
+    .library("Features/GRPC/Messages", named: "GRPCMessages", exclude: ["Gateway.proto", "Health.proto"]),
     .library(
         "Features/Identity",
         named: "IdentityFeature",
         uses: [
-            "Authentication", "CIdentityConsole", "ClusterTransport", "CommandLineClient", "Console", "Encodings",
-            "FeatureKit", "Gateway", "Hashing", "HTTPAPI", "Identifiers", "Identity", "IdentityCommands", "JSON",
-            "Node", "Outcomes", "RaftCore", "Records", "ReplicaCore", "StateMachine", argumentParser, logging, nioHTTP1,
+            "Authentication", "CIdentityConsole", "ClusterTransport", "CommandLineClient", "CommandParsing", "Console",
+            "Encodings", "FeatureKit", "Gateway", "Hashing", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity",
+            "IdentityCommands", "JSON", "Logs", "Node", "Outcomes", "RaftCore", "Records", "ReplicaCore",
+            "StateMachine",
         ]
     ),
     .library(
         "Features/Identity/Commands",
         named: "IdentityCommands",
         .cold,
-        uses: ["CommandLineClient", "JSON", argumentParser]
+        uses: ["CommandLineClient", "CommandParsing", "JSON"]
     ),
     .clang("Features/Identity/Console", named: "CIdentityConsole", exclude: ["assets"]),
     .library(
@@ -661,9 +631,9 @@ let targets: [Target] = [
         "Features/Inbox",
         named: "InboxFeature",
         uses: [
-            "CInboxConsole", "Console", "FeatureKit", "FEEL", "Forms", "Gateway", "HTTPAPI", "Identifiers", "Identity",
-            "IdentityFeature", "Inbox", "JSON", "JSONSchema", "Objects", "ObjectsFeature", "ProcessEngine",
-            "ProcessesFeature", "StateMachine", "TimeZones", nioHTTP1,
+            "CInboxConsole", "Console", "FeatureKit", "FEEL", "Forms", "Gateway", "HTTPAPI", "HTTPMessages",
+            "Identifiers", "Identity", "IdentityFeature", "Inbox", "JSON", "JSONSchema", "Objects", "ObjectsFeature",
+            "ProcessEngine", "ProcessesFeature", "StateMachine", "TimeZones",
         ]
     ),
     .clang("Features/Inbox/Console", named: "CInboxConsole", exclude: ["assets"]),
@@ -676,16 +646,16 @@ let targets: [Target] = [
         "Features/Insight",
         named: "InsightFeature",
         uses: [
-            "CInsightConsole", "CommandLineClient", "Console", "FeatureKit", "HTTPAPI", "Identifiers", "Insight",
-            "InsightCommands", "JSON", "LakeFeature", "LakeTables", "Parquet", "ProcessEngine", "ProcessKit",
-            "StateMachine", nioHTTP1,
+            "CInsightConsole", "CommandLineClient", "Console", "FeatureKit", "HTTPAPI", "HTTPMessages", "Identifiers",
+            "Insight", "InsightCommands", "JSON", "LakeFeature", "LakeTables", "Parquet", "ProcessEngine", "ProcessKit",
+            "StateMachine",
         ]
     ),
     .library(
         "Features/Insight/Commands",
         named: "InsightCommands",
         .cold,
-        uses: ["CommandLineClient", "JSON", argumentParser]
+        uses: ["CommandLineClient", "CommandParsing", "JSON"]
     ),
     .clang("Features/Insight/Console", named: "CInsightConsole", exclude: ["assets"]),
     .library("Features/Insight/Model", named: "Insight"),
@@ -693,31 +663,31 @@ let targets: [Target] = [
         "Features/JobLimits",
         named: "JobLimitsFeature",
         uses: [
-            "CommandLineClient", "FeatureKit", "HTTPAPI", "JobLimitsCommands", "JSON", "ProcessEngine",
-            "ProcessesFeature", nioHTTP1,
+            "CommandLineClient", "FeatureKit", "HTTPAPI", "HTTPMessages", "JobLimitsCommands", "JSON", "ProcessEngine",
+            "ProcessesFeature",
         ]
     ),
     .library(
         "Features/JobLimits/Commands",
         named: "JobLimitsCommands",
         .cold,
-        uses: ["CommandLineClient", "JSON", "ProcessKit", argumentParser]
+        uses: ["CommandLineClient", "CommandParsing", "JSON", "ProcessKit"]
     ),
     .library(
         "Features/Lake",
         named: "LakeFeature",
         uses: [
-            "Alarms", "AlarmsFeature", "ClusterTransport", "CommandLineClient", "DeltaLog", "EventReading",
-            "EventStream", "FeatureKit", "FileStores", "Gateway", "Health", "HTTPAPI", "Identifiers", "JSON",
-            "LakeCommands", "LakeTables", "Node", "Parquet", "ProcessKit", "Records", "ReplicaCore", "StateMachine",
-            argumentParser, logging, nioHTTP1,
+            "Alarms", "AlarmsFeature", "ClusterTransport", "CommandLineClient", "CommandParsing", "DeltaLog",
+            "EventReading", "EventStream", "FeatureKit", "FileStores", "Gateway", "Health", "HTTPAPI", "HTTPMessages",
+            "Identifiers", "JSON", "LakeCommands", "LakeTables", "Logs", "Node", "Parquet", "ProcessKit", "Records",
+            "ReplicaCore", "StateMachine",
         ]
     ),
     .library(
         "Features/Lake/Commands",
         named: "LakeCommands",
         .cold,
-        uses: ["CommandLineClient", "EventLogs", "JSON", "ObjectsCommands", "ProcessKit", argumentParser]
+        uses: ["CommandLineClient", "CommandParsing", "EventLogs", "JSON", "ObjectsCommands", "ProcessKit"]
     ),
     .library("Features/Lake/DeltaLog", uses: ["FileStores", "JSON", "Parquet", "ProcessKit"]),
     .library("Features/Lake/EventLogs", uses: ["Encodings", "JSON", "ProcessKit"]),
@@ -733,17 +703,17 @@ let targets: [Target] = [
         named: "ObjectsFeature",
         uses: [
             "Alarms", "AlarmsFeature", "Authentication", "ClusterTransport", "CObjectsConsole", "CommandLineClient",
-            "Console", "COpenSSL", "Encodings", "FeatureKit", "FileStores", "Gateway", "Hashing", "Health", "HTTPAPI",
-            "Identifiers", "Identity", "IdentityFeature", "JSON", "Node", "Objects", "ObjectsCommands", "Outcomes",
-            "RaftCore", "Records", "ReplicaCore", "StateMachine", "StateStore", argumentParser, logging, nioCore,
-            nioHTTP1, nioPosix,
+            "CommandParsing", "Console", "COpenSSL", "Encodings", "FeatureKit", "FileStores", "Gateway", "Hashing",
+            "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "JSON", "Logs", "Node",
+            "Objects", "ObjectsCommands", "Outcomes", "RaftCore", "Records", "ReplicaCore", "StateMachine",
+            "StateStore",
         ]
     ),
     .library(
         "Features/Objects/Commands",
         named: "ObjectsCommands",
         .cold,
-        uses: ["CommandLineClient", "JSON", "ProcessKit", argumentParser]
+        uses: ["CommandLineClient", "CommandParsing", "JSON", "ProcessKit"]
     ),
     .clang("Features/Objects/Console", named: "CObjectsConsole", exclude: ["assets"]),
     .library(
@@ -755,10 +725,10 @@ let targets: [Target] = [
         "Features/Plugins",
         named: "PluginsFeature",
         uses: [
-            "CommandLineClient", "Console", "CPluginKit", "CPluginsConsole", "Encodings", "FeatureKit", "Gateway",
-            "HTTPAPI", "Identifiers", "JSON", "Node", "ObjectsFeature", "PluginHost", "PluginManifest", "Plugins",
-            "PluginsCommands", "PluginStore", "ProcessKit", "StateMachine", argumentParser, lifecycle, logging,
-            nioHTTP1,
+            "CommandLineClient", "CommandParsing", "Console", "CPluginKit", "CPluginsConsole", "Encodings",
+            "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Lifecycle", "Logs", "Node",
+            "ObjectsFeature", "PluginHost", "PluginManifest", "Plugins", "PluginsCommands", "PluginStore", "ProcessKit",
+            "StateMachine",
         ]
     ),
     .library(
@@ -766,15 +736,15 @@ let targets: [Target] = [
         named: "PluginAuthoring",
         .cold,
         uses: [
-            "BuiltInJobs", "CommandLineClient", "CPluginKit", "JobKit", "JobSchema", "JSON", "PluginHost",
-            "PluginManifest", "TimeZones", argumentParser,
+            "BuiltInJobs", "CommandLineClient", "CommandParsing", "CPluginKit", "JobKit", "JobSchema", "JSON",
+            "PluginHost", "PluginManifest", "TimeZones",
         ]
     ),
     .library(
         "Features/Plugins/Commands",
         named: "PluginsCommands",
         .cold,
-        uses: ["CommandLineClient", "JSON", "PluginAuthoring", "PluginHost", "ProcessKit", argumentParser]
+        uses: ["CommandLineClient", "CommandParsing", "JSON", "PluginAuthoring", "PluginHost", "ProcessKit"]
     ),
     .clang("Features/Plugins/Console", named: "CPluginsConsole", exclude: ["assets"]),
     .clang(
@@ -796,10 +766,10 @@ let targets: [Target] = [
         named: "ProcessesFeature",
         uses: [
             "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "Bundles", "ClusterTransport",
-            "CommandLineClient", "Console", "CProcessesConsole", "DMN", "FeatureKit", "Gateway", "HTTPAPI",
-            "Identifiers", "JSON", "JSONSchema", "Node", "Outcomes", "ProcessEngine", "ProcessesCommands", "RaftCore",
-            "RaftLog", "Records", "ReplicaCore", "ServiceDescriptions", "StateMachine", "StateStore", "TextFiles",
-            "TimeZones", argumentParser, nioHTTP1, nioPosix,
+            "CommandLineClient", "CommandParsing", "Console", "CProcessesConsole", "DMN", "FeatureKit", "Gateway",
+            "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "JSONSchema", "Node", "Outcomes", "ProcessEngine",
+            "ProcessesCommands", "RaftCore", "RaftLog", "Records", "ReplicaCore", "ServiceDescriptions", "StateMachine",
+            "StateStore", "TextFiles", "TimeZones",
         ]
     ),
     .library("Features/Processes/BPMNParsing", uses: ["BPMNModel", "FEEL", "Forms", "XMLReading"]),
@@ -807,8 +777,8 @@ let targets: [Target] = [
         "Features/Processes/BundleCompiler",
         named: "Bundles",
         uses: [
-            "BPMNModel", "BPMNParsing", "Encodings", "FEEL", "JobSchema", "JSON", "JSONSchema", "PluginManifest",
-            "Suggestions", yams,
+            "BPMNModel", "BPMNParsing", "CYaml", "Encodings", "FEEL", "JobSchema", "JSON", "JSONSchema",
+            "PluginManifest", "Suggestions",
         ]
     ),
     .library("Features/Processes/ChangeRules", uses: ["BPMNModel"]),
@@ -817,9 +787,9 @@ let targets: [Target] = [
         named: "ProcessesCommands",
         .cold,
         uses: [
-            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "ConnectorKit", "DMN", "Forms",
-            "JobSchema", "JSON", "JSONSchema", "ProcessKit", "ResourceFiles", "ServiceDescriptions", "XMLReading",
-            argumentParser, subprocess, systemPackage,
+            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "CommandParsing", "ConnectorKit",
+            "DMN", "Forms", "JobSchema", "JSON", "JSONSchema", "ProcessKit", "ResourceFiles", "ServiceDescriptions",
+            "XMLReading",
         ]
     ),
     .clang("Features/Processes/Console", named: "CProcessesConsole", exclude: ["assets"]),
@@ -840,8 +810,8 @@ let targets: [Target] = [
         "Features/Projects",
         named: "ProjectsFeature",
         uses: [
-            "CommandLineClient", "FeatureKit", "HTTPAPI", "ProcessEngine", "ProcessesFeature", "ProjectsCommands",
-            nioHTTP1,
+            "CommandLineClient", "FeatureKit", "HTTPAPI", "HTTPMessages", "ProcessEngine", "ProcessesFeature",
+            "ProjectsCommands",
         ]
     ),
     .library(
@@ -849,10 +819,10 @@ let targets: [Target] = [
         named: "ProjectsCommands",
         .cold,
         uses: [
-            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "DataTypesCommands", "Hashing",
-            "Identifiers", "JobLimitsCommands", "JSON", "JSONSchema", "ProcessEngine", "ProcessesCommands",
-            "ProcessKit", "ProjectTesting", "Records", "ResourceFiles", "Schedules", "ServiceDescriptions",
-            "StateMachine", "Subscriptions", "Suggestions", argumentParser,
+            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "CommandParsing",
+            "DataTypesCommands", "Hashing", "Identifiers", "JobLimitsCommands", "JSON", "JSONSchema", "ProcessEngine",
+            "ProcessesCommands", "ProcessKit", "ProjectTesting", "Records", "ResourceFiles", "Schedules",
+            "ServiceDescriptions", "StateMachine", "Subscriptions", "Suggestions",
         ]
     ),
     .library(
@@ -869,10 +839,10 @@ let targets: [Target] = [
         named: "RunnersFeature",
         uses: [
             "Alarms", "AlarmsFeature", "Authentication", "BuiltInJobs", "ClusterTransport", "CommandLineClient",
-            "Compression", "Console", "CRunnersConsole", "Encodings", "FeatureKit", "Gateway", "Health", "HTTPAPI",
-            "Identifiers", "JobKit", "JSON", "Node", "Outcomes", "PluginManifest", "PluginStore", "ProcessEngine",
-            "RaftCore", "Records", "ReplicaCore", "Runners", "RunnersCommands", "StateMachine", argumentParser,
-            nioHTTP1,
+            "CommandParsing", "Compression", "Console", "CRunnersConsole", "Encodings", "FeatureKit", "Gateway",
+            "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "JobKit", "JSON", "Node", "Outcomes", "PluginManifest",
+            "PluginStore", "ProcessEngine", "RaftCore", "Records", "ReplicaCore", "Runners", "RunnersCommands",
+            "StateMachine",
         ]
     ),
     .library(
@@ -880,8 +850,8 @@ let targets: [Target] = [
         named: "RunnersCommands",
         .cold,
         uses: [
-            "BuiltInJobs", "CommandLineClient", "Compression", "JobKit", "JSON", "ProcessKit", "Runner", "TimeZones",
-            argumentParser,
+            "BuiltInJobs", "CommandLineClient", "CommandParsing", "Compression", "JobKit", "JSON", "ProcessKit",
+            "Runner", "TimeZones",
         ]
     ),
     .clang("Features/Runners/Console", named: "CRunnersConsole", exclude: ["assets"]),
@@ -894,21 +864,21 @@ let targets: [Target] = [
         "Features/Schedules",
         named: "SchedulesFeature",
         uses: [
-            "Authentication", "CommandLineClient", "Console", "CSchedulesConsole", "DropFolders", "Encodings",
-            "FeatureKit", "Gateway", "HTTPAPI", "Identifiers", "JSON", "Node", "RunnersFeature", "Schedules",
-            "SchedulesCommands", "StateMachine", argumentParser, logging, nioHTTP1,
+            "Authentication", "CommandLineClient", "CommandParsing", "Console", "CSchedulesConsole", "DropFolders",
+            "Encodings", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Logs", "Node",
+            "RunnersFeature", "Schedules", "SchedulesCommands", "StateMachine",
         ]
     ),
     .library(
         "Features/Schedules/Commands",
         named: "SchedulesCommands",
         .cold,
-        uses: ["Bundles", "CommandLineClient", "Encodings", "JSON", "ProcessKit", argumentParser]
+        uses: ["Bundles", "CommandLineClient", "CommandParsing", "Encodings", "JSON", "ProcessKit"]
     ),
     .clang("Features/Schedules/Console", named: "CSchedulesConsole", exclude: ["assets"]),
     .library(
         "Features/Schedules/DropFolders",
-        uses: ["Gateway", "Hashing", "Outcomes", "Schedules", "StateMachine", logging]
+        uses: ["Gateway", "Hashing", "Logs", "Outcomes", "Schedules", "StateMachine"]
     ),
     .library(
         "Features/Schedules/Model",
@@ -923,15 +893,15 @@ let targets: [Target] = [
         named: "ServicesFeature",
         uses: [
             "Bundles", "CommandLineClient", "Console", "CServicesConsole", "FeatureKit", "Gateway", "HTTPAPI",
-            "Identifiers", "JSON", "Node", "OutboundHTTP", "ProcessEngine", "ProcessesFeature", "ServiceDescriptions",
-            "ServicesCommands", "SubscriptionsFeature", nioHTTP1,
+            "HTTPMessages", "Identifiers", "JSON", "Node", "OutboundHTTP", "ProcessEngine", "ProcessesFeature",
+            "ServiceDescriptions", "ServicesCommands", "SubscriptionsFeature",
         ]
     ),
     .library(
         "Features/Services/Commands",
         named: "ServicesCommands",
         .cold,
-        uses: ["CommandLineClient", "JSON", argumentParser]
+        uses: ["CommandLineClient", "CommandParsing", "JSON"]
     ),
     .clang("Features/Services/Console", named: "CServicesConsole", exclude: ["assets"]),
     .library(
@@ -939,17 +909,17 @@ let targets: [Target] = [
         named: "SubscriptionsFeature",
         uses: [
             "Alarms", "AlarmsFeature", "Authentication", "BPMNModel", "ClusterTransport", "CommandLineClient",
-            "ConnectorKit", "Connectors", "ConnectorsFeature", "Console", "CSubscriptionsConsole", "Encodings",
-            "EventReading", "EventStream", "FeatureKit", "Gateway", "Hashing", "Health", "HTTPAPI", "Identifiers",
-            "Identity", "IdentityFeature", "JobKit", "JSON", "Node", "OutboundHTTP", "Outcomes", "Records",
-            "ReplicaCore", "StateMachine", "Subscriptions", "SubscriptionsCommands", argumentParser, nioHTTP1, nioSSL,
+            "CommandParsing", "ConnectorKit", "Connectors", "ConnectorsFeature", "Console", "CSubscriptionsConsole",
+            "Encodings", "EventReading", "EventStream", "FeatureKit", "Gateway", "Hashing", "Health", "HTTPAPI",
+            "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "JobKit", "JSON", "Node", "OutboundHTTP",
+            "Outcomes", "Records", "ReplicaCore", "StateMachine", "Subscriptions", "SubscriptionsCommands",
         ]
     ),
     .library(
         "Features/Subscriptions/Commands",
         named: "SubscriptionsCommands",
         .cold,
-        uses: ["CommandLineClient", "JSON", argumentParser]
+        uses: ["CommandLineClient", "CommandParsing", "JSON"]
     ),
     .clang("Features/Subscriptions/Console", named: "CSubscriptionsConsole", exclude: ["assets"]),
     .library(
@@ -963,16 +933,16 @@ let targets: [Target] = [
     .library(
         "Features/Shares",
         uses: [
-            "Encodings", "Gateway", "HTTPAPI", "Identifiers", "JSON", "Objects", "ObjectsFeature", "Outcomes",
-            "Records", "StateMachine", nioCore, nioHTTP1,
+            "Encodings", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Objects", "ObjectsFeature",
+            "Outcomes", "Records", "StateMachine",
         ]
     ),
     .library(
         "Features/Tracing",
         named: "TracingFeature",
         uses: [
-            "EventReading", "EventStream", "FeatureKit", "Gateway", "Identifiers", "JSON", "Node", "OutboundHTTP",
-            "Outcomes", "StateMachine", "TraceExport", logging,
+            "EventReading", "EventStream", "FeatureKit", "Gateway", "Identifiers", "JSON", "Logs", "Node",
+            "OutboundHTTP", "Outcomes", "StateMachine", "TraceExport",
         ]
     ),
     .library("Features/Tracing/Model", named: "TraceExport", uses: ["Identifiers", "Records", "StateMachine"]),
@@ -980,8 +950,8 @@ let targets: [Target] = [
         "Features/WebDAV",
         named: "WebDAVFeature",
         uses: [
-            "Authentication", "Encodings", "FeatureKit", "HTTPAPI", "Identifiers", "Objects", "ObjectsFeature",
-            "Shares", "XMLReading", nioCore, nioHTTP1,
+            "Authentication", "Encodings", "FeatureKit", "HTTPAPI", "HTTPMessages", "Identifiers", "Objects",
+            "ObjectsFeature", "Shares", "XMLReading",
         ]
     ),
     .tests(
@@ -1003,8 +973,8 @@ let targets: [Target] = [
         "Features/NodeServiceTests",
         uses: [
             "ClusterCertificates", "Gateway", "Identifiers", "IdentityFeature", "InstalledFeatures", "InstanceRecords",
-            "JSON", "Node", "ObjectsFeature", "Outcomes", "ProcessEngine", "ProcessesFeature", "ProcessKit", "Records",
-            "RunnersFeature", "StateMachine", "StateStore", "TestCatalogue", logging,
+            "JSON", "Logs", "Node", "ObjectsFeature", "Outcomes", "ProcessEngine", "ProcessesFeature", "ProcessKit",
+            "Records", "RunnersFeature", "StateMachine", "StateStore", "TestCatalogue",
         ]
     ),
     .tests(
@@ -1033,7 +1003,7 @@ let targets: [Target] = [
 
     .library(
         "Tools/Drills",
-        uses: ["Encodings", "JSON", "Linearizability", "ProcessKit", "Randomness", argumentParser, yams]
+        uses: ["CommandParsing", "Encodings", "JSON", "Linearizability", "ProcessKit", "Randomness"]
     ),
     .library(
         "Tools/InstalledFeatures",
@@ -1058,21 +1028,21 @@ let targets: [Target] = [
         "Tools/thalweg",
         uses: [
             "AlarmsFeature", "Authentication", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient",
-            "ConnectorsFeature", "DoctorFeature", "Drills", "EventsFeature", "FeatureKit", "FleetFeature", "FTPS",
-            "Gateway", "GRPCGateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures", "JSON", "LakeFeature",
-            "LegacyImport", "Node", "ObjectsFeature", "OutboundHTTP", "PluginsFeature", "ProcessesFeature", "Runner",
-            "RunnersFeature", "SchedulesFeature", "StateMachine", "SubscriptionsFeature", "TracingFeature",
-            argumentParser, lifecycle, logging, nioCore, nioPosix, unixSignals,
+            "CommandParsing", "ConnectorsFeature", "DoctorFeature", "Drills", "EventsFeature", "FeatureKit",
+            "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures", "JSON",
+            "LakeFeature", "LegacyImport", "Lifecycle", "Logs", "Node", "ObjectsFeature", "OutboundHTTP",
+            "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature", "SchedulesFeature", "StateMachine",
+            "SubscriptionsFeature", "TracingFeature",
         ]
     ),
     .program(
         "Tools/thalweg-bench",
         uses: [
-            "BPMNModel", "BPMNParsing", "DMN", "FEEL", "Identifiers", "JSON", "ProcessEngine", "ProcessKit", "RaftCore",
-            "RaftLog", "Randomness", "Records", "StateMachine", "StateStore", "TestCatalogue", argumentParser,
+            "BPMNModel", "BPMNParsing", "CommandParsing", "DMN", "FEEL", "Identifiers", "JSON", "ProcessEngine",
+            "ProcessKit", "RaftCore", "RaftLog", "Randomness", "Records", "StateMachine", "StateStore", "TestCatalogue",
         ]
     ),
-    .program("Tools/thalweg-simulate", uses: ["NodeSimulation", "Simulation", argumentParser]),
+    .program("Tools/thalweg-simulate", uses: ["CommandParsing", "NodeSimulation", "Simulation"]),
     .tests("Tools/DrillsTests", uses: ["Drills", "JSON", "ProcessKit", "Randomness"]),
     .tests(
         "Tools/LegacyImportTests",
@@ -1117,9 +1087,9 @@ let targets: [Target] = [
     .tests(
         "Whole/EndToEndTests",
         uses: [
-            "BackupCore", "Drills", "FeatureKit", "HTTPAPI", "Identifiers", "InstalledFeatures", "JSON", "Node",
-            "ProcessKit", "Randomness", "SQLite", "StateMachine", "StateStore", "TestCatalogue", "thalweg", "Tiers",
-            nioHTTP1,
+            "BackupCore", "Drills", "FeatureKit", "HTTPAPI", "HTTPMessages", "Identifiers", "InstalledFeatures", "JSON",
+            "Node", "ProcessKit", "Randomness", "SQLite", "StateMachine", "StateStore", "TestCatalogue", "thalweg",
+            "Tiers",
         ],
         exclude: ["Models", "Python", "Scripts"]
     ),
@@ -1129,7 +1099,7 @@ let targets: [Target] = [
             "Alarms", "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "Channels",
             "Checksum", "ClusterTransport", "Compression", "DMN", "FEEL", "Health", "HTTPAPI", "Identifiers",
             "Identity", "JobKit", "JSON", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records",
-            "ReplicaCore", "Rows", "SQLite", "StateMachine", "StateStore", "TestCatalogue", "Tiers", swiftProtobuf,
+            "ReplicaCore", "Rows", "SQLite", "StateMachine", "StateStore", "TestCatalogue", "Tiers",
         ],
         exclude: ["Findings"]
     ),
@@ -1146,23 +1116,6 @@ for outer in targets {
 let package = Package(
     name: "thalweg",
     products: [.executable(name: "thalweg", targets: ["thalweg"])],
-    dependencies: [
-        .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
-        .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0"),
-        .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
-        .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
-        .package(url: "https://github.com/apple/swift-nio-http2", exact: "1.46.0"),
-        .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
-        .package(url: "https://github.com/apple/swift-protobuf", exact: "1.39.0"),
-        .package(url: "https://github.com/apple/swift-system", exact: "1.8.1"),
-        .package(url: "https://github.com/grpc/grpc-swift-2", exact: "2.4.3"),
-        .package(url: "https://github.com/grpc/grpc-swift-protobuf", exact: "2.4.1"),
-        .package(url: "https://github.com/hummingbird-project/swift-mustache", exact: "2.1.1"),
-        .package(url: "https://github.com/jpsim/Yams", exact: "6.2.2"),
-        .package(url: "https://github.com/swift-server/async-http-client", exact: "1.37.0"),
-        .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
-        .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2"),
-    ],
     targets: systemLibraries + targets.filter { $0.type != .test || isBuilt(test: $0.name) }
 )
 

@@ -1,7 +1,7 @@
 import AsyncHTTPClient
 import Glibc
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import OutboundHTTP
 import ProcessKit
 import Synchronization
@@ -92,7 +92,7 @@ struct S3Store: FileStore {
     /// - Parameter file: nil for the bucket.
     /// - Returns: nil if the condition fails, or if the error has the code `expected`.
     private func send(
-        _ method: HTTPMethod,
+        _ method: RequestMethod,
         _ file: String?,
         query: String = "",
         body: [UInt8] = [],
@@ -109,7 +109,7 @@ struct S3Store: FileStore {
         for attempt in 0..<Self.attempts where NIODeadline.now() < deadline {
             if attempt > 0 { usleep(UInt32.random(in: 50_000...100_000) << attempt) }
             let signed = endpoint.signer.headers(method.rawValue, host: host, path: path, query: query, body: body)
-            var headers = HTTPHeaders(signed)
+            var headers = HeaderList(signed)
             if isConditional { headers.add(name: "if-none-match", value: "*") }
             if method == .PUT { headers.add(name: "content-type", value: "application/octet-stream") }
             do {
@@ -132,9 +132,9 @@ struct S3Store: FileStore {
     }
 
     private func exchange(
-        _ method: HTTPMethod,
+        _ method: RequestMethod,
         _ target: String,
-        _ headers: HTTPHeaders,
+        _ headers: HeaderList,
         _ body: [UInt8],
         deadline: NIODeadline
     ) throws -> (status: UInt, body: [UInt8]) {

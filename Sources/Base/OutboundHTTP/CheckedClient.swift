@@ -1,7 +1,7 @@
 import AsyncHTTPClient
 import Glibc
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import NIOSSL
 
 /// Sends a node's requests to one URL, and only to addresses that the rules allow. Makes one attempt for each call.
@@ -75,7 +75,7 @@ package actor CheckedClient {
     {
         try await lookUp()
         var request = HTTPClientRequest(url: target.url)
-        request.headers = HTTPHeaders(headers + [("User-Agent", "thalweg")])
+        request.headers = HeaderList(headers + [("User-Agent", "thalweg")])
         if let body { (request.method, request.body) = (.POST, .bytes(ByteBuffer(bytes: body))) }
         var last = DeliveryFailure(
             "the name '\(target.host)' does not resolve"

@@ -1,7 +1,7 @@
 import Foundation
-package import NIOHTTP1
+package import HTTPMessages
 
-extension HTTPHeaders {
+extension HeaderList {
     /// The wait that `Retry-After` asks for, in seconds or as a date. A date counts from the response's own `Date`,
     /// since the two clocks may differ.
     package var retryAfter: Duration? {

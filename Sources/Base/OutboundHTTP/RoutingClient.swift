@@ -1,7 +1,7 @@
 package import AsyncHTTPClient
 import Foundation
 package import NIOCore
-package import NIOHTTP1
+package import HTTPMessages
 import Synchronization
 
 /// Sends each request directly or through its proxy. `shutDown` must be called.
@@ -39,7 +39,7 @@ package final class RoutingClient: Sendable {
     }
 
     /// Chooses the client for a request, and readdresses the request if a proxy is to forward it.
-    package func route(_ url: inout String, _ headers: inout HTTPHeaders) throws -> (HTTPClient, isForwarded: Bool) {
+    package func route(_ url: inout String, _ headers: inout HeaderList) throws -> (HTTPClient, isForwarded: Bool) {
         guard let target = WebTarget(url), let parts = URLComponents(string: url) else {
             throw HTTPClientError.invalidURL
         }
@@ -49,8 +49,8 @@ package final class RoutingClient: Sendable {
         }
         let host = target.port == 80 ? String(target.authority.dropLast(":80".count)) : target.authority
         if !headers.contains(name: "Host") { headers.add(name: "Host", value: host) }
-        headers.replaceOrAdd(name: AbsoluteForm.hostField, value: host)
-        if let login = proxy.login { headers.replaceOrAdd(name: "Proxy-Authorization", value: login.headerValue) }
+        headers.set(name: AbsoluteForm.hostField, value: host)
+        if let login = proxy.login { headers.set(name: "Proxy-Authorization", value: login.headerValue) }
         url = proxy.url + parts.percentEncodedPath + (parts.percentEncodedQuery.map { "?" + $0 } ?? "")
         return (try client(for: .forward(proxy)), true)
     }

@@ -1,4 +1,4 @@
-package import ArgumentParser
+package import CommandParsing
 
 /// Runs a command line, and turns its errors into messages and exit codes.
 ///

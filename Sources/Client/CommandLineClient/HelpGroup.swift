@@ -1,4 +1,4 @@
-package import ArgumentParser
+package import CommandParsing
 
 /// The headings under which `thalweg --help` lists commands, in their order.
 package enum HelpGroup: String, CaseIterable, Sendable {

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 /// The page of `thalweg --help`. ArgumentParser's own gives each command a line, which takes several screens.
 enum Overview {

@@ -1,6 +1,6 @@
 import Glibc
 package import Identifiers
-package import Logging
+package import Logs
 package import RaftCore
 import Synchronization
 

@@ -1,7 +1,7 @@
 import CLibuv
 import Glibc
 import Identifiers
-import Logging
+import Logs
 import RaftCore
 import Synchronization
 

@@ -2,7 +2,7 @@ import ClusterCertificates
 import ClusterTransport
 import Gateway
 import Identifiers
-import Logging
+import Logs
 import StateMachine
 import StateStore
 

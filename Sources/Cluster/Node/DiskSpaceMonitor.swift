@@ -1,4 +1,4 @@
-import Logging
+import Logs
 import ReplicaCore
 import Synchronization
 

@@ -1,7 +1,7 @@
 import Gateway
 import Identifiers
 import InstanceRecords
-import Logging
+import Logs
 import RaftCore
 import RaftLog
 import ReplicaCore

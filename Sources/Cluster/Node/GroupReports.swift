@@ -1,5 +1,5 @@
 import Identifiers
-import Logging
+import Logs
 import ReplicaCore
 import StateMachine
 

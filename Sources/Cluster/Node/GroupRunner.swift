@@ -1,6 +1,6 @@
 import Foundation
 package import Identifiers
-import Logging
+import Logs
 import RaftCore
 import RaftLog
 import ReplicaCore

@@ -1,6 +1,6 @@
 import Dispatch
 import Identifiers
-import Logging
+import Logs
 package import RaftCore
 import RaftLog
 import ReplicaCore

@@ -1,6 +1,6 @@
 package import Identifiers
 import InstanceRecords
-import Logging
+import Logs
 import ReplicaCore
 import StateMachine
 import Synchronization

@@ -1,6 +1,6 @@
 import ClusterTransport
 package import Gateway
-package import Logging
+package import Logs
 import RaftCore
 import RaftLog
 import ReplicaCore

@@ -1,5 +1,5 @@
 import Identifiers
-import Logging
+import Logs
 import Synchronization
 
 /// Detects that a group's time is ahead of the clock, as happens after a server ran with a fast clock. Group time never

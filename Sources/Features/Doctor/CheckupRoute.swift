@@ -5,7 +5,7 @@ import HTTPAPI
 import Identifiers
 import IdentityFeature
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 
 /// What a node needs to check itself.

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 package import CommandLineClient
 import FeatureKit
 package import HTTPAPI

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 import EventCatalogue
 import EventReading
 import EventStream

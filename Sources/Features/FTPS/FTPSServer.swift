@@ -1,8 +1,8 @@
 package import HTTPAPI
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import NIOPosix
-import ServiceLifecycle
+import Lifecycle
 import Synchronization
 
 package struct FTPSSettings: Sendable {
@@ -80,7 +80,7 @@ package final class FTPSServer: Service {
     private func serve(_ control: Link) async {
         defer { control.channel.close(promise: nil) }
         let client = ProtocolClient(of: backend, address: control.channel.remoteAddress)
-        let network = client.call(headers: HTTPHeaders()).peer.network
+        let network = client.call(headers: HeaderList()).peer.network
         defer { count(-1, from: network) }
         guard count(1, from: network) else {
             let refusal = Reply(421, "There are too many connections. Try again later")

@@ -1,6 +1,6 @@
 import GRPCCore
 package import HTTPAPI
-import ServiceLifecycle
+import Lifecycle
 
 /// Serves the Zeebe gateway protocol. Each call is translated into a request to its REST route.
 package struct GRPCService: Service {

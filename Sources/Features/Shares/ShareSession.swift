@@ -1,7 +1,7 @@
 import Encodings
 package import HTTPAPI
 package import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import Objects
 import StateMachine
 
@@ -18,7 +18,7 @@ package struct ShareSession: Sendable {
 
     private let client: ProtocolClient
     private let protocolName: String
-    private let headers: HTTPHeaders
+    private let headers: HeaderList
 
     /// A server without login accepts any name and password.
     ///

@@ -3,7 +3,7 @@ import EventStream
 import Gateway
 import Identifiers
 import JSON
-import Logging
+import Logs
 import Node
 import OutboundHTTP
 import Outcomes

@@ -1,5 +1,5 @@
 import Foundation
-package import Logging
+package import Logs
 import OutboundHTTP
 
 /// OpenTelemetry's standard environment variables.

@@ -1,7 +1,7 @@
 import Authentication
 import HTTPAPI
 import Identifiers
-import NIOHTTP1
+import HTTPMessages
 import Objects
 import Shares
 

@@ -1,6 +1,6 @@
 import HTTPAPI
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import Objects
 import Shares
 

@@ -1,14 +1,14 @@
 import FeatureKit
 package import HTTPAPI
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import Shares
 
 /// WebDAV classes 1 and 2 (RFC 4918) over the object store (`docs/guides/webdav.md`).
 package struct WebDAVFeature: Feature {
     private typealias Handler = @Sendable (DAVRequest) async throws -> Response
 
-    private static let methods: [(method: HTTPMethod, audit: RouteAudit, body: BodyUse, handler: Handler)] = [
+    private static let methods: [(method: RequestMethod, audit: RouteAudit, body: BodyUse, handler: Handler)] = [
         (.OPTIONS, RouteAudit.resource.readOnly, .ignored, { _ in options }),
         (.GET, .resource, .ignored, { try await $0.get() }),
         (.HEAD, .resource, .ignored, { try await $0.get() }),

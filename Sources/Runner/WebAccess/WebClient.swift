@@ -3,7 +3,7 @@ package import Foundation
 import JSON
 package import JobKit
 import NIOCore
-package import NIOHTTP1
+package import HTTPMessages
 import NIOSSL
 import OutboundHTTP
 import ProcessKit
@@ -66,14 +66,14 @@ package final class WebClient: JobResource {
     package func send(
         _ method: String,
         _ url: URL,
-        _ headers: HTTPHeaders,
+        _ headers: HeaderList,
         content: HTTPClientRequest.Body?,
         _ attempt: Attempt
     ) async throws -> HTTPClientResponse {
         try hosts.check(url)
         try attempt.check()
         var request = HTTPClientRequest(url: url.absoluteString)
-        (request.method, request.headers) = (HTTPMethod(rawValue: method), headers)
+        (request.method, request.headers) = (RequestMethod(rawValue: method), headers)
         if !headers.contains(name: "traceparent"),
             let trace = attempt.environment.first(where: { $0.name == "TRACEPARENT" })
         {
@@ -190,7 +190,7 @@ package final class WebClient: JobResource {
             throw JobFailure("CONNECTION", "The connection's 'tokenUrl' is not a valid address", isFinal: true)
         }
         let (id, secret) = (connection.settings["clientId"] ?? "", connection.secrets["clientSecret"] ?? "")
-        var headers = HTTPHeaders([
+        var headers = HeaderList([
             ("Content-Type", "application/x-www-form-urlencoded"), ("Accept", "application/json"),
         ])
         var fields = ["scope", "audience"].map { ($0, connection.settings[$0]) }
@@ -227,7 +227,7 @@ package final class WebClient: JobResource {
 
 extension HTTPClientResponse {
     package var contentCoding: String? {
-        headers[canonicalForm: "Content-Encoding"].map { $0.lowercased() }.last { $0 != "identity" }
+        headers.members(of: "Content-Encoding").map { $0.lowercased() }.last { $0 != "identity" }
     }
 
     /// What `Retry-After` asks for; at most a day.

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 /// Paired runs, to decide whether a change is an improvement.
 struct CompareCommand: ParsableCommand {

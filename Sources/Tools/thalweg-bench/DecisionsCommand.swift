@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 struct DecisionsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

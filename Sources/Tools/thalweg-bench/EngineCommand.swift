@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 struct EngineCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 struct GroupsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 import ProcessKit
 
 /// Counts that do not depend on the machine's speed, to judge changes that are too small to be timed.

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 struct JobsCommand: ParsableCommand {
     /// The parts that can be measured separately.

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 struct MigrationCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

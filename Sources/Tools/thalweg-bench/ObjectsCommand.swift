@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 struct ObjectsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 struct RaftCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

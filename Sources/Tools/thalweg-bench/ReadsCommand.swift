@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 struct ReadsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

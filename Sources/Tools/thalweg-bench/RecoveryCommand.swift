@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 struct RecoveryCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

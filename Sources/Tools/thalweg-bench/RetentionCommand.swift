@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 struct RetentionCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

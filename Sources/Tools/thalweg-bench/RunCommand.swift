@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 struct RunCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

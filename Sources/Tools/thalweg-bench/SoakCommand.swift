@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 struct SoakCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 import Glibc
 
 /// The parts of the other commands that the aims for speed and size are about, in one run.

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 /// The load generator. It starts servers of its own, measures them and stops them.
 @main

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 struct WaitingCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

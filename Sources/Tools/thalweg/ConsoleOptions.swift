@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 import FleetFeature
 import HTTPAPI
 

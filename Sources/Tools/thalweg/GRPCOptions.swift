@@ -1,8 +1,8 @@
-import ArgumentParser
+import CommandParsing
 import CommandLineClient
 import GRPCGateway
 import HTTPAPI
-import Logging
+import Logs
 import Node
 
 /// The options of the gRPC gateway.

@@ -1,7 +1,7 @@
-import ArgumentParser
+import CommandParsing
 import Foundation
 import Glibc
-import Logging
+import Logs
 import Node
 
 /// Writes one line per message to standard error: time, level, text, then the metadata as `key=value`.

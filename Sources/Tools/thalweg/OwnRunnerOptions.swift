@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 import Authentication
 import FeatureKit
 import Foundation
@@ -7,12 +7,12 @@ import Glibc
 import HTTPAPI
 import IdentityFeature
 import InstalledFeatures
-import Logging
+import Logs
 import Node
 import PluginsFeature
 import Runner
 import RunnersFeature
-import ServiceLifecycle
+import Lifecycle
 
 /// Whether a node runs built-in jobs itself, and its key for the secrets of connections.
 struct OwnRunnerOptions: ParsableArguments {

@@ -1,6 +1,6 @@
-import ArgumentParser
+import CommandParsing
 import Glibc
-import Logging
+import Logs
 import Node
 import OutboundHTTP
 import StateMachine

@@ -1,7 +1,7 @@
 import Gateway
-import Logging
+import Logs
 import Node
-import ServiceLifecycle
+import Lifecycle
 import Synchronization
 
 /// Shuts the server down gracefully when its data folder has to be converted: by `cluster open`, or after a takeover.

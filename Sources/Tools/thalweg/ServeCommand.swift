@@ -1,5 +1,5 @@
 import AlarmsFeature
-import ArgumentParser
+import CommandParsing
 import ClusterAdminCommands
 import CommandLineClient
 import ConnectorsFeature
@@ -17,7 +17,7 @@ import IdentityFeature
 import InstalledFeatures
 import LakeFeature
 import LegacyImport
-import Logging
+import Logs
 import Node
 import ObjectsFeature
 import PluginsFeature
@@ -25,7 +25,7 @@ import ProcessesFeature
 import Runner
 import RunnersFeature
 import SchedulesFeature
-import ServiceLifecycle
+import Lifecycle
 import StateMachine
 import SubscriptionsFeature
 import TracingFeature

@@ -1,8 +1,8 @@
 import HTTPAPI
 import IdentityFeature
-import Logging
+import Logs
 import Node
-import ServiceLifecycle
+import Lifecycle
 import UnixSignals
 
 /// Transfers leadership to other nodes when the server shuts down.

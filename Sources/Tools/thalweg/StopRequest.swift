@@ -1,6 +1,6 @@
 import Dispatch
 import Glibc
-import Logging
+import Logs
 import Synchronization
 
 /// Handles SIGTERM and SIGINT from the first moment of `serve`, so that a server that is stopped while it starts still

@@ -1,10 +1,10 @@
-import ArgumentParser
+import CommandParsing
 import ClusterAdminCommands
 import CommandLineClient
 import Drills
 import FeatureKit
 import InstalledFeatures
-import Logging
+import Logs
 import NIOCore
 import NIOPosix
 import Node

@@ -2,9 +2,9 @@ import AsyncHTTPClient
 import Foundation
 import Hashing
 package import JSON
-package import Logging
+package import Logs
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import OutboundHTTP
 import Synchronization
 

@@ -1,6 +1,6 @@
 package import Gateway
-package import Logging
-package import ServiceLifecycle
+package import Logs
+package import Lifecycle
 
 package protocol APIServer: Service {
     /// For servers of other protocols, which share the logins, quotas and audit log.

@@ -1,6 +1,6 @@
 import JSON
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import NIOPosix
 import Synchronization
 
@@ -95,7 +95,7 @@ private final class ScriptHandler: ChannelInboundHandler {
 
     private let script: @Sendable (SeenRequest) -> ScriptedAnswer
     private let seen: ScriptedServer.Recorder
-    private var head: HTTPRequestHead?
+    private var head: RequestHead?
     private var body: [UInt8] = []
 
     init(script: @escaping @Sendable (SeenRequest) -> ScriptedAnswer, seen: ScriptedServer.Recorder) {
@@ -127,7 +127,7 @@ private final class ScriptHandler: ChannelInboundHandler {
         let answer = self.script(request)
         let channel = context.channel
         let write: @Sendable () -> Void = {
-            var responseHeaders = HTTPHeaders()
+            var responseHeaders = HeaderList()
             let bytes = ByteBuffer(string: answer.body)
             if answer.status != 204 { responseHeaders.add(name: "content-length", value: "\(bytes.readableBytes)") }
             let status = HTTPResponseStatus(statusCode: answer.status)

@@ -1,6 +1,6 @@
 import ClusterTransport
 import Identifiers
-import Logging
+import Logs
 import RaftCore
 import Synchronization
 import Testing

@@ -3,7 +3,7 @@ import Gateway
 import Glibc
 import Identifiers
 import InstalledFeatures
-import Logging
+import Logs
 import Testing
 
 @testable import Node

@@ -1,6 +1,6 @@
 import Foundation
 import Identifiers
-import Logging
+import Logs
 import ProcessEngine
 import RaftCore
 import ReplicaCore

@@ -5,7 +5,7 @@ import Identifiers
 import InstalledFeatures
 import InstanceRecords
 import JSON
-import Logging
+import Logs
 import Outcomes
 import ProcessEngine
 import ProcessKit

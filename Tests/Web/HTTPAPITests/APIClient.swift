@@ -1,6 +1,6 @@
 import HTTPTypes
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import NIOPosix
 import Testing
 
@@ -47,9 +47,9 @@ struct APIClient: Sendable {
     }
 
     func send(_ method: String, _ path: String, bytes: [UInt8]?, headers: HTTPFields) async throws -> Reply {
-        var fields = HTTPHeaders([("Host", "localhost")] + headers.map { ($0.name.rawName, $0.value) })
-        if let bytes { fields.replaceOrAdd(name: "Content-Length", value: "\(bytes.count)") }
-        let head = HTTPRequestHead(version: .http1_1, method: HTTPMethod(rawValue: method), uri: path, headers: fields)
+        var fields = HeaderList([("Host", "localhost")] + headers.map { ($0.name.rawName, $0.value) })
+        if let bytes { fields.set(name: "Content-Length", value: "\(bytes.count)") }
+        let head = RequestHead(version: .http1_1, method: RequestMethod(rawValue: method), uri: path, headers: fields)
         let response = try await self.channel.eventLoop.submit { try self.write(head, bytes) }.get().get()
         var reply = Reply(status: Int(response.head.status.code), headers: [:], body: [])
         reply.body = response.body.map { Array(buffer: $0) } ?? []
@@ -59,7 +59,7 @@ struct APIClient: Sendable {
         return reply
     }
 
-    private func write(_ head: HTTPRequestHead, _ body: [UInt8]?) throws -> EventLoopFuture<NIOHTTPClientResponseFull> {
+    private func write(_ head: RequestHead, _ body: [UInt8]?) throws -> EventLoopFuture<NIOHTTPClientResponseFull> {
         let exchange = try self.channel.pipeline.syncOperations.handler(type: Exchange.self)
         let promise = self.channel.eventLoop.makePromise(of: NIOHTTPClientResponseFull.self)
         exchange.promise = promise

@@ -1,7 +1,7 @@
 import FeatureKit
 import Foundation
 import InstalledFeatures
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 import Testing
 

@@ -1,5 +1,5 @@
 import HTTPTypes
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import Randomness
 import Testing
@@ -190,7 +190,7 @@ private let inputs: [BadInput] = [
     @Test(arguments: ["http://LocalHost:8080", "https://localhost:8080", nil])
     func `own pages may give commands`(origin: String?) throws {
         let target = Target(path: "/", query: "", match: .unknownPath, bodyLimit: 0, keepsBody: false)
-        var headers: HTTPHeaders = ["Host": "localhost:8080"]
+        var headers: HeaderList = ["Host": "localhost:8080"]
         if let origin { headers.add(name: "Origin", value: origin) }
 
         try Request(method: .POST, target: target, headers: headers, content: IncomingBody(), refusal: nil)

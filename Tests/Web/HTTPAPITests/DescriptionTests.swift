@@ -1,5 +1,5 @@
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import Testing
 
 @testable import HTTPAPI

@@ -1,5 +1,5 @@
 import Encodings
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import Randomness
 import Testing
@@ -85,7 +85,7 @@ import Testing
 
     @Test func `a written-out segment wins over a parameter`() {
         let table = RouteTable(installedRoutes)
-        func pattern(_ method: HTTPMethod, _ path: Substring) -> String {
+        func pattern(_ method: RequestMethod, _ path: Substring) -> String {
             switch table.match(method, path) {
             case .found(let route, let parameter): "\(table.routes[route].pattern) \(parameter)"
             case .wrongMethod(let allowed): allowed.joined(separator: ",")

@@ -1,5 +1,5 @@
 import Foundation
-import NIOHTTP1
+import HTTPMessages
 import Testing
 
 @testable import HTTPAPI
@@ -20,7 +20,7 @@ import Testing
         for line in lines {
             // when
             let columns = line.split(separator: "\t", omittingEmptySubsequences: false)
-            let method = HTTPMethod(rawValue: String(columns[0]))
+            let method = RequestMethod(rawValue: String(columns[0]))
             let segments = columns[1].split(separator: "/").map { $0.hasPrefix("{") ? "1" : $0 }
             // A few concern the whole cluster and have a path of their own.
             let prefix = segments.prefix(2) == ["cluster", "v2"] ? "/" : "/v2/"

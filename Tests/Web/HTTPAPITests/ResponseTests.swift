@@ -1,4 +1,4 @@
-import NIOHTTP1
+import HTTPMessages
 import Testing
 
 @testable import HTTPAPI

@@ -2,10 +2,10 @@ import FeatureKit
 import HTTPTypes
 import InstalledFeatures
 import JSON
-import Logging
+import Logs
 import NIOCore
 import NIOPosix
-import ServiceLifecycle
+import Lifecycle
 import Testing
 
 @testable import HTTPAPI

@@ -2,7 +2,7 @@ import FeatureKit
 import Foundation
 import InstalledFeatures
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessKit
 import Testing
 

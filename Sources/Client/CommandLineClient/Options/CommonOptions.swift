@@ -1,4 +1,4 @@
-package import ArgumentParser
+package import CommandParsing
 import JSON
 
 /// The options every command has.

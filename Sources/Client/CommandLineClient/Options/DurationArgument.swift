@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 import BPMNModel
 
 /// A length of time as a user types it: `500ms`, `30s`, `5m`, `1h`, `2d`, sums like `1h30m`, or ISO 8601 (`PT30S`).

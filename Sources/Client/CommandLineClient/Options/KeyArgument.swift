@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 
 /// A key as the API writes it: a decimal integer of at most 25 characters, handled as text.
 package struct KeyArgument: Equatable, Hashable, Sendable, CustomStringConvertible {

@@ -1,4 +1,4 @@
-package import ArgumentParser
+package import CommandParsing
 package import JSON
 
 /// `--limit`, `--all`, `--stale` and `--watch`, for the commands that list.

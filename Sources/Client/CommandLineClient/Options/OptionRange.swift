@@ -1,4 +1,4 @@
-package import ArgumentParser
+package import CommandParsing
 
 extension ParsableArguments {
     /// Refuses an option's value that is out of range.

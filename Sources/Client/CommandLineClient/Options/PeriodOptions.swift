@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 import ProcessKit
 
 /// Chooses instances by when they ended.

@@ -1,4 +1,4 @@
-package import ArgumentParser
+package import CommandParsing
 package import JSON
 
 /// Where variables come from: JSON on the command line, a file, or standard input.

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 import Synchronization
 
 /// `--watch`, for the commands that show something.

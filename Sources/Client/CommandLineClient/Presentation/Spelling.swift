@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 import Suggestions
 
 /// Guesses what a mistyped word was meant to be.

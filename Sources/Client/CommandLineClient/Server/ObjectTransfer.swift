@@ -2,7 +2,7 @@ import AsyncHTTPClient
 import Glibc
 package import JSON
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import ProcessKit
 import Synchronization
 

@@ -1,7 +1,7 @@
 import AsyncHTTPClient
 package import JSON
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import NIOPosix
 import NIOSSL
 import OutboundHTTP
@@ -186,7 +186,7 @@ package struct ServerConnection: Sendable {
         if let tenant, !request.isForAllTenants { request = request.within(tenant: tenant) }
         let query = request.isStale ? (request.path.contains("?") ? "&" : "?") + "consistency=stale" : ""
         var result = HTTPClientRequest(url: address.base + request.root + request.path + query)
-        result.method = HTTPMethod(rawValue: request.method.rawValue)
+        result.method = RequestMethod(rawValue: request.method.rawValue)
         result.headers.add(name: "accept", value: "application/json, application/problem+json")
         if let value = (request.credentials ?? self.credentials).headerValue {
             result.headers.add(name: "authorization", value: value)

@@ -1,5 +1,5 @@
 import Identifiers
-import Logging
+import Logs
 import RaftCore
 
 /// Another node, as seen by this one. Used only on the loop's thread.

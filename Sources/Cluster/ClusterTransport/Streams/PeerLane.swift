@@ -1,5 +1,5 @@
 import CLibuv
-import Logging
+import Logs
 import RaftCore
 
 /// One stream to a peer: the connection that this node dials, and the one that the peer dials. Both sides dial, so each

@@ -1,6 +1,6 @@
 import CLibuv
 import Identifiers
-import Logging
+import Logs
 import RaftCore
 
 /// Decides between two processes with one identity. The one that is already connected wins, unless it no longer

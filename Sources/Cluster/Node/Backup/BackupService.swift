@@ -3,7 +3,7 @@ import FileStores
 import Foundation
 import Gateway
 import Identifiers
-import Logging
+import Logs
 import Synchronization
 
 /// Where and how often a node takes backups.

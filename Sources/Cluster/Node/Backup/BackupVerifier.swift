@@ -2,7 +2,7 @@ import Foundation
 import Gateway
 import Identifiers
 import JSON
-import Logging
+import Logs
 import ProcessKit
 import Synchronization
 

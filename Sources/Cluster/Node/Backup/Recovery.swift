@@ -2,7 +2,7 @@ import BackupCore
 import Foundation
 import Identifiers
 import JSON
-package import Logging
+package import Logs
 import RaftCore
 import ReplicaCore
 import StateMachine

@@ -1,7 +1,7 @@
 package import ClusterTransport
 import Gateway
 package import Identifiers
-import Logging
+import Logs
 import RaftCore
 package import ReplicaCore
 import StateStore

@@ -1,6 +1,6 @@
 import Gateway
 import Identifiers
-import Logging
+import Logs
 import ReplicaCore
 
 /// The file `members` of a data folder: the last known addresses of the cluster's members. The state has them too, but

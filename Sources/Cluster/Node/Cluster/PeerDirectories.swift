@@ -2,7 +2,7 @@ import ClusterTransport
 import Glibc
 import Identifiers
 import JSON
-import Logging
+import Logs
 import RaftCore
 import Synchronization
 

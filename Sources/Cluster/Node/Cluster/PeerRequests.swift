@@ -1,7 +1,7 @@
 import ClusterTransport
 import Gateway
 import Identifiers
-import Logging
+import Logs
 import Outcomes
 import RaftCore
 import ReplicaCore

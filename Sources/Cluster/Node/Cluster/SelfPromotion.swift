@@ -1,7 +1,7 @@
 import Gateway
 import Glibc
 import Identifiers
-import Logging
+import Logs
 import Outcomes
 import RaftCore
 import ReplicaCore

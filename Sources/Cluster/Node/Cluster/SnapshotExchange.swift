@@ -1,7 +1,7 @@
 import ClusterTransport
 import Foundation
 import Identifiers
-import Logging
+import Logs
 import RaftCore
 import RaftLog
 import Records

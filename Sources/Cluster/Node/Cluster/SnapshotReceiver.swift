@@ -1,5 +1,5 @@
 import Identifiers
-import Logging
+import Logs
 import RaftCore
 import ReplicaCore
 import StateMachine

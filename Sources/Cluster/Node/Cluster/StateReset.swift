@@ -2,7 +2,7 @@ import ClusterTransport
 import Gateway
 package import Identifiers
 import InstanceRecords
-package import Logging
+package import Logs
 import RaftCore
 import RaftLog
 import Records

@@ -1,6 +1,6 @@
 package import Gateway
 package import Identifiers
-package import Logging
+package import Logs
 package import NIOPosix
 import RaftCore
 package import RaftLog

@@ -1,5 +1,5 @@
 import Identifiers
-import Logging
+import Logs
 import Outcomes
 import RaftCore
 import ReplicaCore

@@ -1,7 +1,7 @@
 import Foundation
 import Gateway
 import Identifiers
-package import Logging
+package import Logs
 
 /// Replaces a node's data after a takeover, and keeps the old data in a subfolder (`docs/internals/standby.md`).
 ///

@@ -4,7 +4,7 @@ package import HTTPAPI
 import Health
 import Identifiers
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 
 /// Alarms, their history and silences. They are read from the local node, which needs no quorum.

@@ -3,7 +3,7 @@ import HTTPAPI
 import Health
 import Identifiers
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 
 /// The members, as the failure detector of this node sees them.

@@ -1,5 +1,5 @@
 import Alarms
-import ArgumentParser
+import CommandParsing
 import ClusterTransport
 import Gateway
 import Health

@@ -4,7 +4,7 @@ import ClusterTransport
 import Gateway
 import Health
 import Identifiers
-import Logging
+import Logs
 import Node
 import Outcomes
 import ReplicaCore

@@ -2,7 +2,7 @@ import ClusterTransport
 import Gateway
 import Health
 import Identifiers
-import Logging
+import Logs
 import Node
 import RaftCore
 import ReplicaCore

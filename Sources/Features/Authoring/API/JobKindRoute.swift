@@ -2,7 +2,7 @@ import BuiltInJobs
 import HTTPAPI
 import JSON
 import JobSchema
-import NIOHTTP1
+import HTTPMessages
 
 /// The built-in jobs and their arguments, from which the modeler makes its fields.
 enum JobKindRoute {

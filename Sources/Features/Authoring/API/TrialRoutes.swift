@@ -5,7 +5,7 @@ import Forms
 import HTTPAPI
 import Identifiers
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import TimeZones
 

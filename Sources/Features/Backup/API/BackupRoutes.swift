@@ -2,7 +2,7 @@ import Gateway
 import HTTPAPI
 import Identifiers
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 
 /// Taking a backup and watching it. A request carries no parameters: only the server's options say where it writes.

@@ -1,11 +1,11 @@
-import ArgumentParser
+import CommandParsing
 import ClusterAdminCommands
 import ClusterCertificates
 import CommandLineClient
 import Foundation
 import Gateway
 import HTTPAPI
-import Logging
+import Logs
 import Node
 
 /// What `restore` and `recover` make: a single server, or the first node of a new cluster.

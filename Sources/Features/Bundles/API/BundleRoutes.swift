@@ -5,7 +5,7 @@ import BuiltInJobs
 import Bundles
 import Gateway
 package import HTTPAPI
-import NIOHTTP1
+import HTTPMessages
 import PluginManifest
 import PluginStore
 package import ProcessEngine

@@ -4,7 +4,7 @@ import BuiltInJobs
 import Bundles
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import PluginManifest
 import PluginStore
 import ProcessEngine

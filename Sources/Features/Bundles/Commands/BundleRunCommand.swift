@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 import Bundles
 import CommandLineClient
 import JSON

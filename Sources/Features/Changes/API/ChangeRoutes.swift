@@ -3,7 +3,7 @@ import Changes
 import HTTPAPI
 import JSON
 import ModelEditing
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

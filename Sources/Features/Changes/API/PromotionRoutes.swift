@@ -2,7 +2,7 @@ import Gateway
 import HTTPAPI
 import JSON
 import ModelEditing
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

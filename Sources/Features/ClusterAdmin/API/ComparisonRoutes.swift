@@ -3,7 +3,7 @@ import Gateway
 import HTTPAPI
 import Identifiers
 import JSON
-import NIOHTTP1
+import HTTPMessages
 
 /// Compares the members' states row by row. The comparison runs in the background, and the client polls it.
 enum ComparisonRoutes {

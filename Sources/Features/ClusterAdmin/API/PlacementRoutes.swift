@@ -2,7 +2,7 @@ import Gateway
 import HTTPAPI
 import Identifiers
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 
 /// The placement of groups on nodes. A change responds when it is decided, not when it is complete.

@@ -2,7 +2,7 @@ import Gateway
 import HTTPAPI
 import Identifiers
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 
 /// Work that is no longer executed because it crashed the server, hit an internal error, or would never finish.

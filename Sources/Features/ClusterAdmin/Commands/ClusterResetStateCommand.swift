@@ -1,7 +1,7 @@
-import ArgumentParser
+import CommandParsing
 import CommandLineClient
 import Foundation
-import Logging
+import Logs
 import Node
 
 struct ClusterResetStateCommand: AsyncParsableCommand {

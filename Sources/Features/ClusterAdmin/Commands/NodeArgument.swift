@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 import CommandLineClient
 
 /// A node's id on the command line.

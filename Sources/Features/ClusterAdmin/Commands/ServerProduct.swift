@@ -1,4 +1,4 @@
-package import Logging
+package import Logs
 package import Node
 import Synchronization
 

@@ -3,7 +3,7 @@ import Connectors
 import Gateway
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import Runners
 

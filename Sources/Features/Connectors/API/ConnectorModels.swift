@@ -4,7 +4,7 @@ import ConnectorKit
 import Gateway
 import HTTPAPI
 import Identifiers
-package import Logging
+package import Logs
 package import OutboundHTTP
 import ProcessEngine
 import ProcessesFeature

@@ -1,12 +1,12 @@
 import ConnectorKit
 import Gateway
 import HTTPAPI
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 
 /// Camunda's webhook connector, under the path that its runtime uses. The model says how callers authenticate.
 enum InboundRoutes {
-    static let routes: [Route] = [HTTPMethod.GET, .POST, .PUT, .PATCH, .DELETE].map { method in
+    static let routes: [Route] = [RequestMethod.GET, .POST, .PUT, .PATCH, .DELETE].map { method in
         Route(
             method,
             "/inbound/{context}",

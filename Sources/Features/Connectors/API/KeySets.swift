@@ -3,7 +3,7 @@ import Connectors
 import Gateway
 import HTTPAPI
 import Identifiers
-import Logging
+import Logs
 import OutboundHTTP
 import StateMachine
 import Synchronization

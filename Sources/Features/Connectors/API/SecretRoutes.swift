@@ -2,7 +2,7 @@ package import Authentication
 package import Connectors
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 import Runners

@@ -5,7 +5,7 @@ import HTTPAPI
 import Identifiers
 import JSON
 import JobKit
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

@@ -7,7 +7,7 @@ import Hashing
 import Identifiers
 import JSON
 import JobKit
-import NIOHTTP1
+import HTTPMessages
 import OutboundHTTP
 
 /// Checks the caller of a webhook, and keeps the credentials out of what is stored.

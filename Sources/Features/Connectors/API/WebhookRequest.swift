@@ -1,7 +1,7 @@
 import HTTPAPI
 import JSON
 import JobKit
-import NIOHTTP1
+import HTTPMessages
 import ObjectsFeature
 
 /// A request to a webhook, as its expressions see it. Several events may look at it, but its body is parsed once, and

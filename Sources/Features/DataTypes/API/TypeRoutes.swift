@@ -1,7 +1,7 @@
 import HTTPAPI
 import JSON
 import JSONSchema
-import NIOHTTP1
+import HTTPMessages
 import Objects
 import ProcessEngine
 import ProcessesFeature

@@ -1,4 +1,4 @@
-package import ArgumentParser
+package import CommandParsing
 import CommandLineClient
 import JSON
 import JSONSchema

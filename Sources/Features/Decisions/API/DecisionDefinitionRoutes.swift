@@ -1,7 +1,7 @@
 import Encodings
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

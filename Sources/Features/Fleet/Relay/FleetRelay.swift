@@ -1,6 +1,6 @@
 import AsyncHTTPClient
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import NIOSSL
 import OutboundHTTP
 import Synchronization
@@ -111,8 +111,8 @@ extension FleetRegistry {
             let address = member.addresses[turn % member.addresses.count]
             try check(address)
             var request = HTTPClientRequest(url: "\(address)\(relayed.target)")
-            request.method = HTTPMethod(rawValue: relayed.method)
-            request.headers = HTTPHeaders(relayed.fields)
+            request.method = RequestMethod(rawValue: relayed.method)
+            request.headers = HeaderList(relayed.fields)
             if let token = member.token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
             if !relayed.body.isEmpty { request.body = .bytes(ByteBuffer(bytes: relayed.body)) }
             request.tlsConfiguration = member.security

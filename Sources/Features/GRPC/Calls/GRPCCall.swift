@@ -2,7 +2,7 @@ import GRPCCore
 import HTTPAPI
 import JSON
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import Synchronization
 
 /// One gRPC call, and its access to the REST routes.
@@ -16,12 +16,12 @@ final class GRPCCall: ServerContext.TransportSpecific {
     let writer: ResponseWriter
     /// Those of the call's connection.
     let windows: JobWindows
-    let headers: HTTPHeaders
+    let headers: HeaderList
     private let interruption = Mutex<Interruption?>(nil)
 
     init(
         _ method: MethodDescriptor,
-        headers: HTTPHeaders,
+        headers: HeaderList,
         stream: ProtocolStream,
         writer: ResponseWriter,
         windows: JobWindows
@@ -53,9 +53,9 @@ final class GRPCCall: ServerContext.TransportSpecific {
     /// Sends a JSON object, whose members `fill` writes.
     @discardableResult
     func send(
-        _ method: HTTPMethod,
+        _ method: RequestMethod,
         _ path: String,
-        headers: HTTPHeaders? = nil,
+        headers: HeaderList? = nil,
         _ fill: (inout JSONWriter) throws -> Void = { _ in }
     ) async throws -> RouteAnswer {
         var body = JSONWriter(capacity: 256)
@@ -66,10 +66,10 @@ final class GRPCCall: ServerContext.TransportSpecific {
     }
 
     @discardableResult
-    func send(_ method: HTTPMethod, _ path: String, headers: HTTPHeaders? = nil, bytes: [UInt8])
+    func send(_ method: RequestMethod, _ path: String, headers: HeaderList? = nil, bytes: [UInt8])
         async throws(RPCError) -> RouteAnswer
     {
-        let head = HTTPRequestHead(version: .http2, method: method, uri: path, headers: headers ?? self.headers)
+        let head = RequestHead(version: .http2, method: method, uri: path, headers: headers ?? self.headers)
         let response = await self.stream.respond(to: head, body: bytes)
         let answer = RouteAnswer(bytes: response.body.map { Array(buffer: $0) } ?? [])
         guard response.status >= 400 else { return answer }

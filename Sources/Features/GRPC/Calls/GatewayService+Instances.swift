@@ -1,7 +1,7 @@
 import GRPCCore
 import GRPCMessages
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import SwiftProtobuf
 
 /// The calls about process instances.

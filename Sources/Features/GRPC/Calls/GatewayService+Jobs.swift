@@ -2,7 +2,7 @@ import GRPCCore
 import GRPCMessages
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import SwiftProtobuf
 
 /// The calls of workers.

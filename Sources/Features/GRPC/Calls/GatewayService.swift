@@ -3,7 +3,7 @@ import Foundation
 import GRPCCore
 import GRPCMessages
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import SwiftProtobuf
 
 /// The calls about deployments, messages, decisions and the cluster. Others are in extensions.

@@ -3,7 +3,7 @@ import GRPCMessages
 import Gateway
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 
 /// The jobs of one activation that are being sent to a worker.
@@ -19,7 +19,7 @@ struct JobBatch {
     private let jobs: [Job]
     private let call: GRPCCall
 
-    init(activating request: ZeebeActivateJobsRequest, for call: GRPCCall, headers: HTTPHeaders) async throws {
+    init(activating request: ZeebeActivateJobsRequest, for call: GRPCCall, headers: HeaderList) async throws {
         let answer = try await call.send(.POST, "/v2/jobs/activation", headers: headers) { body in
             body.text("type", request.type)
             body.text("worker", request.worker)

@@ -3,7 +3,7 @@ import GRPCMessages
 import Gateway
 import HTTPAPI
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 
 /// Pushes jobs to a worker, by long polls that this node makes for it. Flow control alone would let a client's buffers
@@ -21,7 +21,7 @@ struct JobStream {
     private static let checkPauses = TimeAmount.milliseconds(20)...TimeAmount.seconds(1)
 
     private var request = ZeebeActivateJobsRequest()
-    private var headers: HTTPHeaders
+    private var headers: HeaderList
     private let size: Int
     private let call: GRPCCall
 

@@ -2,7 +2,7 @@ import GRPCCore
 import HTTPAPI
 import NIOCore
 import NIOHPACK
-import NIOHTTP1
+import HTTPMessages
 import NIOHTTP2
 
 /// Handles the stream of one call: collects its one request message, starts its task, and ends its waits when the
@@ -97,7 +97,7 @@ final class CallHandler: ChannelInboundHandler {
         guard let method = self.dispatcher.methods[path] else {
             throw RPCError(Problem.unsupported("The method \(Problem.quoted(path))"))
         }
-        var passed = HTTPHeaders()
+        var passed = HeaderList()
         for name in Self.passedHeaders {
             if let value = headers.first(name: name) { passed.add(name: name, value: value) }
         }

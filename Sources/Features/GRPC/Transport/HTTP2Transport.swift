@@ -1,7 +1,7 @@
 import GRPCCore
 import HTTPAPI
 import NIOCore
-import ServiceLifecycle
+import Lifecycle
 import Synchronization
 
 /// Carries gRPC over the API's own HTTP/2 connections. The library's transport would bring a second TLS stack, and

@@ -1,7 +1,7 @@
 import HTTPAPI
 import Identity
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 
 enum AuditRoutes {

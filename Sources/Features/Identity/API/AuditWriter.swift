@@ -2,7 +2,7 @@ import Gateway
 import HTTPAPI
 import Identifiers
 import Identity
-import Logging
+import Logs
 import Outcomes
 import StateMachine
 import Synchronization

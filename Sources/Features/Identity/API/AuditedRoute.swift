@@ -1,6 +1,6 @@
 import HTTPAPI
 import Identity
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 
 /// How the audit log describes a route.

@@ -2,7 +2,7 @@ import Authentication
 import HTTPAPI
 import Identity
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 
 /// Users, groups, roles, tenants and mapping rules, and who is a member of which.

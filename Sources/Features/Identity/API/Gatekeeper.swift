@@ -4,8 +4,8 @@ package import Gateway
 package import HTTPAPI
 import Identifiers
 import Identity
-package import Logging
-import NIOHTTP1
+package import Logs
+import HTTPMessages
 import StateMachine
 import Synchronization
 

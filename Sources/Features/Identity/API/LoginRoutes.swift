@@ -4,7 +4,7 @@ import HTTPAPI
 import Identifiers
 import Identity
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 
 /// The first administrator, API tokens, and sessions of browsers.

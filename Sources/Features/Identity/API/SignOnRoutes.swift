@@ -3,7 +3,7 @@ import Gateway
 import HTTPAPI
 import Identity
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 
 /// Single sign-on. The provider sends the browser back to the console, which forwards the code. So both requests come

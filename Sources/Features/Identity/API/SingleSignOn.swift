@@ -4,7 +4,7 @@ import HTTPAPI
 import Hashing
 import Identifiers
 import JSON
-import Logging
+import Logs
 
 /// The console as a client of an OpenID Connect provider: the authorization code flow (OpenID Connect Core 1.0,
 /// section 3.1) with PKCE (RFC 7636).

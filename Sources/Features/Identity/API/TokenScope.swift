@@ -1,6 +1,6 @@
 import Encodings
 import HTTPAPI
-import NIOHTTP1
+import HTTPMessages
 
 /// The operations that a scoped token may call, with its user's permissions.
 ///

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 package import Authentication
 import CommandLineClient
 import Glibc

@@ -1,10 +1,10 @@
-import ArgumentParser
+import CommandParsing
 package import Authentication
 import CommandLineClient
 import Gateway
 import Glibc
 import Identity
-package import Logging
+package import Logs
 package import Node
 
 /// Whether clients have to log in, and how. All nodes of a cluster are given the same.

@@ -2,7 +2,7 @@ import Gateway
 import HTTPAPI
 import Inbox
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

@@ -5,7 +5,7 @@ import Identity
 import IdentityFeature
 import Inbox
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

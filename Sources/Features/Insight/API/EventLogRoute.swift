@@ -2,7 +2,7 @@ import HTTPAPI
 import JSON
 import LakeFeature
 import LakeTables
-import NIOHTTP1
+import HTTPMessages
 import Parquet
 import StateMachine
 

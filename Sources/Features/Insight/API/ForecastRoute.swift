@@ -2,7 +2,7 @@ import HTTPAPI
 import Identifiers
 import Insight
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import StateMachine
 

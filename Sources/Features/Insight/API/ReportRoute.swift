@@ -1,7 +1,7 @@
 import HTTPAPI
 import Insight
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import ProcessKit
 import StateMachine

@@ -1,7 +1,7 @@
 import HTTPAPI
 import JSON
 import JobLimitsCommands
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

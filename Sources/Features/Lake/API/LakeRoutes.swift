@@ -3,7 +3,7 @@ package import HTTPAPI
 import Identifiers
 import JSON
 package import LakeTables
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 
 /// Watching and operating the lake. Any node forwards a request to the writer.

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 package import CommandLineClient
 import JSON
 

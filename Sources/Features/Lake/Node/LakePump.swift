@@ -4,7 +4,7 @@ import FileStores
 import Identifiers
 import JSON
 import LakeTables
-import Logging
+import Logs
 import Node
 import ProcessKit
 import ReplicaCore

@@ -3,7 +3,7 @@ import Gateway
 package import HTTPAPI
 import JSON
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 package import Objects
 package import StateMachine
 

@@ -6,7 +6,7 @@ import Identifiers
 import Identity
 import IdentityFeature
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import Objects
 import StateMachine
 

@@ -1,6 +1,6 @@
 import Gateway
 import Identifiers
-import Logging
+import Logs
 import Node
 import Objects
 import StateMachine

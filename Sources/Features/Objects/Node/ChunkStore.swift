@@ -1,5 +1,5 @@
 import Gateway
-import Logging
+import Logs
 import NIOPosix
 import Node
 import Objects

@@ -2,7 +2,7 @@ import CPluginKit
 import Encodings
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import PluginHost
 import PluginManifest
 import PluginStore

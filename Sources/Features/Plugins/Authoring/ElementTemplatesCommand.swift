@@ -1,4 +1,4 @@
-package import ArgumentParser
+package import CommandParsing
 import BuiltInJobs
 import CommandLineClient
 import JSON

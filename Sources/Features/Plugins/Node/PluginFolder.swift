@@ -1,12 +1,12 @@
 import Glibc
 import HTTPAPI
-import Logging
-import NIOHTTP1
+import Logs
+import HTTPMessages
 import PluginHost
 import PluginStore
 import Plugins
 import ProcessKit
-import ServiceLifecycle
+import Lifecycle
 import StateMachine
 
 /// Installs what is placed in `--plugins`. It polls once a second, because network folders announce no changes.
@@ -34,7 +34,7 @@ struct PluginFolder: Service {
         }
     }
 
-    private var call: Call { ProtocolClient(of: self.backend, address: nil).call(headers: HTTPHeaders()) }
+    private var call: Call { ProtocolClient(of: self.backend, address: nil).call(headers: HeaderList()) }
 
     /// For each folder and zip file, a number that changes with its content.
     private func stamps() -> [String: Int] {

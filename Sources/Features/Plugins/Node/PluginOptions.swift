@@ -1,10 +1,10 @@
-import ArgumentParser
+import CommandParsing
 import Glibc
 package import HTTPAPI
-package import Logging
+package import Logs
 import PluginHost
 import ProcessKit
-package import ServiceLifecycle
+package import Lifecycle
 
 /// Where this node looks for plug-ins, and whose signatures it requires.
 package struct PluginOptions: ParsableArguments, Sendable {

@@ -1,7 +1,7 @@
 import Gateway
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 
 /// Operations on many process instances. The node that received the request searches for them and writes their keys to

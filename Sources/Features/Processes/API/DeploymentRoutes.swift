@@ -1,6 +1,6 @@
 package import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 package import ProcessEngine
 import ProcessesCommands
 import TextFiles

@@ -1,7 +1,7 @@
 import Gateway
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 
 /// Counts element instances by element, in one process instance or in all instances of a definition.

@@ -3,7 +3,7 @@ import Gateway
 package import HTTPAPI
 import JSON
 package import JSONSchema
-import NIOHTTP1
+import HTTPMessages
 package import ProcessEngine
 
 /// Forms, by key or by what uses them.

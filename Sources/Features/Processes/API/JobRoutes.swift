@@ -2,7 +2,7 @@ import Gateway
 import HTTPAPI
 import Identifiers
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import Outcomes
 import ProcessEngine
 

@@ -1,7 +1,7 @@
 import Gateway
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 
 /// Migrations by rule. They are batch operations, whose routes show their items and pause, resume and cancel them.

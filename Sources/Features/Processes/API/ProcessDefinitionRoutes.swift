@@ -1,6 +1,6 @@
 import Gateway
 import HTTPAPI
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 
 enum ProcessDefinitionRoutes {

@@ -1,5 +1,5 @@
 import HTTPAPI
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 
 /// Regions, and the locks on variables that they and the steps around them hold or wait for.

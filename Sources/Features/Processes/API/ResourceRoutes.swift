@@ -1,7 +1,7 @@
 import Gateway
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 
 enum ResourceRoutes {

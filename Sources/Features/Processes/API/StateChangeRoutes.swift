@@ -1,5 +1,5 @@
 package import HTTPAPI
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 
 /// Changes of a running instance's state that are recorded with their author and reason.

@@ -1,7 +1,7 @@
 import Gateway
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 
 /// What element instances wait for: jobs, user tasks, messages, signals, timers and conditions. The wait state of a

@@ -1,4 +1,4 @@
-package import ArgumentParser
+package import CommandParsing
 package import CommandLineClient
 import DMN
 import JSON

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 import BPMNParsing
 import CommandLineClient
 import JSON

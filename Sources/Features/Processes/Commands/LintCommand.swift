@@ -1,4 +1,4 @@
-package import ArgumentParser
+package import CommandParsing
 import BPMNModel
 import BPMNParsing
 import BuiltInJobs

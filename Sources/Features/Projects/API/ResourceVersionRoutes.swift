@@ -1,5 +1,5 @@
 import HTTPAPI
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

@@ -4,7 +4,7 @@ import Gateway
 package import HTTPAPI
 import Identifiers
 package import JSON
-import NIOHTTP1
+import HTTPMessages
 import PluginManifest
 import PluginStore
 import ProcessEngine

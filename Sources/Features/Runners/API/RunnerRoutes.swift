@@ -5,7 +5,7 @@ package import HTTPAPI
 import Health
 import Identifiers
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import Outcomes
 package import ProcessEngine
 import Runners

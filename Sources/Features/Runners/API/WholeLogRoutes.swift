@@ -4,7 +4,7 @@ import Gateway
 import HTTPAPI
 import Identifiers
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import ProcessEngine
 import Runners
 

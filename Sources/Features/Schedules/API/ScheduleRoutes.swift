@@ -1,7 +1,7 @@
 import HTTPAPI
 import Identifiers
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import Schedules
 import StateMachine
 

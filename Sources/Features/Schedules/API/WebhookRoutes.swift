@@ -2,7 +2,7 @@ import Authentication
 import Encodings
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import Schedules
 import StateMachine
 

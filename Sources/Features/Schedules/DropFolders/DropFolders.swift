@@ -1,5 +1,5 @@
 package import Gateway
-package import Logging
+package import Logs
 import Schedules
 import StateMachine
 

@@ -1,6 +1,6 @@
 import Dispatch
 import Gateway
-import Logging
+import Logs
 import Outcomes
 import Schedules
 import StateMachine

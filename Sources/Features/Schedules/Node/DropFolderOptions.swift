@@ -1,8 +1,8 @@
-import ArgumentParser
+import CommandParsing
 import DropFolders
 import Foundation
 import Gateway
-import Logging
+import Logs
 package import Node
 
 /// Where this node looks for files that trigger schedules.

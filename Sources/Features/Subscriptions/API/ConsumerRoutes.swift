@@ -3,7 +3,7 @@ import EventStream
 import HTTPAPI
 import Identifiers
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 import Subscriptions
 

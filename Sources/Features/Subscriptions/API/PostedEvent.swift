@@ -1,6 +1,6 @@
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import Subscriptions
 
 /// A CloudEvent in a request, as the HTTP binding of CloudEvents 1.0.2 describes it.

@@ -2,7 +2,7 @@ import Authentication
 import Gateway
 import HTTPAPI
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 import Subscriptions
 

@@ -5,7 +5,7 @@ import Gateway
 import HTTPAPI
 import Identifiers
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 import Subscriptions
 

@@ -1,4 +1,4 @@
-import ArgumentParser
+import CommandParsing
 import NIOSSL
 package import OutboundHTTP
 

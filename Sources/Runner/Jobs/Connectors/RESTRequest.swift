@@ -5,7 +5,7 @@ import Foundation
 import JSON
 import JobKit
 import JobSchema
-import NIOHTTP1
+import HTTPMessages
 import WebAccess
 
 /// The REST and GraphQL connectors, as an `http` job.

@@ -2,7 +2,7 @@ import AsyncHTTPClient
 import Foundation
 import JSON
 import JobKit
-import NIOHTTP1
+import HTTPMessages
 import ProcessKit
 import WebAccess
 
@@ -25,7 +25,7 @@ struct HTTPJob {
     private let method: String
     private let accepted: [String]
     private var body: RequestBody?
-    private var headers: HTTPHeaders
+    private var headers: HeaderList
 
     private var isRead: Bool { method == "GET" || method == "HEAD" }
 
@@ -42,7 +42,7 @@ struct HTTPJob {
             throw JobFailure.invalid("\(quoted(method)) is not an HTTP method. Use one like GET or POST")
         }
         accepted = try with.texts("accept") ?? []
-        headers = HTTPHeaders(try with.pairs("headers"))
+        headers = HeaderList(try with.pairs("headers"))
         for (name, value) in headers {
             let isToken =
                 !name.isEmpty && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
@@ -59,7 +59,7 @@ struct HTTPJob {
         } else if bodies == ["multipart"], let body, let given = headers.first(name: "Content-Type") {
             // Another subtype, such as multipart/related, still needs the boundary.
             let boundary = String(body.contentType.drop { $0 != ";" })
-            headers.replaceOrAdd(name: "Content-Type", value: given + boundary)
+            headers.set(name: "Content-Type", value: given + boundary)
         }
         if !headers.contains(name: "User-Agent") { headers.add(name: "User-Agent", value: "Thalweg") }
     }
@@ -93,7 +93,7 @@ struct HTTPJob {
     func deliver(_ json: [UInt8], idempotencyKey: String) async throws {
         var request = self
         request.body = RequestBody(json, contentType: "application/json")
-        request.headers.replaceOrAdd(name: "Idempotency-Key", value: idempotencyKey)
+        request.headers.set(name: "Idempotency-Key", value: idempotencyKey)
         for waits in 0... {
             do {
                 // As a later page, it is not logged, and `Retry-After` is obeyed.
@@ -227,7 +227,7 @@ struct HTTPJob {
             if isHome, let connection = attempt.connection,
                 let (name, value) = try await web.login(connection, isRenewed: isRenewed, attempt)
             {
-                fields.replaceOrAdd(name: name, value: value)
+                fields.set(name: name, value: value)
             }
             let response = try await web.send(method, url, fields, content: body?.content(attempt), attempt)
             let status = response.status.code

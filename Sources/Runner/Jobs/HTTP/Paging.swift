@@ -1,7 +1,7 @@
 import Foundation
 import JSON
 import JobKit
-import NIOHTTP1
+import HTTPMessages
 
 /// How one page of a response leads to the next.
 struct Paging {
@@ -24,7 +24,7 @@ struct Paging {
     }
 
     /// - Returns: no address after the last page.
-    func read(_ bytes: [UInt8], headers: HTTPHeaders, at url: URL, page: Int) throws -> ([JSONValue], next: URL?) {
+    func read(_ bytes: [UInt8], headers: HeaderList, at url: URL, page: Int) throws -> ([JSONValue], next: URL?) {
         guard let body = try? JSONParser.parse(bytes), let list = Self.value(at: items, in: body)?.arrayValue else {
             throw JobFailure("BAD_ANSWER", "Page \(page) is not JSON with a list at \(quoted(items))", isFinal: true)
         }

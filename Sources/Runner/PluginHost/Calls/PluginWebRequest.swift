@@ -4,7 +4,7 @@ import Foundation
 import JSON
 import JobKit
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import WebAccess
 
 /// The request `http`. The runner sends it, so that a sandbox needs no network and hosts can be checked by name.
@@ -13,7 +13,7 @@ struct PluginWebRequest {
 
     private let url: URL
     private let method: String
-    private let headers: HTTPHeaders
+    private let headers: HeaderList
     private let body: [UInt8]?
     private let context: JobContext
 
@@ -39,7 +39,7 @@ struct PluginWebRequest {
         }
         // Another `Host` would reach another site on a shared server.
         let pairs = try given.pairs("headers").filter { $0.name.lowercased() != "host" }
-        (self.url, self.context, headers) = (url, context, HTTPHeaders(pairs.map { ($0.name, $0.value) }))
+        (self.url, self.context, headers) = (url, context, HeaderList(pairs.map { ($0.name, $0.value) }))
     }
 
     private static func tooLarge(_ what: String) -> JobFailure {

@@ -1,4 +1,4 @@
-package import ArgumentParser
+package import CommandParsing
 
 /// The drill's commands, to be mounted in an executable.
 package enum DrillCommands {

@@ -1,6 +1,6 @@
 import Hashing
 import JSON
-package import Logging
+package import Logs
 import Synchronization
 
 /// Checks passwords with a directory, under the same limits as local ones. Its users are described by claims, like

@@ -1,6 +1,6 @@
 package import Authentication
 import Gateway
-import NIOHTTP1
+import HTTPMessages
 package import StateMachine
 
 extension Call {

@@ -1,5 +1,5 @@
 package import NIOCore
-package import NIOHTTP1
+package import HTTPMessages
 
 /// The client of a protocol other than HTTP. Its operations are calls too, so that the same gate admits and audits
 /// them. Its server limits the connections.
@@ -17,7 +17,7 @@ package struct ProtocolClient: Sendable {
     package func checkRate() throws(Problem) { try self.backend.checkRate(of: self.client.peer) }
 
     /// A call without a path or body, which is not admitted yet.
-    package func call(headers: HTTPHeaders) -> Call {
+    package func call(headers: HeaderList) -> Call {
         let target = Target(path: "", query: "", match: .unknownPath, bodyLimit: 0, keepsBody: false)
         let request = Request(method: .POST, target: target, headers: headers, content: IncomingBody(), refusal: nil)
         var call = Call(request: request, backend: self.backend, parameter: "", client: self.client)

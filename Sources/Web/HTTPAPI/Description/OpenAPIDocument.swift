@@ -1,6 +1,6 @@
 import JSON
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 
 /// The OpenAPI 3.1 descriptions of what this server does, made from its routes.
 struct OpenAPIDocument {

@@ -1,5 +1,5 @@
 package import Gateway
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 
 /// The path and the query of a request.

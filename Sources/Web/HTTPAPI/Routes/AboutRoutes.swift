@@ -1,6 +1,6 @@
 import Gateway
 import JSON
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 
 /// Information about the node, and about the caller's permissions.

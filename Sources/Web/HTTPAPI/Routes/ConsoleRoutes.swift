@@ -1,12 +1,12 @@
 import Console
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 
 /// The console: pages for browsers, which use the API like any other client.
 enum ConsoleRoutes {
     static let routes: [Route] = ["/", "/assets/{version}/{file}", "/assets/{version}/{folder}/{file}"].flatMap {
         path in
-        [HTTPMethod.GET, .HEAD].map {
+        [RequestMethod.GET, .HEAD].map {
             Route($0, path, "Get a file of the console", needs: .open, body: .ignored, answers: [], handler: file)
         }
     }

@@ -1,5 +1,5 @@
 import Gateway
-import NIOHTTP1
+import HTTPMessages
 import StateMachine
 
 /// Endpoints for operators and their tools.

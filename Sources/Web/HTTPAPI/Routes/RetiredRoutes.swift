@@ -1,4 +1,4 @@
-import NIOHTTP1
+import HTTPMessages
 
 /// The `/v1` APIs of Operate and Tasklist, which Camunda has deprecated. A request learns what replaces its operation.
 enum RetiredRoutes {
@@ -37,7 +37,7 @@ enum RetiredRoutes {
     ]
 
     /// Nil for a path outside of these APIs. The status is not 404, which their clients take for a missing entity.
-    static func problem(_ method: HTTPMethod, _ path: Substring) -> Problem? {
+    static func problem(_ method: RequestMethod, _ path: Substring) -> Problem? {
         guard path.hasPrefix("/v1/") else { return nil }
         let asked = [method.rawValue[...]] + path.split(separator: "/").dropFirst()
         let found = replacements.first { operation, _ in

@@ -1,4 +1,4 @@
-import NIOHTTP1
+import HTTPMessages
 
 /// Operations that Camunda 8 documents and this version does not have. They answer 501, so that a client can tell
 /// "not yet" from a path that is wrong.
@@ -18,7 +18,7 @@ enum UnsupportedRoutes {
         }
     }
 
-    private static let operations: [(path: String, methods: [HTTPMethod], audit: RouteAudit)] = [
+    private static let operations: [(path: String, methods: [RequestMethod], audit: RouteAudit)] = [
         ("/v2/agent-definitions/search", [.POST], .cluster),
         ("/v2/agent-definitions/{id}", [.GET], .cluster),
         ("/v2/agent-instances", [.POST], .cluster.action("CREATE")),

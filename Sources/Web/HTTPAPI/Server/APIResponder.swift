@@ -1,7 +1,7 @@
 import Gateway
-import Logging
+import Logs
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 
 /// Finds a request's operation, runs it, renders what it throws, counts and logs.
 final class APIResponder: Sendable {
@@ -25,7 +25,7 @@ final class APIResponder: Sendable {
     private static let openBodyBytes = 16 << 10
 
     /// Where a request goes to, and how large its body may be.
-    func target(of head: HTTPRequestHead) -> Target {
+    func target(of head: RequestHead) -> Target {
         let uri = head.uri[...]
         let queryStart = uri.utf8.firstIndex(of: UInt8(ascii: "?"))
         let query = queryStart.map { uri[uri.utf8.index(after: $0)...] } ?? ""
@@ -50,7 +50,7 @@ final class APIResponder: Sendable {
     }
 
     /// Routes are served below the base path and also without it, for probes and for clients that use no proxy.
-    private func match(_ method: HTTPMethod, _ whole: Substring) -> (path: Substring, RouteTable.Match) {
+    private func match(_ method: RequestMethod, _ whole: Substring) -> (path: Substring, RouteTable.Match) {
         let base = self.backend.configuration.basePath.utf8
         if !base.isEmpty, whole.utf8.starts(with: base) {
             let rest = Substring(whole.utf8.dropFirst(base.count))

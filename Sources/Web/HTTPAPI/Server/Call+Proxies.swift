@@ -1,4 +1,4 @@
-import NIOHTTP1
+import HTTPMessages
 import OutboundHTTP
 
 /// What a request looked like before a reverse proxy forwarded it.
@@ -8,7 +8,7 @@ extension Call {
     package var peer: Peer {
         var peer = self.client.peer
         guard self.isTrustedProxy(peer) else { return peer }
-        for hop in self.request.headers[canonicalForm: "X-Forwarded-For"].reversed() {
+        for hop in self.request.headers.members(of: "X-Forwarded-For").reversed() {
             guard let next = Peer(forwarded: hop, over: self.client.peer) else { break }
             peer = next
             if !self.isTrustedProxy(peer) { break }
@@ -22,7 +22,7 @@ extension Call {
     /// Whether the client uses TLS, to this node or to a trusted proxy.
     package var isSecure: Bool {
         guard self.isTrustedProxy(self.client.peer),
-            let scheme = self.request.headers[canonicalForm: "X-Forwarded-Proto"].first
+            let scheme = self.request.headers.members(of: "X-Forwarded-Proto").first
         else { return self.backend.configuration.tls != nil }
         return scheme.lowercased() == "https"
     }

@@ -1,5 +1,5 @@
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 
 /// Writing responses, and closing the connection after the last one.
 extension ConnectionHandler {

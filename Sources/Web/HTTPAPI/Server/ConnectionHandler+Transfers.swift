@@ -1,5 +1,5 @@
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 
 extension IncomingRequest {
     /// Whether the route starts before the body has arrived.

@@ -1,5 +1,5 @@
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 
 /// Handles one connection's requests in order: reads a request, runs one task for it, and writes the response.
 /// Pipelined requests are queued, and reading pauses while the queue is not empty. An HTTP/2 stream is served like a

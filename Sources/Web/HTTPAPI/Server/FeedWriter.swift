@@ -1,5 +1,5 @@
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 
 /// Writes the body of a response that is streamed, such as server-sent events.
 package struct FeedWriter: Sendable {

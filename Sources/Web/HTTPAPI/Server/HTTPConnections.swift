@@ -1,5 +1,5 @@
 package import NIOCore
-import NIOHTTP1
+import HTTPMessages
 import NIOHTTP2
 import NIOSSL
 

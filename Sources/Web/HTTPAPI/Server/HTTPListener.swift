@@ -1,6 +1,6 @@
 import NIOCore
 import NIOPosix
-import ServiceLifecycle
+import Lifecycle
 
 /// Accepts connections and serves each until it ends. A graceful shutdown closes the listening socket, and lets the
 /// connections finish the requests in progress.

@@ -1,15 +1,15 @@
 import NIOCore
-import NIOHTTP1
+import HTTPMessages
 
 /// A request that is being received.
 struct IncomingRequest {
-    let head: HTTPRequestHead
+    let head: RequestHead
     let target: Target
     var body = IncomingBody()
     private var count = 0
     private let budget: BodyBudget
 
-    init(_ head: HTTPRequestHead, target: Target, budget: BodyBudget) {
+    init(_ head: RequestHead, target: Target, budget: BodyBudget) {
         self.budget = budget
         self.head = head
         self.target = target
@@ -49,7 +49,7 @@ struct IncomingRequest {
     }
 }
 
-extension HTTPRequestHead {
+extension RequestHead {
     /// The error status for an ambiguous head, which a proxy might have parsed differently; nil if it is valid.
     var refusal: Int? {
         let hosts = self.headers["Host"].count
@@ -62,14 +62,14 @@ extension HTTPRequestHead {
     }
 
     /// Converts an absolute-form target to a path and a `Host` header (RFC 9112, section 3.2.2).
-    var inOriginForm: HTTPRequestHead {
+    var inOriginForm: RequestHead {
         guard self.uri.utf8.first != UInt8(ascii: "/"),
             let scheme = ["http://", "https://"].first(where: { self.uri.prefix($0.count).lowercased() == $0 })
         else { return self }
         let rest = self.uri.dropFirst(scheme.count)
         let host = rest.prefix { $0 != "/" && $0 != "?" }
         var head = self
-        head.headers.replaceOrAdd(name: "Host", value: String(host))
+        head.headers.set(name: "Host", value: String(host))
         head.uri = (rest[host.endIndex...].first == "/" ? "" : "/") + rest[host.endIndex...]
         return head
     }

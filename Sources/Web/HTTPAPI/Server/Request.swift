@@ -1,4 +1,4 @@
-package import NIOHTTP1
+package import HTTPMessages
 
 /// A request's path, query and route, known as soon as its head has arrived.
 package struct Target: Sendable {
@@ -19,9 +19,9 @@ package struct Target: Sendable {
 
 /// A request that has been received completely, or up to the point where it was refused.
 package struct Request: Sendable {
-    package let method: HTTPMethod
+    package let method: RequestMethod
     package let target: Target
-    package let headers: HTTPHeaders
+    package let headers: HeaderList
     var content: IncomingBody
     /// Why the rest of the body was not read; nil if it is complete.
     let refusal: Problem?

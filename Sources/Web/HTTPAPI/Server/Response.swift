@@ -1,5 +1,5 @@
 package import NIOCore
-import NIOHTTP1
+import HTTPMessages
 
 /// An HTTP response. The date, server, length and connection headers are added when it is written.
 package struct Response: Sendable {
@@ -37,7 +37,7 @@ package struct Response: Sendable {
     /// - Parameter date: the value of the field `Date`.
     /// - Parameter connection: the value of the field `Connection`; nil uses the HTTP version's default.
     func head(date: String, connection: String?) -> HTTPResponseHead {
-        var headers = HTTPHeaders()
+        var headers = HeaderList()
         headers.reserveCapacity(7 + self.fields.count)
         if let contentType { headers.add(name: "Content-Type", value: contentType) }
         for (name, value) in self.fields { headers.add(name: name, value: value) }

@@ -1,4 +1,4 @@
-package import NIOHTTP1
+package import HTTPMessages
 package import StateMachine
 
 /// What a route does with the request's body.
@@ -42,7 +42,7 @@ package struct Route: Sendable {
         package static func other(_ contentType: String) -> Success { Success(contentType: contentType) }
     }
 
-    package let method: HTTPMethod
+    package let method: RequestMethod
     package let pattern: String
     package let audit: RouteAudit
     /// Whether it changes nothing, so that it can be repeated.
@@ -75,7 +75,7 @@ package struct Route: Sendable {
     ///   - answers: the responses of a route without `gives`. With none, the route is not documented.
     ///   - note: Markdown that the reference adds to the summary.
     package init(
-        _ method: HTTPMethod,
+        _ method: RequestMethod,
         _ pattern: String,
         _ summary: String,
         needs need: RouteNeed,

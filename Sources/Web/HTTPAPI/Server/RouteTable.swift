@@ -1,4 +1,4 @@
-import NIOHTTP1
+import HTTPMessages
 
 /// Finds the route of a request: a tree over the segments of paths, where a written-out segment wins over a parameter.
 struct RouteTable: Sendable {
@@ -17,7 +17,7 @@ struct RouteTable: Sendable {
         var parameterChild: Int?
         /// Matches this path and all below it.
         var restChild: Int?
-        var routes: [(method: HTTPMethod, route: Int)] = []
+        var routes: [(method: RequestMethod, route: Int)] = []
     }
 
     let routes: [Route]
@@ -82,7 +82,7 @@ struct RouteTable: Sendable {
     }
 
     /// - Parameter path: without query; begins with a slash.
-    func match(_ method: HTTPMethod, _ path: Substring) -> Match {
+    func match(_ method: RequestMethod, _ path: Substring) -> Match {
         var text = path
         guard let (node, place) = text.withUTF8(self.walk) else { return .unknownPath }
         let parameter = place.isEmpty ? "" : Substring(path.utf8.dropFirst(place.lowerBound).prefix(place.count))

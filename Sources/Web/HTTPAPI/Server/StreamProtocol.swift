@@ -1,5 +1,5 @@
 package import NIOCore
-package import NIOHTTP1
+package import HTTPMessages
 
 /// A protocol other than REST on the streams of HTTP/2, such as gRPC. It has a port of its own, and shares the API's
 /// certificate and its limits on connections and memory.
@@ -52,7 +52,7 @@ package struct ProtocolStream: Sendable {
     }
 
     /// Handles a request as if it had arrived over HTTP.
-    package func respond(to head: HTTPRequestHead, body: [UInt8]) async -> Response {
+    package func respond(to head: RequestHead, body: [UInt8]) async -> Response {
         let target = self.responder.target(of: head)
         let request = Request(
             method: head.method,
