@@ -151,7 +151,7 @@ let targets: [Target] = [
     .library("Base/FileStores", uses: ["Hashing", "HTTPMessages", "OutboundHTTP", "ProcessKit", "XMLReading"]),
     .library("Base/Forms", uses: ["FEEL", "JSON"]),
     .library("Base/Hashing", uses: ["COpenSSL"]),
-    .library("Base/HTTPFraming", .hot),
+    .library("Base/HTTPFraming", .hot, uses: ["CNghttp2", "HTTPMessages"]),
     .library("Base/HTTPMessages", .hot),
     .library("Base/Identifiers", .hot),
     .library("Base/JSON", .hot),
@@ -163,7 +163,7 @@ let targets: [Target] = [
     .library("Base/Networking", .hot),
     .library("Base/OutboundHTTP", uses: ["Hashing", "HTTPMessages"]),
     .library("Base/ProcessKit", uses: ["COpenSSL", "Encodings", "JSON"]),
-    .library("Base/Protobuf", .hot),
+    .library("Base/Protobuf", .hot, uses: ["JSON"]),
     .library("Base/Randomness", .hot),
     .library("Base/SQLite", .hot, uses: ["CSQLite"]),
     .library("Base/StorageFiles", .hot, uses: ["CFileIdentity"]),
@@ -188,7 +188,7 @@ let targets: [Target] = [
     .library("Cluster/ClusterState", .hot, uses: ["Records", "StateMachine"]),
     .library(
         "Cluster/ClusterTransport",
-        uses: ["Checksum", "CLibuv", "COpenSSL", "Identifiers", "Logs", "RaftCore"],
+        uses: ["Checksum", "CLibuv", "COpenSSL", "Identifiers", "Logs", "Protobuf", "RaftCore"],
         exclude: ["Wire/Wire.proto"]
     ),
     .library("Cluster/Comparison", .hot, uses: ["Identifiers", "Records", "StateMachine"]),
@@ -224,7 +224,7 @@ let targets: [Target] = [
     .tests("Cluster/ClusterCertificatesTests", uses: ["ClusterCertificates"]),
     .tests(
         "Cluster/ClusterTransportTests",
-        uses: ["Checksum", "ClusterTransport", "Identifiers", "Logs", "RaftCore", "Randomness"]
+        uses: ["Checksum", "ClusterTransport", "Identifiers", "Logs", "Protobuf", "RaftCore", "Randomness"]
     ),
     .tests("Cluster/ComparisonTests", uses: ["Comparison", "Identifiers", "ProcessEngine", "Records"]),
     .tests(
@@ -604,7 +604,12 @@ let targets: [Target] = [
             "ProcessEngine",
         ]
     ),
-    .library("Features/GRPC/Messages", named: "GRPCMessages", exclude: ["Gateway.proto", "Health.proto"]),
+    .library(
+        "Features/GRPC/Messages",
+        named: "GRPCMessages",
+        uses: ["Protobuf"],
+        exclude: ["Gateway.proto", "Health.proto"]
+    ),
     .library(
         "Features/Identity",
         named: "IdentityFeature",
@@ -1098,7 +1103,7 @@ let targets: [Target] = [
         uses: [
             "Alarms", "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "Channels",
             "Checksum", "ClusterTransport", "Compression", "DMN", "FEEL", "Health", "HTTPAPI", "Identifiers",
-            "Identity", "JobKit", "JSON", "ProcessEngine", "RaftCore", "RaftLog", "Randomness", "Records",
+            "Identity", "JobKit", "JSON", "ProcessEngine", "Protobuf", "RaftCore", "RaftLog", "Randomness", "Records",
             "ReplicaCore", "Rows", "SQLite", "StateMachine", "StateStore", "TestCatalogue", "Tiers",
         ],
         exclude: ["Findings"]

@@ -1,4 +1,4 @@
-import SwiftProtobuf
+import Protobuf
 
 /// A frame ready to be sent: the length of the rest and the length of the header (both four bytes, big-endian), the
 /// header, and length-prefixed attachments. Long attachments are not copied.
@@ -18,15 +18,10 @@ struct OutgoingFrame: Sendable {
     /// Where the frame is counted while it waits.
     var gauge: QueueGauge?
 
-    init(_ body: WireEnvelope.OneOf_Body, attachments: [[UInt8]] = []) throws(TransportError) {
+    init(_ body: WireEnvelope.Body, attachments: [[UInt8]] = []) throws(TransportError) {
         var envelope = WireEnvelope()
         envelope.body = body
-        let header: [UInt8]
-        do {
-            header = try envelope.serializedBytes()
-        } catch {
-            throw TransportError(.invalid, "The frame header cannot be written: \(error)")
-        }
+        let header = envelope.serialized()
         var length = header.count
         for attachment in attachments { length += 4 + attachment.count }
         guard length <= Int(Int32.max) else {

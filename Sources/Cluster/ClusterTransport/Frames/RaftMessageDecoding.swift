@@ -60,7 +60,7 @@ extension RaftMessage {
                 )
             )
         case .appendResponse(let response):
-            let hint = response.hasRejectionHint ? EntryID(response.rejectionHint) : nil
+            let hint = response.rejectionHint.map { EntryID($0) }
             return .appendResponse(AppendResponse(index: LogIndex(response.index), rejectionHint: hint))
         case .voteRequest(let request):
             return .voteRequest(try VoteRequest(request))
@@ -76,7 +76,7 @@ extension RaftMessage {
                 )
             )
         case .heartbeatResponse(let response):
-            let lost = response.hasLostAcknowledged ? LogIndex(response.lostAcknowledged) : nil
+            let lost = response.lostAcknowledged.map { LogIndex($0) }
             return .heartbeatResponse(
                 HeartbeatResponse(readID: response.readID, lostAcknowledged: lost, isAsleep: response.isAsleep)
             )
@@ -89,7 +89,7 @@ extension RaftMessage {
         case .readIndexRequest(let request):
             return .readIndexRequest(ReadRequestID(request.readID))
         case .readIndexResponse(let response):
-            let index = response.hasIndex ? LogIndex(response.index) : nil
+            let index = response.index.map { LogIndex($0) }
             return .readIndexResponse(ReadRequestID(response.readID), index: index)
         }
     }
@@ -120,8 +120,8 @@ extension EntryKind {
         case .normal: self = .normal
         case .configurationChange: self = .configurationChange
         case .configurationChangeV2: self = .configurationChangeV2
-        case .UNRECOGNIZED(let number):
-            throw UnknownMessage(text: "The peer sent an entry of the unknown kind \(number). Upgrade this node")
+        default:
+            throw UnknownMessage(text: "The peer sent an entry of the unknown kind \(kind.rawValue). Upgrade this node")
         }
     }
 }
@@ -131,15 +131,15 @@ extension ElectionPhase {
         switch phase {
         case .preVote: self = .preVote
         case .vote: self = .vote
-        case .UNRECOGNIZED(let number):
-            throw UnknownMessage(text: "The peer sent the unknown election phase \(number). Upgrade this node")
+        default:
+            throw UnknownMessage(text: "The peer sent the unknown election phase \(phase.rawValue). Upgrade this node")
         }
     }
 }
 
 extension EntryID {
-    fileprivate init(_ id: WireEntryID) {
-        self.init(term: Term(id.term), index: LogIndex(id.index))
+    fileprivate init(_ id: WireEntryID?) {
+        self.init(term: Term(id?.term ?? 0), index: LogIndex(id?.index ?? 0))
     }
 }
 

@@ -20,7 +20,7 @@ extension OutgoingFrame {
         }
     }
 
-    private static func body(of message: RaftMessage, attachments: inout [[UInt8]]) -> WireRaft.OneOf_Body {
+    private static func body(of message: RaftMessage, attachments: inout [[UInt8]]) -> WireRaft.Body {
         switch message.body {
         case .proposal(let entries):
             var proposal = WireProposal()
