@@ -160,8 +160,8 @@ let targets: [Target] = [
     .library("Base/Linearizability", .hot),
     .library("Base/Logs"),
     .library("Base/MailTransport", uses: ["Hashing", "ProcessKit"]),
-    .library("Base/Networking", .hot),
-    .library("Base/OutboundHTTP", uses: ["Hashing", "HTTPMessages"]),
+    .library("Base/Networking", .hot, uses: ["CLibuv", "COpenSSL"]),
+    .library("Base/OutboundHTTP", uses: ["CCurl", "COpenSSL", "Hashing", "HTTPMessages"]),
     .library("Base/ProcessKit", uses: ["COpenSSL", "Encodings", "JSON"]),
     .library("Base/Protobuf", .hot, uses: ["JSON"]),
     .library("Base/Randomness", .hot),
@@ -176,8 +176,11 @@ let targets: [Target] = [
     .tests("Base/FEELTests", uses: ["FEEL", "Randomness", "Tiers"]),
     .tests("Base/FormsTests", uses: ["FEEL", "Forms", "JSON", "Randomness"]),
     .tests("Base/JSONTests", uses: ["JSON", "Randomness"]),
+    .tests("Base/LifecycleTests", uses: ["Lifecycle"]),
     .tests("Base/LinearizabilityTests", uses: ["Linearizability", "Randomness"]),
+    .tests("Base/LogsTests", uses: ["Logs"]),
     .tests("Base/ProcessKitTests", uses: ["JSON", "ProcessKit"]),
+    .tests("Base/ProtobufTests", uses: ["JSON", "Protobuf"], exclude: ["Sample.proto", "judge.py"]),
     .tests("Base/RandomnessTests", uses: ["Randomness"]),
     .tests("Base/SQLiteTests", uses: ["CSQLite", "SQLite", "Tiers"]),
 
@@ -198,8 +201,9 @@ let targets: [Target] = [
         "Cluster/Node",
         uses: [
             "BackupCore", "ClusterCertificates", "ClusterTransport", "Comparison", "Encryption", "FileStores",
-            "Gateway", "Hashing", "Identifiers", "InstanceRecords", "JSON", "Logs", "Outcomes", "ProcessKit",
-            "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore", "Waiting",
+            "Gateway", "Hashing", "Identifiers", "InstanceRecords", "JSON", "Logs", "Networking", "Outcomes",
+            "ProcessKit", "RaftCore", "RaftLog", "Records", "ReplicaCore", "SQLite", "StateMachine", "StateStore",
+            "Waiting",
         ]
     ),
     .library("Cluster/Outcomes", .hot, uses: ["StateMachine"]),
@@ -275,8 +279,8 @@ let targets: [Target] = [
     .library(
         "Web/HTTPAPI",
         uses: [
-            "Authentication", "Console", "Encodings", "Gateway", "HTTPMessages", "Identifiers", "JSON", "Lifecycle",
-            "Logs", "OutboundHTTP", "Outcomes", "StateMachine",
+            "Authentication", "Console", "Encodings", "Gateway", "HTTPFraming", "HTTPMessages", "Identifiers", "JSON",
+            "Lifecycle", "Logs", "Networking", "OutboundHTTP", "Outcomes", "StateMachine",
         ]
     ),
     .tests("Web/AuthenticationTests", uses: ["Authentication", "Hashing"]),
@@ -382,6 +386,7 @@ let targets: [Target] = [
         exclude: ["shop.py"]
     ),
     .tests("Runner/DatabasesTests", uses: ["Databases", "JobKit"]),
+    .tests("Runner/TemplatesTests", uses: ["FEEL", "JobKit", "JSON", "Templates"]),
 
     // MARK: Features
 
@@ -581,8 +586,8 @@ let targets: [Target] = [
         "Features/Events/Reading",
         named: "EventReading",
         uses: [
-            "ClusterState", "ClusterTransport", "EventStream", "Gateway", "HTTPAPI", "Identifiers", "JSON", "Node",
-            "RaftCore", "RaftLog", "Records", "ReplicaCore", "StateMachine", "StateStore",
+            "ClusterState", "ClusterTransport", "EventStream", "Gateway", "HTTPAPI", "Identifiers", "JSON",
+            "Networking", "Node", "RaftCore", "RaftLog", "Records", "ReplicaCore", "StateMachine", "StateStore",
         ]
     ),
     .library("Features/FeatureKit", uses: ["CommandLineClient", "Console", "HTTPAPI", "Node"]),
@@ -601,7 +606,7 @@ let targets: [Target] = [
         named: "GRPCGateway",
         uses: [
             "Compression", "Encodings", "Gateway", "GRPCMessages", "HTTPAPI", "HTTPMessages", "JSON", "Lifecycle",
-            "ProcessEngine",
+            "ProcessEngine", "Protobuf",
         ]
     ),
     .library(
@@ -709,9 +714,9 @@ let targets: [Target] = [
         uses: [
             "Alarms", "AlarmsFeature", "Authentication", "ClusterTransport", "CObjectsConsole", "CommandLineClient",
             "CommandParsing", "Console", "COpenSSL", "Encodings", "FeatureKit", "FileStores", "Gateway", "Hashing",
-            "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "JSON", "Logs", "Node",
-            "Objects", "ObjectsCommands", "Outcomes", "RaftCore", "Records", "ReplicaCore", "StateMachine",
-            "StateStore",
+            "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "JSON", "Logs",
+            "Networking", "Node", "Objects", "ObjectsCommands", "Outcomes", "RaftCore", "Records", "ReplicaCore",
+            "StateMachine", "StateStore",
         ]
     ),
     .library(
@@ -772,9 +777,9 @@ let targets: [Target] = [
         uses: [
             "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "Bundles", "ClusterTransport",
             "CommandLineClient", "CommandParsing", "Console", "CProcessesConsole", "DMN", "FeatureKit", "Gateway",
-            "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "JSONSchema", "Node", "Outcomes", "ProcessEngine",
-            "ProcessesCommands", "RaftCore", "RaftLog", "Records", "ReplicaCore", "ServiceDescriptions", "StateMachine",
-            "StateStore", "TextFiles", "TimeZones",
+            "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "JSONSchema", "Networking", "Node", "Outcomes",
+            "ProcessEngine", "ProcessesCommands", "RaftCore", "RaftLog", "Records", "ReplicaCore",
+            "ServiceDescriptions", "StateMachine", "StateStore", "TextFiles", "TimeZones",
         ]
     ),
     .library("Features/Processes/BPMNParsing", uses: ["BPMNModel", "FEEL", "Forms", "XMLReading"]),
@@ -938,8 +943,8 @@ let targets: [Target] = [
     .library(
         "Features/Shares",
         uses: [
-            "Encodings", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Objects", "ObjectsFeature",
-            "Outcomes", "Records", "StateMachine",
+            "Encodings", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Networking", "Objects",
+            "ObjectsFeature", "Outcomes", "Records", "StateMachine",
         ]
     ),
     .library(
@@ -966,6 +971,7 @@ let targets: [Target] = [
     ),
     .tests("Features/BundlesTests", uses: ["BPMNParsing", "BuiltInJobs", "Bundles", "FEEL", "JobKit", "JSON"]),
     .tests("Features/ChannelsTests", uses: ["Channels", "Health", "MailTransport", "OutboundHTTP"]),
+    .tests("Features/GRPCMessagesTests", uses: ["GRPCMessages", "Protobuf"]),
     .tests(
         "Features/HealthTests",
         uses: ["Alarms", "Health", "Identifiers", "PlainState", "Randomness", "Records", "StateMachine"]
@@ -1008,7 +1014,7 @@ let targets: [Target] = [
 
     .library(
         "Tools/Drills",
-        uses: ["CommandParsing", "Encodings", "JSON", "Linearizability", "ProcessKit", "Randomness"]
+        uses: ["Bundles", "CommandParsing", "Encodings", "JSON", "Linearizability", "ProcessKit", "Randomness"]
     ),
     .library(
         "Tools/InstalledFeatures",
@@ -1034,7 +1040,7 @@ let targets: [Target] = [
         uses: [
             "AlarmsFeature", "Authentication", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient",
             "CommandParsing", "ConnectorsFeature", "DoctorFeature", "Drills", "EventsFeature", "FeatureKit",
-            "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures", "JSON",
+            "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures",
             "LakeFeature", "LegacyImport", "Lifecycle", "Logs", "Node", "ObjectsFeature", "OutboundHTTP",
             "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature", "SchedulesFeature", "StateMachine",
             "SubscriptionsFeature", "TracingFeature",
@@ -1102,9 +1108,10 @@ let targets: [Target] = [
         "Whole/FuzzTests",
         uses: [
             "Alarms", "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "Channels",
-            "Checksum", "ClusterTransport", "Compression", "DMN", "FEEL", "Health", "HTTPAPI", "Identifiers",
-            "Identity", "JobKit", "JSON", "ProcessEngine", "Protobuf", "RaftCore", "RaftLog", "Randomness", "Records",
-            "ReplicaCore", "Rows", "SQLite", "StateMachine", "StateStore", "TestCatalogue", "Tiers",
+            "Checksum", "ClusterTransport", "Compression", "DMN", "FEEL", "GRPCMessages", "Health", "HTTPAPI",
+            "Identifiers", "Identity", "JobKit", "JSON", "ProcessEngine", "Protobuf", "RaftCore", "RaftLog",
+            "Randomness", "Records", "ReplicaCore", "Rows", "SQLite", "StateMachine", "StateStore", "TestCatalogue",
+            "Tiers",
         ],
         exclude: ["Findings"]
     ),

@@ -23,10 +23,20 @@ static inline int copenssl_configure(SSL_CTX *context)
     return SSL_CTX_set_num_tickets(context, 0);
 }
 
-/* An empty memory BIO reads as "try again", not as the end. */
-static inline void copenssl_never_ends(BIO *bio)
+/* TLS 1.2 or 1.3, with forward secrecy and authenticated encryption only (RFC 9325, section 4.2). */
+static inline int copenssl_configure_server(SSL_CTX *context)
 {
-    BIO_set_mem_eof_return(bio, -1);
+    /* An idle connection keeps no buffers, and the chain is exactly what the certificate's file holds. */
+    SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+    SSL_CTX_set_options(context, SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION);
+    /* The size of keys is the operator's choice. */
+    SSL_CTX_set_security_level(context, 1);
+    /* Without an identifier, OpenSSL fails a client that resumes a session in which it showed a certificate. */
+    return SSL_CTX_set_session_id_context(context, (const unsigned char *)"thalweg", 7) == 1
+        && SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1
+        && SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1
+        && SSL_CTX_set1_groups_list(context, "X25519:P-256:P-384:P-521") == 1
+        && SSL_CTX_set_num_tickets(context, 0) == 1;
 }
 
 /* The URI at this position among the certificate's alternative names: its length, or -1 when there are fewer, or -2
