@@ -5,10 +5,7 @@ import Logs
 import Node
 
 /// Writes one line per message to standard error: time, level, text, then the metadata as `key=value`.
-///
-/// The stock handler formats its metadata whenever some is set, which the HTTP server does for each request; this one
-/// formats only what is really logged.
-struct LineLogHandler: LogHandler {
+struct LineLogHandler {
     /// How a line is written.
     enum Format: String, CaseIterable, ExpressibleByArgument {
         case text
@@ -24,32 +21,15 @@ struct LineLogHandler: LogHandler {
     /// For administrators who have no shell on this machine.
     static let recent = RecentLog()
 
-    let label: String
-    let format: Format
-    var logLevel: Logger.Level = .info
-    var metadata: Logger.Metadata = [:]
-    var metadataProvider: Logger.MetadataProvider?
+    var format = Format.text
 
-    init(label: String, format: Format = .text) {
-        self.label = label
-        self.format = format
-    }
-
-    subscript(metadataKey key: String) -> Logger.Metadata.Value? {
-        get { metadata[key] }
-        set { metadata[key] = newValue }
-    }
-
-    func log(event: LogEvent) {
-        let all = (metadataProvider?.get() ?? [:])
-            .merging(metadata) { $1 }
-            .merging(event.metadata ?? [:]) { $1 }
+    func log(_ logged: Logger.Entry) {
         let entry = Entry(
             time: LineLogHandler.timestamp(),
-            level: event.level.rawValue,
-            logger: label,
-            message: event.message.description,
-            fields: all.mapValues(\.description)
+            level: logged.level.rawValue,
+            logger: "thalweg",
+            message: logged.message,
+            fields: logged.metadata
         )
         // One line is one message: whatever is logged cannot pretend to be another.
         var bytes = Array(line(of: entry).utf8.map { $0 < 32 ? 32 : $0 })

@@ -1,5 +1,5 @@
-import CommandParsing
 import Authentication
+import CommandParsing
 import FeatureKit
 import Foundation
 import Gateway
@@ -7,12 +7,12 @@ import Glibc
 import HTTPAPI
 import IdentityFeature
 import InstalledFeatures
+import Lifecycle
 import Logs
 import Node
 import PluginsFeature
 import Runner
 import RunnersFeature
-import Lifecycle
 
 /// Whether a node runs built-in jobs itself, and its key for the secrets of connections.
 struct OwnRunnerOptions: ParsableArguments {
@@ -203,7 +203,8 @@ struct OwnRunnerOptions: ParsableArguments {
             logger.warning("runner output", metadata: ["runner": "\($0)"])
         }
         api.metrics.append { supervisor.metricsText }
-        return [LastAuditEntries(gate: gate), door, OwnRunner(supervisor: supervisor, ports: ports)]
+        let runner = OwnRunner(supervisor: supervisor, ports: ports, listening: listening)
+        return [LastAuditEntries(gate: gate), door, runner]
     }
 }
 
@@ -211,12 +212,14 @@ private struct OwnRunner: Service {
     let supervisor: RunnerSupervisor
     /// Gives the port of the runner's listener.
     let ports: AsyncStream<Int>
+    let listening: AsyncStream<Int>.Continuation
 
     func run() async throws {
-        guard let port = await ports.cancelOnGracefulShutdown().first(where: { _ in true }) else { return }
-        await withTaskCancellationOrGracefulShutdownHandler {
+        await withStopHandler {
+            guard let port = await ports.first(where: { _ in true }) else { return }
             await supervisor.run(url: "http://127.0.0.1:\(port)")
-        } onCancelOrGracefulShutdown: {
+        } onStop: {
+            listening.finish()
             supervisor.stop()
         }
     }

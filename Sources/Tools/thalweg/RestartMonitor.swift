@@ -1,7 +1,7 @@
 import Gateway
+import Lifecycle
 import Logs
 import Node
-import Lifecycle
 import Synchronization
 
 /// Shuts the server down gracefully when its data folder has to be converted: by `cluster open`, or after a takeover.
@@ -23,7 +23,7 @@ final class RestartMonitor: Service {
     var restart: RestartInPlace? { stop.isRequested ? nil : state.withLock { $0 } }
 
     func run() async throws {
-        try? await cancelWhenGracefulShutdown {
+        try? await untilStopRequested {
             while true {
                 try await Task.sleep(for: .milliseconds(250))
                 await self.inspect()

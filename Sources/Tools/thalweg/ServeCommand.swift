@@ -1,7 +1,7 @@
 import AlarmsFeature
-import CommandParsing
 import ClusterAdminCommands
 import CommandLineClient
+import CommandParsing
 import ConnectorsFeature
 import DoctorFeature
 import EventsFeature
@@ -17,6 +17,7 @@ import IdentityFeature
 import InstalledFeatures
 import LakeFeature
 import LegacyImport
+import Lifecycle
 import Logs
 import Node
 import ObjectsFeature
@@ -25,7 +26,6 @@ import ProcessesFeature
 import Runner
 import RunnersFeature
 import SchedulesFeature
-import Lifecycle
 import StateMachine
 import SubscriptionsFeature
 import TracingFeature
@@ -247,8 +247,7 @@ struct ServeCommand: AsyncParsableCommand {
             throw ValidationError("The log level '\(logLevel)' is unknown. Use one like 'info' or 'warning'.")
         }
         Self.raiseFileLimit()
-        var logger = Logger(label: "thalweg") { [logFormat] in LineLogHandler(label: $0, format: logFormat) }
-        logger.logLevel = level
+        let logger = Logger(level: level) { [logFormat] in LineLogHandler(format: logFormat).log($0) }
         var configuration = nodeConfiguration(retention, ahead, budget, logger)
         configuration.backups = try backups.settings(data: data, jobFolders: runner.settings.folderPaths)
         configuration.options = featureOptions(logger)
@@ -411,17 +410,13 @@ struct ServeCommand: AsyncParsableCommand {
         ]
         services += ownRunner.map { $0 as any Service }
         services.append(restartMonitor)
-        // Unless it is given, a service's name is a dump of all its properties.
-        let named = services.compactMap { $0 }.map {
-            ServiceGroupConfiguration.ServiceConfiguration(service: $0, serviceName: "\(type(of: $0))")
-        }
-        let group = ServiceGroup(configuration: .init(services: named, logger: logger))
+        let running = ServiceRunner(services.compactMap { $0 })
         Task {
             for await _ in stop.due {}
-            await group.triggerGracefulShutdown()
+            running.stop()
         }
         do {
-            try await group.run()
+            try await running.run()
             await node.stop()
         } catch {
             await node.stop()

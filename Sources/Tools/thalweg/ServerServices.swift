@@ -1,16 +1,17 @@
+import Dispatch
+import Glibc
 import HTTPAPI
 import IdentityFeature
+import Lifecycle
 import Logs
 import Node
-import Lifecycle
-import UnixSignals
 
 /// Transfers leadership to other nodes when the server shuts down.
 struct LeadershipHandover: Service {
     var node: ThalwegNode
 
     func run() async throws {
-        try? await gracefulShutdown()
+        try? await stopRequested()
         await node.handOver()
     }
 }
@@ -20,7 +21,7 @@ struct LastAuditEntries: Service {
     var gate: Gatekeeper?
 
     func run() async throws {
-        try? await gracefulShutdown()
+        try? await stopRequested()
         await gate?.finish()
     }
 }
@@ -32,11 +33,15 @@ struct Reload: Service {
     var logger: Logger
 
     func run() async throws {
-        for await _ in await UnixSignalsSequence(trapping: .sighup).cancelOnGracefulShutdown() {
+        let source = DispatchSource.makeSignalSource(signal: SIGHUP, queue: .global())
+        source.setEventHandler {
             reloadTLS()
             node.reloadCertificates()
             node.reloadServices()
         }
+        source.resume()
+        defer { source.cancel() }
+        try? await stopRequested()
     }
 
     private func reloadTLS() {

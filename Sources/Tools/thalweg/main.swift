@@ -1,12 +1,11 @@
-import CommandParsing
 import ClusterAdminCommands
 import CommandLineClient
+import CommandParsing
 import Drills
 import FeatureKit
+import Glibc
 import InstalledFeatures
 import Logs
-import NIOCore
-import NIOPosix
 import Node
 
 /// The one binary: server and client.
@@ -25,7 +24,7 @@ struct Thalweg: AsyncParsableCommand {
 
     /// The command that the first argument names.
     private static let named: (any ParsableCommand.Type)? =
-        isServing ? ServeCommand.self : groups.flatMap(\.subcommands).first { $0._commandName == firstArgument }
+        isServing ? ServeCommand.self : groups.flatMap(\.subcommands).first { $0.commandName == firstArgument }
 
     private static var groups: [CommandGroup] {
         let server: Subcommands = [.cluster: [ServeCommand.self]]
@@ -37,13 +36,10 @@ struct Thalweg: AsyncParsableCommand {
     }
 }
 
-if Thalweg.isServing {
-    // Handlers run on the event loops themselves: two thread changes less for each request. Nothing in a handler
-    // blocks; commands wait on their group's thread, queries on threads of their own. Where the runtime does not
-    // allow it, all works as before, a little slower.
-    NIOSingletons.unsafeTryInstallSingletonPosixEventLoopGroupAsConcurrencyGlobalExecutor()
-} else {
-    let logger = Logger(label: "thalweg") { LineLogHandler(label: $0) }
+// A write to a closed socket or pipe is an error to handle, and must not end the process.
+signal(SIGPIPE, SIG_IGN)
+if !Thalweg.isServing {
+    let logger = Logger { LineLogHandler().log($0) }
     ServerProduct.register(
         version: ThalwegVersion.current,
         logger: logger,

@@ -60,7 +60,7 @@ private func cluster(_ node: UInt64 = 2) throws -> ClusterSettings {
                 version: "test",
                 onFailure: { _ in }
             )
-            let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+            let logger = Logger.silent
             #expect(throws: (any Error).self) { try ThalwegNode(configuration: configuration, logger: logger) }
 
             // The last thread may take a moment until it has ended.

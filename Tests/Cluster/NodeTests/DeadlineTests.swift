@@ -17,7 +17,7 @@ import Testing
         node: NodeID(1),
         link: nil,
         clock: NodeClock(),
-        logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        logger: .silent
     )
 
     init() {

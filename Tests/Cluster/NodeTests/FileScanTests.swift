@@ -55,14 +55,14 @@ import Testing
         deinit { try? FileManager.default.removeItem(atPath: self.path) }
 
         func scan() -> (FileScan, DamageMonitor) {
-            let damages = DamageMonitor(logger: Logger(label: "test")) { [self] _, reason in
+            let damages = DamageMonitor(logger: .silent) { [self] _, reason in
                 self.repairs.withLock { $0.append(reason) }
             }
             let scan = FileScan(
                 log: self.log,
                 sources: { [source] in [1: source] },
                 damages: damages,
-                logger: Logger(label: "test"),
+                logger: .silent,
                 pace: FileScan.Pace(bytesPerSecond: 1 << 30, secondsBetweenPasses: 0.001, rowsRest: 0)
             )
             return (scan, damages)

@@ -20,7 +20,7 @@ import Testing
             generation: 3,
             history: nil
         )
-        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        let logger = Logger.silent
         files = GroupFiles([1: source], damages: DamageMonitor(logger: logger) { _, _ in })
     }
 

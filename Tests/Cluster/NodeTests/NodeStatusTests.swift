@@ -12,7 +12,7 @@ import Testing
     @Test(arguments: [false, true])
     func `a replica shows what it has applied only while it is a member`(isMember: Bool) {
         let node = NodeID(1)
-        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        let logger = Logger.silent
         let runner = GroupRunner(group: 1, node: node, link: nil, clock: NodeClock(), logger: logger)
         runner.view.withLock { $0.appliedIndex = LogIndex(7) }
         let members = ClusterConfiguration(voters: [NodeID(2)], learners: isMember ? [node] : [])

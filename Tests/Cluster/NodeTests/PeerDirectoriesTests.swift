@@ -7,7 +7,7 @@ import Testing
 
 @testable import Node
 
-private let quiet = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+private let quiet = Logger.silent
 
 /// Runs `body` with a folder that is removed behind it.
 private func withFolder(_ body: (String) throws -> Void) throws {

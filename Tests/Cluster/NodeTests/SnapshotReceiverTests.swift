@@ -53,7 +53,7 @@ private final class Senders: Sendable {
         SnapshotReceiver(
             schema: .installed,
             clock: NodeClock(),
-            logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
+            logger: .silent,
             download: { [self] file, snapshot, node, offset, onPiece in
                 let asked = Asked(node: node.rawValue, file: file, offset: offset)
                 await onAsked(asked)
@@ -88,7 +88,7 @@ private struct Receiving {
         node: NodeID(1),
         link: nil,
         clock: NodeClock(),
-        logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        logger: .silent
     )
     let folder = "\(FileManager.default.temporaryDirectory.path)/thalweg-test-\(UUID().uuidString)"
 

@@ -62,7 +62,7 @@ import Testing
         configuration.groups = groups
         // A stopped node holds its folder until its cancelled tasks have ended.
         try await until("a free folder") { !DataFolder.isLocked(configuration.dataFolder) }
-        let node = try await ThalwegNode.start(configuration: configuration, logger: Logger(label: name))
+        let node = try await ThalwegNode.start(configuration: configuration, logger: .silent)
         do { try await body(node) } catch {
             await node.stop()
             throw error

@@ -1,12 +1,12 @@
 import Glibc
 import HTTPAPI
-import Logs
 import HTTPMessages
+import Lifecycle
+import Logs
 import PluginHost
 import PluginStore
 import Plugins
 import ProcessKit
-import Lifecycle
 import StateMachine
 
 /// Installs what is placed in `--plugins`. It polls once a second, because network folders announce no changes.
@@ -16,7 +16,7 @@ struct PluginFolder: Service {
     let logger: Logger
 
     func run() async throws {
-        try? await cancelWhenGracefulShutdown {
+        try? await untilStopRequested {
             // By name: the stamps of the last poll, and those that have been handled.
             var (earlier, handled) = ([String: Int](), [String: Int]())
             while true {
