@@ -191,7 +191,7 @@ let targets: [Target] = [
     .library("Cluster/ClusterState", .hot, uses: ["Records", "StateMachine"]),
     .library(
         "Cluster/ClusterTransport",
-        uses: ["Checksum", "CLibuv", "COpenSSL", "Identifiers", "Logs", "Protobuf", "RaftCore"],
+        uses: ["Checksum", "Identifiers", "Logs", "Networking", "Protobuf", "RaftCore"],
         exclude: ["Wire/Wire.proto"]
     ),
     .library("Cluster/Comparison", .hot, uses: ["Identifiers", "Records", "StateMachine"]),
@@ -228,7 +228,9 @@ let targets: [Target] = [
     .tests("Cluster/ClusterCertificatesTests", uses: ["ClusterCertificates"]),
     .tests(
         "Cluster/ClusterTransportTests",
-        uses: ["Checksum", "ClusterTransport", "Identifiers", "Logs", "Protobuf", "RaftCore", "Randomness"]
+        uses: [
+            "Checksum", "ClusterTransport", "Identifiers", "Logs", "Networking", "Protobuf", "RaftCore", "Randomness",
+        ]
     ),
     .tests("Cluster/ComparisonTests", uses: ["Comparison", "Identifiers", "ProcessEngine", "Records"]),
     .tests(
@@ -600,7 +602,7 @@ let targets: [Target] = [
         ]
     ),
     .clang("Features/Fleet/Console", named: "CFleetConsole", exclude: ["assets"]),
-    .library("Features/FTPS", uses: ["HTTPAPI", "HTTPMessages", "Identifiers", "Lifecycle", "Shares"]),
+    .library("Features/FTPS", uses: ["HTTPAPI", "HTTPMessages", "Identifiers", "Lifecycle", "Networking", "Shares"]),
     .library(
         "Features/GRPC",
         named: "GRPCGateway",

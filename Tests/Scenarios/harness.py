@@ -23,6 +23,7 @@ from servers import (  # noqa: F401
     free_port,
     freeze,
     long,
+    past_release,
     wait_for,
 )
 

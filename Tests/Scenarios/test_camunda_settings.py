@@ -3,10 +3,9 @@
 import base64
 import json
 import random
-import subprocess
 
 from connectors import GRAPHQL, REST, SQL, ConnectorCase, Echo, model, properties, task_model, upload_document
-from harness import PROJECT, SEED, Thalweg, long, start_thalweg, temporary_folder, wait_for
+from harness import PROJECT, SEED, Thalweg, long, past_release, start_thalweg, temporary_folder, wait_for
 
 
 def call(name, *parameters):
@@ -185,8 +184,7 @@ class SettingTests(ConnectorCase):
 class UpgradeTests(ConnectorCase):
     @long
     def test_a_version_keeps_its_defaults_until_it_is_deployed_again(self):
-        script = [PROJECT / "scripts/build-release", "0.2.0"]
-        release = subprocess.run(script, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+        release = past_release("0.2.0")
         self.thalweg, shop = Thalweg(temporary_folder(self.addCleanup), options=["--camunda-connectors"]), Echo(self.addCleanup)
         self.addCleanup(self.thalweg.kill)
         waits = {"inbound.type": "io.camunda:webhook:1", "inbound.context": "paid", "correlationKeyExpression": "=request.body.id"}

@@ -6,14 +6,13 @@ import json
 import os
 import quopri
 import random
-import subprocess
 import unittest
 import urllib.parse
 from pathlib import Path
 from xml.sax.saxutils import escape
 
 from connectors import REST, ConnectorCase, Echo, model, properties
-from harness import LONG, PROJECT, SEED, Thalweg, long, start_thalweg, temporary_folder
+from harness import LONG, SEED, Thalweg, long, past_release, start_thalweg, temporary_folder
 
 NOTE = "contained a credential"
 # So many characters of a longer secret are hidden even without the rest.
@@ -163,8 +162,7 @@ class OutboundTests(ConnectorCase):
 @long
 class OlderModelTests(unittest.TestCase):
     def test_an_older_model_keeps_its_private_key_address(self):
-        built = [PROJECT / "scripts/build-release", "d1dcdc2c"]
-        older = os.environ.get("THALWEG_OLDER_BINARY") or subprocess.check_output(built, text=True).strip()
+        older = os.environ.get("THALWEG_OLDER_BINARY") or past_release("0.2.0")
         thalweg = Thalweg(temporary_folder(self.addCleanup), options=["--camunda-connectors"], runner=False)
         self.addCleanup(thalweg.kill)
         server, current = Echo(self.addCleanup), thalweg.binary

@@ -24,8 +24,10 @@ Value = TypeVar("Value")
 
 # In the order of their publication. Everything else that a release supports follows from its place here.
 RELEASES = ("5354b82", "098963cf", "0.2.0")
-# The first two releases are named by their commits.
-COMMITS = {"0.2.0": "d1dcdc2c"}
+# The first two releases are named by their commits. The last one here is the default of scripts/build-release.
+COMMITS = {"0.2.0": "d1dcdc2c", "0.3.0": "f740dc98"}
+# The exit code with which that script says that a release cannot be had.
+UNAVAILABLE = 77
 TIMEOUT_SECONDS = 120
 CLUSTER_ID = "00000000f1c70000"
 # Members' addresses are part of a cluster's data, so they cannot be free ports. Nothing else uses these hosts.
@@ -64,6 +66,16 @@ def freeze(process: subprocess.Popen[bytes]) -> None:
 def binary_under_test() -> Path:
     default = Path(__file__).resolve().parents[2] / ".build/debug/thalweg"
     return Path(os.environ.get("THALWEG_BINARY", default)).resolve()
+
+
+def past_release(name: str) -> Path:
+    """The binary of a release. Skips the test if it can be neither found nor built."""
+    script = Path(__file__).resolve().parents[2] / "scripts/build-release"
+    result = subprocess.run([script, name], stdout=subprocess.PIPE, text=True, check=False)
+    if result.returncode == UNAVAILABLE:
+        raise unittest.SkipTest(f"optional: release {name} has no stored binary, and its packages cannot be fetched")
+    result.check_returncode()
+    return Path(result.stdout.strip())
 
 
 def wait_for(subject: str, attempt: Callable[[], Value | None]) -> Value:

@@ -180,15 +180,19 @@ def on_given_release(jobs: Sequence[Job]) -> list[Job]:
 def drills(part: str) -> list[Job]:
     """At full length and one at a time, on a release build, because they have time limits."""
     builds = [release()]
-    previous = ""
+    prelude = previous = ""
     if part == "upgrade":
-        builds.append(Job("release build", "build the previous release", ["scripts/build-release"], Lane.BUILD))
-        previous = '--upgrade-from "$(scripts/build-release)"'
+        # Exit code 77: the release cannot be had.
+        obtain = ["sh", "-c", "scripts/build-release || [ $? = 77 ]"]
+        builds.append(Job("release build", "get the previous release", obtain, Lane.BUILD))
+        skip = "echo 'SKIPPED the drill: optional: the previous release cannot be had'"
+        prelude = f"previous=$(scripts/build-release) || {{ [ $? = 77 ] && {skip}; exit; }}; "
+        previous = '--upgrade-from "$previous"'
     jobs = []
     for name in sorted(file.stem for file in Path("chaos").glob("*.yaml")):
         if part == next(key for key, patterns in DRILL_PARTS.items() if any(fnmatch(name, p) for p in patterns)):
             binary = shlex.quote(RELEASE_BINARY)
-            line = f"exec {binary} drill chaos/{name}.yaml --report drill-report/{name} {previous}"
+            line = f"{prelude}exec {binary} drill chaos/{name}.yaml --report drill-report/{name} {previous}"
             needs = [job.name for job in builds]
             jobs.append(Job(part, f"drill {name}", ["sh", "-c", line], Lane.SERVERS, needs, SLOTS[Lane.SERVERS]))
     return builds + jobs

@@ -54,6 +54,12 @@ import Testing
         }
     }
 
+    @Test func `the manifest names no outside package`() throws {
+        let manifest = try String(contentsOf: Project.root.appending(path: "Package.swift"), encoding: .utf8)
+
+        #expect(!manifest.contains(".package(") && !manifest.contains(".product("))
+    }
+
     @Test func `imports go down the layers, so nothing below the features knows one`() throws {
         let targets = try Self.sourceTargets()
         let layerOf = Dictionary(uniqueKeysWithValues: targets.map { ($0.name, $0.layer) })
@@ -105,7 +111,7 @@ import Testing
         #expect(try Self.sourceTargets().filter { $0.uses.contains("LegacyImport") }.map(\.name) == ["thalweg"])
     }
 
-    @Test func `only the wrapper sees SQLite's interface, only stores see the wrapper`() throws {
+    @Test func `only wrappers see the C libraries, and only stores see SQLite's wrapper`() throws {
         for file in try Project.files(in: "Sources") {
             for module in file.imports {
                 switch module {
@@ -118,11 +124,14 @@ import Testing
                     ]
                     #expect(users.contains(file.target), "\(file.path)")
                 case "CExpat": #expect(file.target == "XMLReading", "\(file.path)")
-                case "CLibuv": #expect(file.target == "ClusterTransport", "\(file.path)")
+                case "CLibuv": #expect(file.target == "Networking", "\(file.path)")
+                case "CNghttp2": #expect(file.target == "HTTPFraming", "\(file.path)")
+                case "CYaml": #expect(file.target == "Bundles", "\(file.path)")
+                case "CCurl": #expect(["OutboundHTTP", "RemoteFiles"].contains(file.target), "\(file.path)")
                 case "COpenSSL":
                     let users = [
                         "Authentication", "ClusterCertificates", "ClusterTransport", "Encryption", "Hashing",
-                        "ObjectsFeature", "PluginHost", "ProcessKit",
+                        "Networking", "ObjectsFeature", "OutboundHTTP", "PluginHost", "ProcessKit",
                     ]
                     #expect(users.contains(file.target), "\(file.path)")
                 default: break
@@ -131,11 +140,12 @@ import Testing
         }
     }
 
-    @Test func `one function configures every HTTP client`() throws {
+    /// Any other client would miss the rules for redirects, proxies and retries.
+    @Test func `one module makes every asynchronous HTTP request`() throws {
         let files = try Project.files(in: "Sources").filter { file in
-            file.has(any: ["HTTPClient.Configuration(", "HTTPClient.shared"])
+            file.has(any: ["ccurl_multi_", "ccurl_link_"]) || file.imports.contains("FoundationNetworking")
         }
-        #expect(files.map(\.path) == [], "use HTTPClient.Configuration.outbound")
+        #expect(Set(files.map(\.target)) == ["OutboundHTTP"], "use OutboundClient")
     }
 
     @Test func `what decides has no clock, no chance and no tasks of its own`() throws {
