@@ -161,7 +161,7 @@ let targets: [Target] = [
     .library("Base/Logs"),
     .library("Base/MailTransport", uses: ["Hashing", "ProcessKit"]),
     .library("Base/Networking", .hot, uses: ["CLibuv", "COpenSSL"]),
-    .library("Base/OutboundHTTP", uses: ["CCurl", "COpenSSL", "Hashing", "HTTPMessages"]),
+    .library("Base/OutboundHTTP", uses: ["CCurl", "COpenSSL", "Hashing", "HTTPMessages", "Networking"]),
     .library("Base/ProcessKit", uses: ["COpenSSL", "Encodings", "JSON"]),
     .library("Base/Protobuf", .hot, uses: ["JSON"]),
     .library("Base/Randomness", .hot),
@@ -175,9 +175,11 @@ let targets: [Target] = [
     .tests("Base/DMNTests", uses: ["DMN", "FEEL", "JSON", "Randomness", "TimeZones", "XMLReading"]),
     .tests("Base/FEELTests", uses: ["FEEL", "Randomness", "Tiers"]),
     .tests("Base/FormsTests", uses: ["FEEL", "Forms", "JSON", "Randomness"]),
+    .tests("Base/HTTPFramingTests", uses: ["HTTPFraming", "HTTPMessages"], exclude: ["judge.py"]),
     .tests("Base/JSONTests", uses: ["JSON", "Randomness"]),
     .tests("Base/LifecycleTests", uses: ["Lifecycle"]),
     .tests("Base/LinearizabilityTests", uses: ["Linearizability", "Randomness"]),
+    .tests("Base/NetworkingTests", uses: ["COpenSSL", "Networking"]),
     .tests("Base/LogsTests", uses: ["Logs"]),
     .tests("Base/ProcessKitTests", uses: ["JSON", "ProcessKit"]),
     .tests("Base/ProtobufTests", uses: ["JSON", "Protobuf"], exclude: ["Sample.proto", "judge.py"]),
@@ -338,8 +340,8 @@ let targets: [Target] = [
         named: "BuiltInJobs",
         uses: [
             "BPMNModel", "CJobs", "CommandLineClient", "ConnectorKit", "Databases", "DatabaseSync", "DMN", "Encodings",
-            "FEEL", "Hashing", "HTTPMessages", "JobKit", "JobSchema", "JSON", "JSONSchema", "Mail", "PDF", "ProcessKit",
-            "RemoteFiles", "Rows", "WebAccess",
+            "FEEL", "Hashing", "HTTPMessages", "JobKit", "JobSchema", "JSON", "JSONSchema", "Mail", "OutboundHTTP",
+            "PDF", "ProcessKit", "RemoteFiles", "Rows", "WebAccess",
         ]
     ),
     .library("Runner/JobSchema", uses: ["JSON"]),
@@ -358,7 +360,7 @@ let targets: [Target] = [
         "Runner/PluginHost",
         uses: [
             "BuiltInJobs", "CJobs", "CommandLineClient", "COpenSSL", "Hashing", "HTTPMessages", "JobKit", "JobSchema",
-            "JSON", "PluginManifest", "ProcessKit", "Rows", "WebAccess",
+            "JSON", "OutboundHTTP", "PluginManifest", "ProcessKit", "Rows", "WebAccess",
         ]
     ),
     .library("Runner/PluginManifest", uses: ["JSON", "JSONSchema"]),
@@ -1111,9 +1113,9 @@ let targets: [Target] = [
         uses: [
             "Alarms", "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "Channels",
             "Checksum", "ClusterTransport", "Compression", "DMN", "FEEL", "GRPCMessages", "Health", "HTTPAPI",
-            "Identifiers", "Identity", "JobKit", "JSON", "ProcessEngine", "Protobuf", "RaftCore", "RaftLog",
-            "Randomness", "Records", "ReplicaCore", "Rows", "SQLite", "StateMachine", "StateStore", "TestCatalogue",
-            "Tiers",
+            "HTTPFraming", "HTTPMessages", "Identifiers", "Identity", "JobKit", "JSON", "ProcessEngine", "Protobuf",
+            "RaftCore", "RaftLog", "Randomness", "Records", "ReplicaCore", "Rows", "SQLite", "StateMachine",
+            "StateStore", "TestCatalogue", "Tiers",
         ],
         exclude: ["Findings"]
     ),

@@ -1,6 +1,5 @@
 import Gateway
 package import HTTPAPI
-import NIOCore
 import Objects
 import ObjectsFeature
 import Records
@@ -88,9 +87,9 @@ extension Share {
         guard let bytes = offset == file.size ? [] : object.inlineBytes else {
             return try await call.download(offset..<file.size, of: object)
         }
-        let rest = ByteBuffer(bytes: bytes.dropFirst(Int(offset)))
-        return Download(byteCount: Int64(rest.readableBytes)) { write in
-            if rest.readableBytes > 0 { try await write(rest) }
+        let rest = Array(bytes.dropFirst(Int(offset)))
+        return Download(byteCount: Int64(rest.count)) { write in
+            if !rest.isEmpty { try await write(rest) }
         }
     }
 

@@ -1,7 +1,7 @@
 import Encodings
 package import HTTPAPI
-package import NIOCore
 import HTTPMessages
+package import Networking
 import Objects
 import StateMachine
 
@@ -29,7 +29,7 @@ package struct ShareSession: Sendable {
     package static func logIn(
         to backend: Backend,
         protocolName: String,
-        from address: SocketAddress?,
+        from address: NetworkAddress?,
         user: String,
         password: String
     ) async throws(ShareError) -> ShareSession {

@@ -1,5 +1,4 @@
 import HTTPAPI
-import NIOCore
 import HTTPMessages
 import Objects
 import Shares
@@ -34,7 +33,7 @@ extension DAVRequest {
         }
         writer.text += "</D:multistatus>\n"
         if spooled.isEmpty {
-            return Response(status: 207, contentType: Self.xmlType, body: ByteBuffer(string: writer.text))
+            return Response(status: 207, contentType: Self.xmlType, body: Array(writer.text.utf8))
         }
         try await spooled.add(Array(writer.text.utf8), inFront: false)
         return Response(status: 207, contentType: Self.xmlType, spooled: spooled)

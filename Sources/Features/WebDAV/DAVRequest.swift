@@ -1,5 +1,4 @@
 import HTTPAPI
-import NIOCore
 import HTTPMessages
 import Objects
 import ObjectsFeature
@@ -38,7 +37,7 @@ struct DAVRequest {
 
     static func xmlResponse(_ status: Int, _ root: String, _ content: String) -> Response {
         let text = "\(xmlDeclaration)<D:\(root) xmlns:D=\"DAV:\">\(content)</D:\(root)>\n"
-        return Response(status: status, contentType: xmlType, body: ByteBuffer(string: text))
+        return Response(status: status, contentType: xmlType, body: Array(text.utf8))
     }
 
     // MARK: Conditions
@@ -104,7 +103,7 @@ struct DAVRequest {
         let entry = try await existingTarget()
         guard !entry.isFolder else {
             let text = "This is a WebDAV folder. Open it with a WebDAV client, or connect it as a network drive.\n"
-            return Response(status: 200, contentType: "text/plain; charset=utf-8", body: ByteBuffer(string: text))
+            return Response(status: 200, contentType: "text/plain; charset=utf-8", body: Array(text.utf8))
         }
         var response = try await share.response(with: entry)
         response.fields.append(("Last-Modified", DateTime.httpText(entry.modifiedAt / 1_000)))

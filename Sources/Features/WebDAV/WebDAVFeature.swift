@@ -1,6 +1,5 @@
 import FeatureKit
 package import HTTPAPI
-import NIOCore
 import HTTPMessages
 import Shares
 
@@ -54,7 +53,7 @@ package struct WebDAVFeature: Feature {
             status: status,
             contentType: "text/plain; charset=utf-8",
             fields: status == 405 ? [("Allow", allowed)] : [],
-            body: ByteBuffer(string: text + "\n")
+            body: Array((text + "\n").utf8)
         )
     }
 }

@@ -1,6 +1,6 @@
 package import Gateway
-package import Logs
 package import Lifecycle
+package import Logs
 
 package protocol APIServer: Service {
     /// For servers of other protocols, which share the logins, quotas and audit log.
@@ -15,8 +15,8 @@ package protocol APIServer: Service {
 
 /// Camunda 8's REST API, the operations API and the console, over HTTP/1.1 and HTTP/2.
 package enum HTTPAPI {
-    /// Creates the server, a `Service` that runs in a service group. On graceful shutdown it stops accepting, ends long
-    /// polls and completes the requests in progress.
+    /// Creates the server, a `Service`. When it is stopped it accepts no more connections, ends long polls and
+    /// completes the requests in progress.
     ///
     /// - Parameters:
     ///   - gate: nil lets everybody do everything.

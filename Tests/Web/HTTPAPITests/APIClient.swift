@@ -1,75 +1,72 @@
-import HTTPTypes
-import NIOCore
-import HTTPMessages
-import NIOPosix
 import Testing
+
+/// The name of a header field, in any case.
+struct FieldName: Hashable {
+    let text: String
+
+    init(_ text: some StringProtocol) { self.text = text.lowercased() }
+
+    static let acceptEncoding = Self("Accept-Encoding")
+    static let allow = Self("Allow")
+    static let cacheControl = Self("Cache-Control")
+    static let contentEncoding = Self("Content-Encoding")
+    static let contentLength = Self("Content-Length")
+    static let contentSecurityPolicy = Self("Content-Security-Policy")
+    static let contentType = Self("Content-Type")
+    static let eTag = Self("ETag")
+    static let ifNoneMatch = Self("If-None-Match")
+    static let origin = Self("Origin")
+    static let vary = Self("Vary")
+    static let xContentTypeOptions = Self("X-Content-Type-Options")
+}
+
+typealias Fields = [FieldName: String]
 
 /// Sends requests one after the other over one connection.
 struct APIClient: Sendable {
     let server: TestServer
-    private let channel: any Channel
-
-    /// Completes the promise of the request in progress.
-    private final class Exchange: ChannelInboundHandler {
-        typealias InboundIn = NIOHTTPClientResponseFull
-        var promise: EventLoopPromise<NIOHTTPClientResponseFull>?
-
-        func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-            self.promise.take()?.succeed(self.unwrapInboundIn(data))
-        }
-
-        func errorCaught(context: ChannelHandlerContext, error: any Error) { self.promise.take()?.fail(error) }
-        func channelInactive(context: ChannelHandlerContext) { self.promise.take()?.fail(ChannelError.eof) }
-    }
+    private let socket: TestSocket
 
     init(server: TestServer) async throws {
         self.server = server
-        self.channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-            .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    let pipeline = channel.pipeline.syncOperations
-                    try pipeline.addHTTPClientHandlers()
-                    try pipeline.addHandlers(NIOHTTPClientResponseAggregator(maxContentLength: .max), Exchange())
-                }
-            }
-            .connect(host: "127.0.0.1", port: server.port).get()
+        self.socket = try await TestSocket(port: server.port)
     }
 
-    func close() { self.channel.close(promise: nil) }
+    func close() { self.socket.close() }
 
     func send(
         _ method: String,
         _ path: String,
         _ body: String? = nil,
-        headers: HTTPFields = [.contentType: "application/json"]
+        headers: Fields = [.contentType: "application/json"]
     ) async throws -> Reply {
         try await self.send(method, path, bytes: body.map { Array($0.utf8) }, headers: headers)
     }
 
-    func send(_ method: String, _ path: String, bytes: [UInt8]?, headers: HTTPFields) async throws -> Reply {
-        var fields = HeaderList([("Host", "localhost")] + headers.map { ($0.name.rawName, $0.value) })
-        if let bytes { fields.set(name: "Content-Length", value: "\(bytes.count)") }
-        let head = RequestHead(version: .http1_1, method: RequestMethod(rawValue: method), uri: path, headers: fields)
-        let response = try await self.channel.eventLoop.submit { try self.write(head, bytes) }.get().get()
-        var reply = Reply(status: Int(response.head.status.code), headers: [:], body: [])
-        reply.body = response.body.map { Array(buffer: $0) } ?? []
-        for (name, value) in response.head.headers {
-            reply.headers.append(HTTPField(name: try #require(HTTPField.Name(name)), value: value))
-        }
-        return reply
+    func send(_ method: String, _ path: String, bytes: [UInt8]?, headers: Fields) async throws -> Reply {
+        var fields = headers
+        if let bytes { fields[.contentLength] = "\(bytes.count)" }
+        let lines = ["\(method) \(path) HTTP/1.1", "Host: localhost"] + fields.map { "\($0.text): \($1)" }
+        try await self.socket.send((lines.joined(separator: "\r\n") + "\r\n\r\n").utf8 + (bytes ?? []))
+        return try await self.receive(hasBody: method != "HEAD")
     }
 
-    private func write(_ head: RequestHead, _ body: [UInt8]?) throws -> EventLoopFuture<NIOHTTPClientResponseFull> {
-        let exchange = try self.channel.pipeline.syncOperations.handler(type: Exchange.self)
-        let promise = self.channel.eventLoop.makePromise(of: NIOHTTPClientResponseFull.self)
-        exchange.promise = promise
-        let timeout = self.channel.eventLoop.scheduleTask(in: .seconds(15)) { self.close() }
-        promise.futureResult.whenComplete { _ in timeout.cancel() }
-        let content: [HTTPClientRequestPart] = body.map { [.body(.byteBuffer(ByteBuffer(bytes: $0)))] } ?? []
-        for part in [.head(head)] + content + [.end(nil)] {
-            self.channel.pipeline.syncOperations.write(NIOAny(part), promise: nil)
+    private func receive(hasBody: Bool) async throws -> Reply {
+        let separator = Array("\r\n\r\n".utf8)
+        var bytes: [UInt8] = []
+        while !bytes.contains(separator) { bytes += try #require(await self.socket.receive()) }
+        let end = try #require(bytes.firstRange(of: separator))
+        let lines = String(decoding: bytes[..<end.lowerBound], as: UTF8.self).split(separator: "\r\n")
+        let status = try #require(Int(lines[0].split(separator: " ")[1]))
+        var reply = Reply(status: status, headers: [:], body: Array(bytes[end.upperBound...]))
+        for line in lines.dropFirst() {
+            let name = line.prefix { $0 != ":" }
+            let values = [reply.headers[FieldName(name)], String(line.dropFirst(name.count + 2))]
+            reply.headers[FieldName(name)] = values.compactMap(\.self).joined(separator: ", ")
         }
-        self.channel.flush()
-        return promise.futureResult
+        let length = hasBody ? reply.headers[.contentLength].flatMap { Int($0) } ?? 0 : 0
+        while reply.body.count < length { reply.body += try #require(await self.socket.receive()) }
+        #expect(reply.body.count == length)
+        return reply
     }
 }

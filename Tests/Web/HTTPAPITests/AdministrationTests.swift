@@ -1,5 +1,4 @@
 import Gateway
-import HTTPTypes
 import Identifiers
 import JSON
 import Outcomes
@@ -235,14 +234,14 @@ import Testing
             let reply = try await client.send(method, "\(path)?consistency=stale")
 
             #expect((200...204).contains(reply.status), "\(reply.text)")
-            #expect(reply.headers[try #require(HTTPField.Name("Thalweg-Consistency"))] == "stale")
+            #expect(reply.headers[FieldName("Thalweg-Consistency")] == "stale")
             #expect(!gateway.consistencies.isEmpty)
             #expect(gateway.consistencies.allSatisfy { $0 == .stale })
         }
     }
 
     @Test func `a stale search names the groups that it leaves out`() async throws {
-        let name = try #require(HTTPField.Name("Thalweg-Missing-Groups"))
+        let name = FieldName("Thalweg-Missing-Groups")
         let cases: [(Set<GroupID>, String?)] = [([], nil), ([GroupID(10), GroupID(2)], "2,10")]
         for (missing, expected) in cases {
             var script = Self.script
@@ -263,7 +262,7 @@ import Testing
             let reply = try await client.send(query.method, query.path + suffix)
 
             #expect((200...204).contains(reply.status), "\(reply.text)")
-            #expect(reply.headers[try #require(HTTPField.Name("Thalweg-Consistency"))] == nil)
+            #expect(reply.headers[FieldName("Thalweg-Consistency")] == nil)
             #expect(!gateway.consistencies.isEmpty)
             #expect(gateway.consistencies.allSatisfy { $0 == .linearizable })
         }
@@ -385,6 +384,6 @@ import Testing
     }
 }
 
-extension HTTPField.Name {
-    fileprivate static var state: HTTPField.Name { HTTPField.Name("Thalweg-State") ?? .age }
+extension FieldName {
+    fileprivate static var state: FieldName { FieldName("Thalweg-State") }
 }

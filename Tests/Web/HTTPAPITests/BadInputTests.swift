@@ -1,4 +1,3 @@
-import HTTPTypes
 import HTTPMessages
 import ProcessEngine
 import Randomness
@@ -178,7 +177,7 @@ private let inputs: [BadInput] = [
         let gateway = ScriptedGateway()
         try await withAPI(gateway) { client async throws in
             for origin in ["https://example.org", "null"] {
-                let headers: HTTPFields = [.contentType: "application/json", .origin: origin]
+                let headers: Fields = [.contentType: "application/json", .origin: origin]
                 let reply = try await client.send("POST", "/v2/jobs/5/completion", "{}", headers: headers)
                 #expect(reply.status == 403 && reply.text.contains(origin))
             }
@@ -290,7 +289,7 @@ private let inputs: [BadInput] = [
         let requests = bodies
         try await withAPI(ScriptedGateway(.jobsActivated([]))) { client async throws in
             for (path, bytes) in requests {
-                let headers: HTTPFields = [.contentType: "application/json"]
+                let headers: Fields = [.contentType: "application/json"]
                 let reply = try await client.send("POST", path, bytes: bytes, headers: headers)
                 // A valid command gets the activation's answer, which is a 500 for any other command.
                 #expect([200, 400, 500].contains(reply.status), "\(String(decoding: bytes, as: UTF8.self))")

@@ -1,5 +1,4 @@
 import Gateway
-import HTTPTypes
 import JSON
 import ProcessEngine
 import Testing

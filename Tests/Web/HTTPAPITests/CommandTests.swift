@@ -1,5 +1,4 @@
 import Gateway
-import HTTPTypes
 import JSON
 import Outcomes
 import ProcessEngine
@@ -396,7 +395,7 @@ private let changes: [CommandCase] = [
 
     @Test func `an idempotency key is passed on`() async throws {
         let gateway = ScriptedGateway()
-        let name = try #require(HTTPField.Name("Idempotency-Key"))
+        let name = FieldName("Idempotency-Key")
 
         try await withAPI(gateway) { client async throws in
             _ = try await client.send("POST", "/v2/incidents/8/resolution", nil, headers: [name: "abc"])

@@ -1,6 +1,5 @@
 import Compression
 import Foundation
-import HTTPTypes
 import Testing
 
 @testable import HTTPAPI

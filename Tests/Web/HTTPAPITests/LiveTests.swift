@@ -110,6 +110,7 @@ import Testing
                 try await connection.send(request)
                 try await connection.receive("live\n")
                 #expect(connection.text.contains("Connection: close\r\n") == isClosed)
+                #expect(connection.text.contains("Connection: keep-alive\r\n") == request.contains("keep-alive"))
 
                 if !isClosed { try await connection.send(request + "\r\n") }
                 if isClosed {

@@ -4,8 +4,8 @@ import Testing
 @testable import HTTPAPI
 
 @Suite struct ResponseTests {
-    private func fields(_ response: Response, connection: String? = nil) -> [String] {
-        response.head(date: "today", connection: connection).headers.map { "\($0.name): \($0.value)" }
+    private func fields(_ response: Response) -> [String] {
+        response.headers(date: "today").map { "\($0.name): \($0.value)" }
     }
 
     @Test func `a response with a body says its length, and is neither sniffed nor stored`() {
@@ -18,9 +18,9 @@ import Testing
     }
 
     @Test func `a response without content says no length`() {
-        let expected = ["Date: today", "Server: Thalweg", "Connection: keep-alive"]
+        let expected = ["Date: today", "Server: Thalweg"]
 
-        #expect(self.fields(Response.done(), connection: "keep-alive") == expected)
+        #expect(self.fields(Response.done()) == expected)
     }
 
     @Test func `a response's own fields replace the usual ones`() {

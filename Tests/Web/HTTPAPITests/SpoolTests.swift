@@ -1,13 +1,10 @@
 import Glibc
-import NIOCore
-import NIOPosix
 import Testing
 
 @testable import HTTPAPI
 
 /// Large bodies wait on the disk, not in memory.
 @Suite struct SpoolTests {
-    private let loop = MultiThreadedEventLoopGroup.singleton.next()
     private let path = TestServer.newSpoolPath()
     /// Three blocks and a bit, no two alike.
     private let content = (0..<200_000).map { UInt8($0 % 251) }
@@ -18,7 +15,7 @@ import Testing
 
     private func arrived(in budget: BodyBudget) -> IncomingBody {
         var body = IncomingBody()
-        let isTaken = body.append(ByteBuffer(bytes: self.content), budget: budget)
+        let isTaken = body.append(self.content, budget: budget)
         #expect(isTaken)
         return body
     }
@@ -28,9 +25,9 @@ import Testing
         var body = self.arrived(in: budget)
         #expect(!BodyBudget.Share(of: budget).resize(to: 200_000))
 
-        let stored = body.move(to: spool, on: self.loop)
-        let isTaken = body.append(ByteBuffer(bytes: [1, 2, 3]), budget: budget)
-        body.moved(to: try await #require(stored).get())
+        let stored = body.move(to: spool)
+        let isTaken = body.append([1, 2, 3], budget: budget)
+        body.moved(to: try #require(await stored?()))
 
         #expect(isTaken && body.bytes.count < Spool.blockBytes && BodyBudget.Share(of: budget).resize(to: 200_000))
         #expect(access(self.path, F_OK) != 0, "the file has no name, so a crash leaves nothing")
@@ -41,8 +38,8 @@ import Testing
     @Test func `an upload is not brought back while memory has no room for it`() async throws {
         let budget = BodyBudget(byteLimit: 200_000)
         var body = self.arrived(in: budget)
-        let stored = body.move(to: self.spool(blocks: 3), on: self.loop)
-        body.moved(to: try await #require(stored).get())
+        let stored = body.move(to: self.spool(blocks: 3))
+        body.moved(to: try #require(await stored?()))
         let other = self.arrived(in: budget)
 
         let problem = await #expect(throws: Problem.self) { try await body.load() }
@@ -51,18 +48,18 @@ import Testing
     }
 
     @Test func `a full spool refuses, and has room again when its blocks are gone`() async throws {
-        let (spool, bytes) = (self.spool(blocks: 4), ByteBuffer(bytes: self.content))
-        var blocks = try await spool.store(bytes, countedBy: nil, on: self.loop).get()
+        let (spool, bytes) = (self.spool(blocks: 4), self.content[...])
+        var blocks = try await spool.store(bytes, countedBy: nil)
 
         await #expect(throws: Spool.Unavailable.self) {
-            try await spool.store(bytes, countedBy: nil, on: self.loop).get()
+            try await spool.store(bytes, countedBy: nil)
         }
 
         #expect(blocks.count == 4)
         blocks = []
         // The last reference to a block may be another thread's for a moment.
         for _ in 0..<10_000 where blocks.isEmpty {
-            blocks = (try? await spool.store(bytes, countedBy: nil, on: self.loop).get()) ?? []
+            blocks = (try? await spool.store(bytes, countedBy: nil)) ?? []
         }
         #expect(blocks.count == 4)
     }
@@ -71,7 +68,7 @@ import Testing
         let spool = Spool(path: "\(self.path)/missing/spool", byteLimit: 1 << 20, timeLimit: .seconds(600))
 
         await #expect(throws: Spool.Unavailable.self) {
-            try await spool.store(ByteBuffer(bytes: self.content), countedBy: nil, on: self.loop).get()
+            try await spool.store(self.content[...], countedBy: nil)
         }
     }
 }

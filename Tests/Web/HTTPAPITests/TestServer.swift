@@ -1,11 +1,8 @@
 import FeatureKit
-import HTTPTypes
 import InstalledFeatures
 import JSON
-import Logs
-import NIOCore
-import NIOPosix
 import Lifecycle
+import Logs
 import Testing
 
 @testable import HTTPAPI
@@ -15,7 +12,7 @@ let installedRoutes = installedFeatures.apiContent.routes
 /// A server on a free port of this machine.
 struct TestServer: Sendable {
     let port: Int
-    private let group: ServiceGroup
+    private let runner: ServiceRunner
 
     /// Runs a server as long as the test, and lets it shut down gracefully.
     static func run(
@@ -23,7 +20,7 @@ struct TestServer: Sendable {
         limits: HTTPAPIConfiguration.Limits = .init(),
         _ test: @escaping @Sendable (TestServer) async throws -> Void
     ) async throws {
-        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        let logger = Logger.silent
         let ports = AsyncStream<Int>.makeStream()
         var configuration = HTTPAPIConfiguration(port: 0, limits: limits)
         // The host of hand-written requests.
@@ -39,82 +36,65 @@ struct TestServer: Sendable {
             logger: logger,
             onServerRunning: { ports.continuation.yield($0) }
         )
-        let group = ServiceGroup(services: [server], logger: logger)
+        let runner = ServiceRunner([server])
         try await withThrowingTaskGroup(of: Void.self) { tasks in
             tasks.addTask {
-                try await group.run()
+                try await runner.run()
                 ports.continuation.finish()
             }
             var iterator = ports.stream.makeAsyncIterator()
             let port = try #require(await iterator.next())
             do {
-                try await test(TestServer(port: port, group: group))
+                try await test(TestServer(port: port, runner: runner))
             } catch {
-                await group.triggerGracefulShutdown()
+                runner.stop()
                 throw error
             }
-            await group.triggerGracefulShutdown()
+            runner.stop()
             try await tasks.waitForAll()
         }
     }
 
     static func newSpoolPath() -> String { "/tmp/thalweg-spool-\(UInt64.random(in: 0...UInt64.max))" }
 
-    func shutDown() async { await self.group.triggerGracefulShutdown() }
+    func shutDown() async { self.runner.stop() }
 
     /// Connects without any knowledge of HTTP.
     func connect(_ test: @escaping @Sendable (inout RawConnection) async throws -> Void) async throws {
-        let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-            .channelOption(.allowRemoteHalfClosure, value: true)
-            .connect(host: "127.0.0.1", port: self.port) { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try NIOAsyncChannel<ByteBuffer, ByteBuffer>(
-                        wrappingChannelSynchronously: channel,
-                        configuration: .init(isOutboundHalfClosureEnabled: true)
-                    )
-                }
-            }
-        try await channel.executeThenClose { inbound, outbound in
-            var connection = RawConnection(iterator: inbound.makeAsyncIterator(), outbound: outbound)
-            try await test(&connection)
-        }
+        let socket = try await TestSocket(port: self.port)
+        defer { socket.close() }
+        var connection = RawConnection(socket)
+        try await test(&connection)
     }
 }
 
 /// Sends and receives bytes.
 struct RawConnection {
-    fileprivate var iterator: NIOAsyncChannelInboundStream<ByteBuffer>.AsyncIterator
-    fileprivate let outbound: NIOAsyncChannelOutboundWriter<ByteBuffer>
+    private let socket: TestSocket
     /// What has been received so far.
     private(set) var text = ""
 
-    fileprivate init(
-        iterator: NIOAsyncChannelInboundStream<ByteBuffer>.AsyncIterator,
-        outbound: NIOAsyncChannelOutboundWriter<ByteBuffer>
-    ) {
-        self.iterator = iterator
-        self.outbound = outbound
-    }
+    fileprivate init(_ socket: TestSocket) { self.socket = socket }
 
-    func send(_ text: String) async throws { try await self.outbound.write(ByteBuffer(string: text)) }
+    func send(_ text: String) async throws { try await self.socket.send(Array(text.utf8)) }
 
     /// Closes the half that sends.
-    func finish() { self.outbound.finish() }
+    func finish() { self.socket.endOutput() }
 
     /// Receives until `part` has come `count` times; fails when the connection ends before.
     mutating func receive(_ part: String, count: Int = 1) async throws {
         while self.occurrences(of: part) < count {
-            guard let bytes = try await self.iterator.next() else {
+            guard let bytes = try await self.socket.receive() else {
                 Issue.record("Expected \(count) times '\(part)', but got '\(self.text)'")
-                throw ChannelError.eof
+                throw CancellationError()
             }
-            self.text += String(buffer: bytes)
+            self.text += String(decoding: bytes, as: UTF8.self)
         }
     }
 
     /// Receives until the server closes the connection.
     mutating func receiveAll() async throws {
-        while let bytes = try await self.iterator.next() { self.text += String(buffer: bytes) }
+        while let bytes = try await self.socket.receive() { self.text += String(decoding: bytes, as: UTF8.self) }
     }
 
     func occurrences(of part: String) -> Int { self.text.ranges(of: part).count }
@@ -135,7 +115,7 @@ func withAPI(
 
 struct Reply {
     var status: Int
-    var headers: HTTPFields
+    var headers: Fields
     var body: [UInt8]
 
     var text: String { String(decoding: self.body, as: UTF8.self) }

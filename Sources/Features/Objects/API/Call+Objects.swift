@@ -1,9 +1,8 @@
 import Encodings
 import Gateway
 package import HTTPAPI
-import JSON
-import NIOCore
 import HTTPMessages
+import JSON
 package import Objects
 package import StateMachine
 
@@ -120,7 +119,7 @@ extension Call {
         if self.request.method == .HEAD {
             response.download = Download(byteCount: Int64(range.count)) { _ in }
         } else if let bytes = object.inlineBytes {
-            response.body = ByteBuffer(bytes: bytes.dropFirst(Int(range.lowerBound)).prefix(range.count))
+            response.body = Array(bytes.dropFirst(Int(range.lowerBound)).prefix(range.count))
         } else {
             response.download = try await self.download(range, of: object)
         }
@@ -148,7 +147,8 @@ extension Call {
         return Download(byteCount: Int64(range.count)) { write in
             defer { withExtendedLifetime(reservations) {} }
             // Three are read and checked while one is sent.
-            var (ahead, bytes, piece) = ([Task<ChunkBuffer, any Error>](), first, ByteBuffer())
+            var ahead: [Task<ChunkBuffer, any Error>] = []
+            var bytes = first
             defer { for task in ahead { task.cancel() } }
             for place in places {
                 while ahead.count < 3, case let next = place + ahead.count + 1, places.contains(next) {
@@ -158,9 +158,7 @@ extension Call {
                 let end = Int(min(range.upperBound - start, Int64(bytes.count)))
                 for offset in stride(from: Int(max(range.lowerBound - start, 0)), to: end, by: Self.pieceBytes) {
                     let part = offset..<min(offset + Self.pieceBytes, end)
-                    piece.clear()
-                    bytes.withBytes { _ = piece.writeBytes(UnsafeRawBufferPointer(rebasing: $0[part])) }
-                    try await write(piece)
+                    try await write(bytes.withBytes { Array(UnsafeRawBufferPointer(rebasing: $0[part])) })
                 }
                 if !ahead.isEmpty { bytes = try await ahead.removeFirst().value }
             }

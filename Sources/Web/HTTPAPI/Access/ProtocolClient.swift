@@ -1,5 +1,5 @@
-package import NIOCore
 package import HTTPMessages
+package import Networking
 
 /// The client of a protocol other than HTTP. Its operations are calls too, so that the same gate admits and audits
 /// them. Its server limits the connections.
@@ -7,7 +7,7 @@ package struct ProtocolClient: Sendable {
     private let backend: Backend
     private let client: ClientPresence
 
-    package init(of backend: Backend, address: SocketAddress?) {
+    package init(of backend: Backend, address: NetworkAddress?) {
         let peer = Peer(address)
         self.backend = backend
         self.client = ClientPresence(peer: peer, permit: ConnectionLimiter.separatePermit(for: peer.network))

@@ -1,6 +1,5 @@
-import JSON
-import NIOCore
 import HTTPMessages
+import JSON
 
 /// The OpenAPI 3.1 descriptions of what this server does, made from its routes.
 struct OpenAPIDocument {
@@ -14,8 +13,8 @@ struct OpenAPIDocument {
     ]
 
     private struct Texts: Sendable {
-        let compatible: ByteBuffer
-        let own: ByteBuffer
+        let compatible: [UInt8]
+        let own: [UInt8]
 
         init(_ routes: [Route]) {
             self.compatible = OpenAPIDocument.text(
@@ -43,12 +42,12 @@ struct OpenAPIDocument {
 
     private var components = JSONObject()
 
-    private static func response(_ text: KeyPath<Texts, ByteBuffer>, _ call: Call) -> Response {
+    private static func response(_ text: KeyPath<Texts, [UInt8]>, _ call: Call) -> Response {
         let texts = call.backend.shared { Texts(call.backend.content.routes) }
         var body = texts[keyPath: text]
         if !call.basePath.isEmpty {
-            body.moveWriterIndex(to: body.writerIndex - "}".utf8.count)
-            body.writeString(#","servers":[{"url":"\#(call.basePath)"}]}"#)
+            body.removeLast()
+            body += #","servers":[{"url":"\#(call.basePath)"}]}"#.utf8
         }
         return Response(status: 200, contentType: "application/json", body: body)
     }
@@ -60,7 +59,7 @@ struct OpenAPIDocument {
         about: String,
         has isPart: (String) -> Bool
     )
-        -> ByteBuffer
+        -> [UInt8]
     {
         var (document, paths) = (OpenAPIDocument(), JSONObject())
         for route in routes.sorted(by: { $0.name < $1.name }) where isPart(route.pattern) && route.isDocumented {
@@ -84,7 +83,7 @@ struct OpenAPIDocument {
                 "schemas": .object(document.components),
             ]),
         ])
-        return ByteBuffer(bytes: whole.serialized())
+        return whole.serialized()
     }
 
     private mutating func operation(_ route: Route) -> JSONValue {
@@ -110,7 +109,7 @@ struct OpenAPIDocument {
         var responses = JSONObject()
         for success in route.successes {
             var response = JSONObject()
-            response.set("description", .string(HTTPResponseStatus(statusCode: success.status).reasonPhrase))
+            response.set("description", .string(StatusCode.reason(for: success.status)))
             if let type = success.contentType { response.set("content", self.content(type, success.shape)) }
             responses.set(String(success.status), .object(response))
         }

@@ -1,5 +1,4 @@
 import Glibc
-import NIOCore
 
 /// Bytes that are read once, from the first to the last.
 package protocol ByteSource: AnyObject {
@@ -17,25 +16,27 @@ extension ByteSource {
 /// The body of a request to a route with `BodyUse.stream`, whether it was buffered or is still arriving.
 package final class BodyReader: ByteSource {
     private let pipe: BodyPipe?
-    private var pieces: ArraySlice<ByteBuffer>
+    private var pieces: ArraySlice<[UInt8]> = []
+    /// What has not been read of the current piece.
+    private var piece: ArraySlice<UInt8>
 
     package init(_ request: Request) {
         self.pipe = request.pipe
-        self.pieces = request.pipe == nil ? [ByteBuffer(bytes: request.body)] : []
+        self.piece = request.body[...]
     }
 
     package func read(_ count: Int, into take: (UnsafeRawBufferPointer) -> Void) async throws {
         var wanted = count
         while wanted > 0 {
-            if self.pieces.isEmpty { self.pieces = try await self.pipe?.next()[...] ?? [] }
-            guard !self.pieces.isEmpty else { return }
-            let first = self.pieces.startIndex
-            wanted -= self.pieces[first].readWithUnsafeReadableBytes { [wanted] piece in
-                let taken = UnsafeRawBufferPointer(rebasing: piece.prefix(wanted))
-                take(taken)
-                return taken.count
+            if self.piece.isEmpty {
+                if self.pieces.isEmpty { self.pieces = try await self.pipe?.next()[...] ?? [] }
+                guard let next = self.pieces.popFirst() else { return }
+                self.piece = next[...]
             }
-            if self.pieces[first].readableBytes == 0 { self.pieces.removeFirst() }
+            let taken = self.piece.prefix(wanted)
+            taken.withUnsafeBytes(take)
+            self.piece = self.piece.dropFirst(taken.count)
+            wanted -= taken.count
         }
     }
 }

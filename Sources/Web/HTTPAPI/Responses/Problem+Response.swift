@@ -1,5 +1,4 @@
 import JSON
-import NIOCore
 
 extension Problem {
     private static let instanceLengthLimit = 512
@@ -19,7 +18,7 @@ extension Problem {
         var response = Response(
             status: self.status,
             contentType: "application/problem+json",
-            body: ByteBuffer(bytes: writer.bytes)
+            body: writer.bytes
         )
         if !self.allowedMethods.isEmpty {
             response.fields.append(("Allow", self.allowedMethods.joined(separator: ", ")))

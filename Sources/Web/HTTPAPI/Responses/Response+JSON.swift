@@ -1,7 +1,6 @@
 import Gateway
 import Identifiers
 package import JSON
-import NIOCore
 package import StateMachine
 
 extension Response {
@@ -40,11 +39,11 @@ extension Response {
     package static func done() -> Response { Response(status: 204) }
 
     package static func text(_ text: String, contentType: String = "text/plain; charset=utf-8") -> Response {
-        Response(status: 200, contentType: contentType, body: ByteBuffer(string: text))
+        Response(status: 200, contentType: contentType, body: Array(text.utf8))
     }
 
     package static func bytes(_ bytes: [UInt8], contentType: String) -> Response {
-        Response(status: 200, contentType: contentType, body: ByteBuffer(bytes: bytes))
+        Response(status: 200, contentType: contentType, body: bytes)
     }
 
     /// Adds a header if the response may be stale.

@@ -1,5 +1,4 @@
 import Console
-import NIOCore
 import HTTPMessages
 
 /// The console: pages for browsers, which use the API like any other client.
@@ -48,9 +47,9 @@ enum ConsoleRoutes {
         response.contentType = file.mediaType
         if let frame = file.frame, Self.acceptsZstandard(call.request.header("Accept-Encoding")) {
             response.fields.append(("Content-Encoding", "zstd"))
-            response.body = ByteBuffer(bytes: frame)
+            response.body = frame
         } else {
-            response.body = ByteBuffer(bytes: file.content)
+            response.body = Array(file.content)
         }
         return response
     }

@@ -1,7 +1,6 @@
 import Gateway
-import Logs
-import NIOCore
 import HTTPMessages
+import Logs
 
 /// Finds a request's operation, runs it, renders what it throws, counts and logs.
 final class APIResponder: Sendable {
@@ -26,7 +25,7 @@ final class APIResponder: Sendable {
 
     /// Where a request goes to, and how large its body may be.
     func target(of head: RequestHead) -> Target {
-        let uri = head.uri[...]
+        let uri = head.target[...]
         let queryStart = uri.utf8.firstIndex(of: UInt8(ascii: "?"))
         let query = queryStart.map { uri[uri.utf8.index(after: $0)...] } ?? ""
         let whole = uri[..<(queryStart ?? uri.endIndex)]
@@ -117,7 +116,7 @@ final class APIResponder: Sendable {
                 await feed(write)
                 withExtendedLifetime(wait) {}
             }
-        } else if let count = response.body?.readableBytes, count > BodyBudget.freeBytes {
+        } else if let count = response.body?.count, count > BodyBudget.freeBytes {
             let share = BodyBudget.Share(of: self.backend.budgets.forAnswers(to: call.client.peer))
             guard share.resize(to: count) || !isRead else {
                 return Problem.noRoomForAnswer.response(path: String(call.request.target.path))

@@ -1,11 +1,10 @@
-package import NIOCore
 import Synchronization
 
 /// Streams a request body from its connection to a route (`docs/internals/http.md`). The connection reads only as fast
 /// as the route consumes.
 final class BodyPipe: Sendable {
     private struct State {
-        var pieces: [ByteBuffer] = []
+        var pieces: [[UInt8]] = []
         var byteCount = 0
         /// Bytes since the last call of `isStarved`.
         var recentBytes = 0
@@ -19,20 +18,25 @@ final class BodyPipe: Sendable {
     private static let bufferBytes = 1 << 20
 
     private let state = Mutex(State())
-    private let wantMore: @Sendable (_ isFirst: Bool) -> Void
+    private let wantMore: @Sendable () -> Void
 
     /// - Parameter wantMore: called on the route's thread at its first read, and when the buffer has space again.
-    init(wantMore: @escaping @Sendable (_ isFirst: Bool) -> Void) { self.wantMore = wantMore }
+    init(wantMore: @escaping @Sendable () -> Void) { self.wantMore = wantMore }
 
     /// Until the route reads, the client may be unauthenticated, so it gets almost no buffer.
     var isFull: Bool { self.state.withLock { $0.byteCount >= ($0.isWanted ? Self.bufferBytes : 1) } }
 
-    func add(_ piece: ByteBuffer) {
+    func add(_ piece: [UInt8]) {
         self.change { state in
             guard state.end == nil else { return }
-            state.pieces.append(piece)
-            state.byteCount += piece.readableBytes
-            state.recentBytes += piece.readableBytes
+            // A piece costs more memory than its bytes.
+            if let last = state.pieces.indices.last, state.pieces[last].count < 1 << 10 {
+                state.pieces[last] += piece
+            } else {
+                state.pieces.append(piece)
+            }
+            state.byteCount += piece.count
+            state.recentBytes += piece.count
         }
     }
 
@@ -47,15 +51,15 @@ final class BodyPipe: Sendable {
     }
 
     /// The chunks received so far, in order; empty at the end.
-    func next() async throws(Problem) -> [ByteBuffer] {
-        if self.state.withLock({ !exchange(&$0.isWanted, with: true) }) { self.wantMore(true) }
+    func next() async throws(Problem) -> [[UInt8]] {
+        if self.state.withLock({ !exchange(&$0.isWanted, with: true) }) { self.wantMore() }
         await withCheckedContinuation { (reader: CheckedContinuation<Void, Never>) in self.change { $0.reader = reader }
         }
         let (pieces, count, end) = self.state.withLock {
             (exchange(&$0.pieces, with: []), exchange(&$0.byteCount, with: 0), $0.end)
         }
         if case .failure(let problem)? = end { throw problem }
-        if count >= Self.bufferBytes { self.wantMore(false) }
+        if count >= Self.bufferBytes { self.wantMore() }
         return pieces
     }
 
@@ -74,7 +78,7 @@ package struct Download: Sendable {
     /// Writes the whole body. Each write returns when the client has accepted the chunk.
     package let send: Sender
 
-    package typealias Sender = @Sendable (_ write: (ByteBuffer) async throws -> Void) async throws -> Void
+    package typealias Sender = @Sendable (_ write: ([UInt8]) async throws -> Void) async throws -> Void
 
     package init(byteCount: Int64, send: @escaping Sender) { (self.byteCount, self.send) = (byteCount, send) }
 }

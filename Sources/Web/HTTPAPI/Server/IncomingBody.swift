@@ -1,5 +1,3 @@
-import NIOCore
-
 /// The part of a request body received so far. Its start may be in the spool, and the rest is in memory.
 struct IncomingBody: Sendable {
     private var blocks: [Spool.Block] = []
@@ -13,22 +11,23 @@ struct IncomingBody: Sendable {
     var isWhole: Bool { self.blocks.isEmpty }
 
     /// - Returns: false if the memory budget is exhausted.
-    mutating func append(_ part: ByteBuffer, budget: BodyBudget) -> Bool {
-        let count = self.bytes.count + part.readableBytes
+    mutating func append(_ part: [UInt8], budget: BodyBudget) -> Bool {
+        let count = self.bytes.count + part.count
         if self.share == nil, count > BodyBudget.freeBytes { self.share = BodyBudget.Share(of: budget) }
         guard self.share?.resize(to: count) ?? true else { return false }
-        part.withUnsafeReadableBytes { self.bytes.append(contentsOf: $0) }
+        if self.bytes.isEmpty { self.bytes = part } else { self.bytes += part }
         return true
     }
 
-    /// Writes the complete blocks in memory to the spool. They stay here until `moved` is called.
+    /// Prepares to write the complete blocks in memory to the spool. They stay here until `moved` is called.
     ///
-    /// - Returns: nil if there is nothing to do.
-    mutating func move(to spool: Spool, on loop: any EventLoop) -> EventLoopFuture<[Spool.Block]>? {
+    /// - Returns: the writing, which gives nil if the spool is unavailable; nil if there is nothing to do.
+    mutating func move(to spool: Spool) -> (@Sendable () async -> [Spool.Block]?)? {
         let count = self.bytes.count / Spool.blockBytes * Spool.blockBytes
         guard count > 0, !self.isMoving else { return nil }
         self.isMoving = true
-        return spool.store(ByteBuffer(bytes: self.bytes[..<count]), countedBy: self.share, on: loop)
+        let copy = Array(self.bytes[..<count])
+        return { [share] in try? await spool.store(copy[...], countedBy: share) }
     }
 
     mutating func moved(to blocks: [Spool.Block]) {
@@ -46,9 +45,9 @@ struct IncomingBody: Sendable {
         guard self.share?.resize(to: count) ?? true else { throw .noRoomForBody }
         var whole: [UInt8] = []
         whole.reserveCapacity(count)
-        for piece in self.blocks.map({ $0.read() }) {
-            guard let bytes = try? await piece.get() else { throw .spoolUnavailable }
-            whole.append(contentsOf: bytes.readableBytesView)
+        for block in self.blocks {
+            guard let bytes = try? await block.read() else { throw .spoolUnavailable }
+            whole += bytes
         }
         whole.append(contentsOf: self.bytes)
         (self.blocks, self.bytes) = ([], whole)

@@ -1,52 +1,51 @@
-import NIOCore
-
-/// A large response that is sent in chunks. If the client is slow, the rest moves to the spool. Confined to one event
-/// loop.
-final class OutgoingBody {
+/// A large response that is sent in pieces. If the client is slow, the rest moves to the spool.
+actor OutgoingBody {
     /// A client that keeps up has received its response by then.
-    private static let patience = TimeAmount.milliseconds(100)
+    private static let patience = Duration.milliseconds(100)
 
-    private let loop: any EventLoop
-    /// The unsent data is here or in `blocks`.
-    private var bytes: ByteBuffer
+    /// The unsent data is here or in `pieces`.
+    private var bytes: ArraySlice<UInt8> = []
     private var share: BodyBudget.Share?
-    private var blocks = CircularBuffer<SpooledBody.Piece>(initialCapacity: 0)
-    private var timer: Scheduled<Void>?
+    private var spool: Spool?
+    /// In reverse, so that each is freed when it has been sent.
+    private var pieces: [SpooledBody.Piece] = []
 
-    init(_ bytes: ByteBuffer, share: BodyBudget.Share?, spool: Spool?, on loop: any EventLoop) {
-        self.loop = loop
-        self.bytes = bytes
+    init(_ bytes: [UInt8], share: BodyBudget.Share?, spool: Spool?) {
+        self.bytes = bytes[...]
         self.share = share
-        guard let spool else { return }
-        self.timer = loop.assumeIsolated().scheduleTask(in: Self.patience) { [weak self] in self?.move(to: spool) }
+        self.spool = spool
     }
 
-    init(_ body: SpooledBody, on loop: any EventLoop) {
-        self.loop = loop
-        self.bytes = ByteBuffer()
-        self.blocks = CircularBuffer(body.pieces)
-    }
+    init(_ body: SpooledBody) { self.pieces = body.pieces.reversed() }
 
-    deinit { self.timer?.cancel() }
-
-    /// - Returns: nil after the last piece.
-    func nextPiece() -> EventLoopFuture<ByteBuffer>? {
-        if let block = self.blocks.popFirst() { return block.read(on: self.loop) }
-        let count = min(Spool.blockBytes, self.bytes.readableBytes)
-        guard count > 0, let piece = self.bytes.readSlice(length: count) else { return nil }
-        // A slice would keep the whole response in memory while this chunk is sent.
-        return self.loop.makeSucceededFuture(ByteBuffer(bytes: piece.readableBytesView))
-    }
-
-    /// Chunks are sent from memory in the meantime, and until the end if the spool is unavailable.
-    private func move(to spool: Spool) {
-        let start = self.bytes.readerIndex
-        spool.store(self.bytes, countedBy: self.share, on: self.loop).assumeIsolated().whenSuccess { [weak self] in
-            guard let self, self.bytes.readableBytes > 0 else { return }
-            // Pieces are as large as blocks.
-            let sent = (self.bytes.readerIndex - start) / Spool.blockBytes
-            self.blocks = CircularBuffer($0.dropFirst(sent).map(SpooledBody.Piece.spooled))
-            (self.bytes, self.share) = (ByteBuffer(), nil)
+    nonisolated func send(_ write: ([UInt8]) async throws -> Void) async throws {
+        let mover = Task {
+            try await Task.sleep(for: Self.patience)
+            try await self.moveToSpool()
         }
+        defer { mover.cancel() }
+        while let piece = try await self.nextPiece() { try await write(piece) }
+    }
+
+    private func nextPiece() async throws -> [UInt8]? {
+        if let piece = self.pieces.popLast() { return try await piece.read() }
+        guard !self.bytes.isEmpty else { return nil }
+        // A slice would keep the whole response in memory while this piece is sent.
+        let piece = Array(self.bytes.prefix(Spool.blockBytes))
+        self.bytes = self.bytes.dropFirst(piece.count)
+        return piece
+    }
+
+    /// Pieces are sent from memory in the meantime, and until the end if the spool is unavailable.
+    private func moveToSpool() async throws {
+        guard let spool, !self.bytes.isEmpty else { return }
+        let start = self.bytes.startIndex
+        let blocks = try await spool.store(self.bytes, countedBy: self.share)
+        guard !self.bytes.isEmpty else { return }
+        // Pieces are as large as blocks.
+        let sent = (self.bytes.startIndex - start) / Spool.blockBytes
+        self.pieces = blocks.dropFirst(sent).reversed().map(SpooledBody.Piece.spooled)
+        self.bytes = []
+        self.share = nil
     }
 }

@@ -1,6 +1,6 @@
 package import Authentication
 import Encodings
-import NIOCore
+import Networking
 import Synchronization
 
 /// The other end of a connection. The streams of an HTTP/2 connection share it.
@@ -22,19 +22,18 @@ package final class Peer: Sendable {
         } else if text.contains("."), text.count(where: { $0 == ":" }) == 1 {
             host = text.prefix { $0 != ":" }
         }
-        guard let address = try? SocketAddress(ipAddress: String(host), port: 0) else { return nil }
+        guard let address = NetworkAddress(ip: String(host), port: 0) else { return nil }
         self.init(address, over: proxy)
     }
 
-    init(_ socketAddress: SocketAddress?, over proxy: Peer? = nil) {
+    init(_ socketAddress: NetworkAddress?, over proxy: Peer? = nil) {
         (self.proxy, self.proof) = (proxy, proxy?.proof ?? ConnectionProof())
-        self.address = socketAddress?.ipAddress ?? ""
-        guard case .v6(let socket)? = socketAddress, !self.address.contains(".") else {
+        self.address = socketAddress?.ip ?? ""
+        guard let socketAddress, socketAddress.isIPv6, !self.address.contains(".") else {
             self.network = self.address
             return
         }
-        // In a sockaddr_in6 the address follows family, port and flow label.
-        self.network = withUnsafeBytes(of: socket.address) { Base64.encode(Array($0[8..<16])) }
+        self.network = Base64.encode(Array(socketAddress.bytes.prefix(8)))
     }
 
     /// Whether a request on this connection has had valid credentials.

@@ -1,4 +1,3 @@
-package import NIOCore
 import HTTPMessages
 
 /// An HTTP response. The date, server, length and connection headers are added when it is written.
@@ -8,7 +7,7 @@ package struct Response: Sendable {
     package var contentType: String?
     /// Further header fields. Names and values are our own: nothing a client sent may appear here.
     package var fields: [(name: String, value: String)] = []
-    package var body: ByteBuffer?
+    package var body: [UInt8]?
     /// Replaces `body` if that is too large for memory.
     var spooled: SpooledBody?
     /// Replaces `body` with a stream, which lasts until the closure returns or its task is cancelled.
@@ -22,7 +21,7 @@ package struct Response: Sendable {
         status: Int,
         contentType: String? = nil,
         fields: [(name: String, value: String)] = [],
-        body: ByteBuffer? = nil,
+        body: [UInt8]? = nil,
         spooled: SpooledBody? = nil
     ) {
         self.status = status
@@ -32,11 +31,8 @@ package struct Response: Sendable {
         self.spooled = spooled
     }
 
-    /// The head as it goes to the client.
-    ///
-    /// - Parameter date: the value of the field `Date`.
-    /// - Parameter connection: the value of the field `Connection`; nil uses the HTTP version's default.
-    func head(date: String, connection: String?) -> HTTPResponseHead {
+    /// The header fields, except those of the connection.
+    func headers(date: String = DateHeader.text) -> HeaderList {
         var headers = HeaderList()
         headers.reserveCapacity(7 + self.fields.count)
         if let contentType { headers.add(name: "Content-Type", value: contentType) }
@@ -52,17 +48,20 @@ package struct Response: Sendable {
             }
         }
         if self.status != 204, self.status != 304, self.feed == nil {
-            let count = self.download?.byteCount ?? Int64(self.body?.readableBytes ?? self.spooled?.count ?? 0)
+            let count = self.download?.byteCount ?? Int64(self.body?.count ?? self.spooled?.count ?? 0)
             headers.add(name: "Content-Length", value: String(count))
         }
         headers.add(name: "Date", value: date)
         headers.add(name: "Server", value: "Thalweg")
-        if let connection { headers.add(name: "Connection", value: connection) }
-        return HTTPResponseHead(
-            version: .http1_1,
-            status: HTTPResponseStatus(statusCode: self.status),
-            headers: headers
-        )
+        return headers
+    }
+
+    /// Sends a body that is not written at once; nil if there is no such body.
+    func largeBody(spool: Spool?) -> Download.Sender? {
+        if let download { return download.send }
+        if let spooled { return OutgoingBody(spooled).send }
+        guard let body, body.count > Spool.blockBytes else { return nil }
+        return OutgoingBody(body, share: self.share, spool: spool).send
     }
 
     private func hasField(_ name: String) -> Bool { self.fields.contains { $0.name == name } }

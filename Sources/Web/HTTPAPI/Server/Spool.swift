@@ -1,6 +1,5 @@
 import Dispatch
 import Glibc
-import NIOCore
 import Synchronization
 
 /// Temporary storage for large bodies in transit (`docs/internals/http.md`): one unlinked file, divided into blocks. It
@@ -14,10 +13,8 @@ final class Spool: Sendable {
         fileprivate let spool: Spool
         fileprivate let number: Int
         fileprivate let count: Int
-        private let loop: any EventLoop
 
-        fileprivate init(_ number: Int, count: Int, in spool: Spool, on loop: any EventLoop) {
-            self.loop = loop
+        fileprivate init(_ number: Int, count: Int, in spool: Spool) {
             self.spool = spool
             self.number = number
             self.count = count
@@ -25,8 +22,7 @@ final class Spool: Sendable {
 
         deinit { self.spool.release(self.number) }
 
-        /// - Returns: a future of the loop that stored it, which fails with `Unavailable`.
-        func read() -> EventLoopFuture<ByteBuffer> { self.spool.perform(on: self.loop) { try self.spool.read(self) } }
+        func read() async throws -> [UInt8] { try await self.spool.perform { try self.spool.read(self) } }
     }
 
     private struct File {
@@ -39,7 +35,7 @@ final class Spool: Sendable {
 
     private let path: String
     private let byteLimit: Int
-    private let timeLimit: TimeAmount
+    private let timeLimit: Duration
     private let queue = DispatchQueue(label: "spool")
     /// Used on `queue` alone.
     private let file = Mutex(File())
@@ -49,45 +45,40 @@ final class Spool: Sendable {
     init(path: String, byteLimit: Int, timeLimit: Duration) {
         self.path = path
         self.byteLimit = byteLimit
-        self.timeLimit = TimeAmount(timeLimit)
+        self.timeLimit = timeLimit
     }
 
     /// - Parameter share: counts the bytes for as long as they are in memory here.
-    /// - Returns: their blocks, in order; a future that fails with `Unavailable`.
-    func store(_ bytes: ByteBuffer, countedBy share: BodyBudget.Share?, on loop: any EventLoop)
-        -> EventLoopFuture<[Block]>
-    {
-        self.perform(on: loop) {
+    /// - Returns: their blocks, in order.
+    /// - Throws: `Unavailable`.
+    func store(_ bytes: ArraySlice<UInt8>, countedBy share: BodyBudget.Share?) async throws -> [Block] {
+        try await self.perform {
             defer { withExtendedLifetime(share) {} }
-            var (rest, blocks) = (bytes, [Block]())
-            while rest.readableBytes > 0,
-                let piece = rest.readSlice(length: min(Self.blockBytes, rest.readableBytes))
-            {
-                blocks.append(try self.write(piece, on: loop))
+            return try stride(from: 0, to: bytes.count, by: Self.blockBytes).map {
+                try self.write(bytes.dropFirst($0).prefix(Self.blockBytes))
             }
-            return blocks
         }
     }
 
-    private func perform<Value: Sendable>(on loop: any EventLoop, _ work: @escaping @Sendable () throws -> Value)
-        -> EventLoopFuture<Value>
-    {
-        let promise = loop.makePromise(of: Value.self)
-        let timer = loop.scheduleTask(in: self.timeLimit) { promise.fail(Unavailable()) }
-        self.queue.async {
-            promise.completeWith(Result { try work() })
-            timer.cancel()
+    private func perform<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
+        let (results, result) = AsyncThrowingStream.makeStream(of: Value.self)
+        let timer = Task { [timeLimit] in
+            try await Task.sleep(for: timeLimit)
+            result.finish()
         }
-        return promise.futureResult
+        defer { timer.cancel() }
+        self.queue.async { result.yield(with: Result { try work() }) }
+        for try await value in results { return value }
+        throw Unavailable()
     }
 
     // MARK: On the queue
 
-    private func write(_ piece: ByteBuffer, on loop: any EventLoop) throws -> Block {
+    private func write(_ piece: ArraySlice<UInt8>) throws -> Block {
         try self.file.withLock { file in
             let number = try file.free.popLast() ?? self.grow(&file)
-            let block = Block(number, count: piece.readableBytes, in: self, on: loop)
-            let written = piece.withUnsafeReadableBytes {
+            let block = Block(number, count: piece.count, in: self)
+            let written = piece.withUnsafeBytes {
                 pwrite(file.descriptor, $0.baseAddress, $0.count, off_t(block.number * Self.blockBytes))
             }
             guard written == block.count else { throw Unavailable() }
@@ -95,13 +86,12 @@ final class Spool: Sendable {
         }
     }
 
-    private func read(_ block: Block) throws -> ByteBuffer {
+    private func read(_ block: Block) throws -> [UInt8] {
         let descriptor = self.file.withLock { $0.descriptor }
-        var bytes = ByteBuffer()
-        let count = bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: block.count) {
-            max(0, pread(descriptor, $0.baseAddress, block.count, off_t(block.number * Self.blockBytes)))
+        let bytes = [UInt8](unsafeUninitializedCapacity: block.count) { buffer, count in
+            count = max(0, pread(descriptor, buffer.baseAddress, block.count, off_t(block.number * Self.blockBytes)))
         }
-        guard count == block.count else { throw Unavailable() }
+        guard bytes.count == block.count else { throw Unavailable() }
         return bytes
     }
 

@@ -1,17 +1,14 @@
-import NIOCore
-import NIOPosix
-
 /// A large response that is assembled in the spool. If the spool is unavailable it stays in memory, within the budget.
 package struct SpooledBody: Sendable {
     /// At most one block of the response.
     enum Piece: Sendable {
         case spooled(Spool.Block)
-        case inMemory(ByteBuffer, BodyBudget.Share)
+        case inMemory(ArraySlice<UInt8>, BodyBudget.Share)
 
-        func read(on loop: any EventLoop) -> EventLoopFuture<ByteBuffer> {
+        func read() async throws -> [UInt8] {
             switch self {
-            case .spooled(let block): block.read().hop(to: loop)
-            case .inMemory(let bytes, _): loop.makeSucceededFuture(bytes)
+            case .spooled(let block): try await block.read()
+            case .inMemory(let bytes, _): Array(bytes)
             }
         }
     }
@@ -35,15 +32,13 @@ package struct SpooledBody: Sendable {
     ///
     /// - Throws: `Problem` (503) if there is room neither in the spool nor in memory.
     package mutating func add(_ text: [UInt8], inFront: Bool) async throws(Problem) {
-        var bytes = ByteBuffer(bytes: text)
-        let loop = MultiThreadedEventLoopGroup.singleton.any()
-        var added = (try? await self.spool?.store(bytes, countedBy: nil, on: loop).get())?.map(Piece.spooled) ?? []
+        var added = (try? await self.spool?.store(text[...], countedBy: nil))?.map(Piece.spooled) ?? []
         if added.isEmpty {
             self.spool = nil
             self.bytesInMemory += text.count
             guard self.share.resize(to: self.bytesInMemory) else { throw .noRoomForAnswer }
-            while let piece = bytes.readSlice(length: max(1, min(Spool.blockBytes, bytes.readableBytes))) {
-                added.append(.inMemory(piece, self.share))
+            added = stride(from: 0, to: text.count, by: Spool.blockBytes).map {
+                .inMemory(text.dropFirst($0).prefix(Spool.blockBytes), self.share)
             }
         }
         self.pieces.insert(contentsOf: added, at: inFront ? 0 : self.pieces.count)

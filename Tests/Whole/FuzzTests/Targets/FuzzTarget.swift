@@ -17,7 +17,7 @@ struct FuzzTarget: Sendable {
     /// Every decoder of the house, one target each.
     static let all: [FuzzTarget] =
         logTargets + recordTargets + textTargets + modelTargets + requestTargets + transportTargets + placementTargets
-        + alarmTargets + loginTargets + backupTargets + bundleTargets + rowTargets
+        + alarmTargets + loginTargets + backupTargets + bundleTargets + rowTargets + protobufTargets + httpTargets
 
     static func named(_ name: String) -> FuzzTarget? { all.first { $0.name == name } }
 }

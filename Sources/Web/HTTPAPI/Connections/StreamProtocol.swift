@@ -1,27 +1,41 @@
-package import NIOCore
+package import HTTPFraming
 package import HTTPMessages
+package import Networking
 
-/// A protocol other than REST on the streams of HTTP/2, such as gRPC. It has a port of its own, and shares the API's
-/// certificate and its limits on connections and memory.
+/// What is spoken on the streams of HTTP/2: REST, or another protocol such as gRPC. Another protocol has a port of its
+/// own, and shares the API's certificate and its limits on connections and memory.
 package protocol StreamProtocol: Sendable {
-    /// Adds the handlers of a new stream.
-    typealias StreamInitializer = @Sendable (_ channel: any Channel, _ stream: ProtocolStream) throws -> Void
-
     /// Streams open at once in one connection.
     var streamCount: Int { get }
 
-    /// Called on the event loop of a new connection.
-    ///
-    /// - Returns: a handler for the frames of the connection itself, and an initializer for each stream.
-    func accept(_ connection: any Channel) -> (handler: any ChannelHandler, initializer: StreamInitializer)
+    /// Called on the loop of a new connection.
+    func accept(on loop: EventLoop) -> any ProtocolConnection
 }
 
-/// One stream of a `StreamProtocol`. It acts by calling the API's routes, so that authentication, permissions, quotas
-/// and the audit log apply as they do over REST.
+/// One connection of a `StreamProtocol`, confined to its loop. The server pings the client of another protocol than
+/// REST, because a machine that dies or is cut off closes nothing.
+package protocol ProtocolConnection: AnyObject {
+    /// The head of a request has arrived. Whatever is written to streams in one turn of the loop leaves together.
+    ///
+    /// - Returns: the stream's delegate.
+    func open(_ head: RequestHead, on stream: HTTP2Stream, context: ProtocolStream) -> any StreamHandler
+
+    /// The connection has ended, and not because the server is shutting down.
+    func lost()
+}
+
+package protocol StreamHandler: HTTP2StreamDelegate {
+    /// The server is shutting down, and waits for `ProtocolStream.end`.
+    func stop()
+}
+
+/// The server's side of one stream. Another protocol acts by calling the API's routes, so that authentication,
+/// permissions, quotas and the audit log apply as they do over REST.
 package struct ProtocolStream: Sendable {
     let responder: APIResponder
     let client: ClientPresence
-    let ended: EventLoopPromise<Void>
+    let connection: LoopBound<HTTP2Connection>
+    package let loop: EventLoop
 
     package var backend: Backend { self.responder.backend }
     package var peer: Peer { self.client.peer }
@@ -32,23 +46,19 @@ package struct ProtocolStream: Sendable {
     package func roomForRequest() -> BodyBudget.Share { .init(of: self.backend.budgets.forRequests(of: self.peer)) }
     package func roomForAnswer() -> BodyBudget.Share { .init(of: self.backend.budgets.forAnswers(to: self.peer)) }
 
-    /// Starts the stream's one task, which runs on its event loop.
+    /// Starts the stream's one task, which runs on its loop.
     package func start(_ work: @escaping @Sendable () async -> Void) {
-        let executor = LoopExecutor(self.ended.futureResult.eventLoop)
-        let task = Task.immediate(executorPreference: executor) {
-            await work()
-            withExtendedLifetime(executor) {}
-        }
+        let task = Task.immediate(executorPreference: self.loop) { await work() }
         self.client.working(task)
     }
 
     /// Cancels the task's current or future wait, because the client has disconnected or the server is shutting down.
     package func stopWaiting() { self.client.left() }
 
-    /// Call it when the stream is closed and its task has ended.
+    /// Call it once, on the loop, when the stream is closed and its task has ended.
     package func end() {
         self.client.working(nil)
-        self.ended.succeed()
+        self.connection.value.streamEnded(of: self.client)
     }
 
     /// Handles a request as if it had arrived over HTTP.

@@ -1,4 +1,4 @@
-import NIOCore
+import Dispatch
 import Synchronization
 
 /// Limits the connections of a server and of each address. At the limit, the connection that has been idle longest is
@@ -14,7 +14,7 @@ final class ConnectionLimiter: Sendable {
         fileprivate let cutOff: @Sendable () -> Void
         /// Requests in progress. With none, the server is waiting for the client to send or read.
         fileprivate let work = Atomic(0)
-        fileprivate let idleSince = Atomic(NIODeadline.now().uptimeNanoseconds)
+        fileprivate let idleSince = Atomic(DispatchTime.now().uptimeNanoseconds)
 
         fileprivate init(
             _ limiter: ConnectionLimiter,
@@ -30,7 +30,7 @@ final class ConnectionLimiter: Sendable {
 
         /// Records that a request has started or finished.
         func set(isWorking: Bool) {
-            if !isWorking { self.idleSince.store(NIODeadline.now().uptimeNanoseconds, ordering: .relaxed) }
+            if !isWorking { self.idleSince.store(DispatchTime.now().uptimeNanoseconds, ordering: .relaxed) }
             self.work.add(isWorking ? 1 : -1, ordering: .relaxed)
             self.parent?.set(isWorking: isWorking)
         }
