@@ -609,8 +609,8 @@ let targets: [Target] = [
         "Features/GRPC",
         named: "GRPCGateway",
         uses: [
-            "Compression", "Encodings", "Gateway", "GRPCMessages", "HTTPAPI", "HTTPMessages", "JSON", "Lifecycle",
-            "ProcessEngine", "Protobuf",
+            "Compression", "Encodings", "Gateway", "GRPCMessages", "HTTPAPI", "HTTPFraming", "HTTPMessages", "JSON",
+            "Lifecycle", "Networking", "ProcessEngine", "Protobuf",
         ]
     ),
     .library(

@@ -1,10 +1,9 @@
-import GRPCCore
 package import HTTPAPI
 import Lifecycle
 
 /// Serves the Zeebe gateway protocol. Each call is translated into a request to its REST route.
 package struct GRPCService: Service {
-    private let server: GRPCServer<HTTP2Transport>
+    private let listener: any Service
 
     /// - Parameters:
     ///   - jobsPerStream: how many unfinished jobs a stream may hold.
@@ -15,11 +14,9 @@ package struct GRPCService: Service {
         jobsPerStream: Int,
         onListening: @escaping @Sendable (Int) async -> Void
     ) {
-        self.server = GRPCServer(
-            transport: HTTP2Transport { api.listener(for: $0, port: port, onListening: onListening) },
-            services: [GatewayService(jobsPerStream: jobsPerStream), HealthService()]
-        )
+        let grpc = GRPCProtocol(methods: ServedMethod.table(jobsPerStream: jobsPerStream))
+        self.listener = api.listener(for: grpc, port: port, onListening: onListening)
     }
 
-    package func run() async throws { try await self.server.serve() }
+    package func run() async throws { try await self.listener.run() }
 }

@@ -1,32 +1,28 @@
-import GRPCCore
 import HTTPAPI
-import JSON
-import NIOCore
 import HTTPMessages
-import Synchronization
+import JSON
 
-/// One gRPC call, and its access to the REST routes.
-final class GRPCCall: ServerContext.TransportSpecific {
+/// One gRPC call, and its access to the REST routes. It is used only on the loop of its connection.
+final class GRPCCall {
     enum Interruption {
         case clientLeft, deadline, shutdown
     }
 
-    let method: MethodDescriptor
+    /// The metadata that routes read.
+    private static let passedHeaders = ["authorization", "idempotency-key", "traceparent", "x-forwarded-for"]
+
     let stream: ProtocolStream
     let writer: ResponseWriter
     /// Those of the call's connection.
     let windows: JobWindows
     let headers: HeaderList
-    private let interruption = Mutex<Interruption?>(nil)
+    private var interruption: Interruption?
 
-    init(
-        _ method: MethodDescriptor,
-        headers: HeaderList,
-        stream: ProtocolStream,
-        writer: ResponseWriter,
-        windows: JobWindows
-    ) {
-        self.method = method
+    init(metadata: HeaderList, stream: ProtocolStream, writer: ResponseWriter, windows: JobWindows) {
+        var headers = HeaderList()
+        for name in Self.passedHeaders {
+            if let value = metadata.first(name: name) { headers.add(name: name, value: value) }
+        }
         self.headers = headers
         self.stream = stream
         self.writer = writer
@@ -35,20 +31,20 @@ final class GRPCCall: ServerContext.TransportSpecific {
 
     /// Ends the call's long waits. A command that is in progress is still executed.
     func interrupt(_ reason: Interruption) {
-        self.interruption.withLock { $0 = $0 ?? reason }
+        self.interruption = self.interruption ?? reason
         self.stream.stopWaiting()
     }
 
-    func checkInterruption() throws(RPCError) {
-        switch self.interruption.withLock({ $0 }) {
+    func checkInterruption() throws(CallError) {
+        switch self.interruption {
         case nil: return
-        case .clientLeft?: throw RPCError(code: .cancelled, message: "The client has canceled the call")
-        case .deadline?: throw RPCError(code: .deadlineExceeded, message: "The call's deadline has passed")
-        case .shutdown?: throw RPCError(code: .unavailable, message: "This node is shutting down. Use another node")
+        case .clientLeft?: throw CallError(.cancelled, "The client has canceled the call")
+        case .deadline?: throw CallError(.deadlineExceeded, "The call's deadline has passed")
+        case .shutdown?: throw CallError(.unavailable, "This node is shutting down. Use another node")
         }
     }
 
-    func authenticate() async throws(RPCError) { try await self.send(.GET, "/v2/authentication/me", bytes: []) }
+    func authenticate() async throws(CallError) { try await self.send(.GET, "/v2/authentication/me", bytes: []) }
 
     /// Sends a JSON object, whose members `fill` writes.
     @discardableResult
@@ -67,44 +63,14 @@ final class GRPCCall: ServerContext.TransportSpecific {
 
     @discardableResult
     func send(_ method: RequestMethod, _ path: String, headers: HeaderList? = nil, bytes: [UInt8])
-        async throws(RPCError) -> RouteAnswer
+        async throws(CallError) -> RouteAnswer
     {
-        let head = RequestHead(version: .http2, method: method, uri: path, headers: headers ?? self.headers)
+        let head = RequestHead(method: method, target: path, version: .http2, headers: headers ?? self.headers)
         let response = await self.stream.respond(to: head, body: bytes)
-        let answer = RouteAnswer(bytes: response.body.map { Array(buffer: $0) } ?? [])
+        let answer = RouteAnswer(bytes: response.body ?? [])
         guard response.status >= 400 else { return answer }
         let problem = try? answer.object()
         let (title, detail) = (problem?.text("title") ?? "", problem?.text("detail") ?? "")
-        throw RPCError(Problem(status: response.status, title: title, detail: detail))
-    }
-}
-
-extension ServerContext {
-    var call: GRPCCall {
-        guard let call = self.transportSpecific as? GRPCCall else { preconditionFailure("Expected a GRPCCall") }
-        return call
-    }
-}
-
-extension RPCError {
-    var status: Status { Status(code: Status.Code(self.code), message: self.message) }
-
-    /// The status that Zeebe's clients expect for a problem. They retry after RESOURCE_EXHAUSTED and UNAVAILABLE, so
-    /// a command whose outcome is unknown never gets those.
-    init(_ problem: Problem) {
-        let code: Code =
-            switch problem.status {
-            case 400: .invalidArgument
-            case 401: .unauthenticated
-            case 403: .permissionDenied
-            case 404: .notFound
-            case 409: problem.title == "ALREADY_EXISTS" ? .alreadyExists : .failedPrecondition
-            case 413, 429: .resourceExhausted
-            case 501: .unimplemented
-            case 503: problem.title == "RESOURCE_EXHAUSTED" ? .resourceExhausted : .unavailable
-            case 504: .deadlineExceeded
-            default: .internalError
-            }
-        self.init(code: code, message: problem.detail)
+        throw CallError(Problem(status: response.status, title: title, detail: detail))
     }
 }

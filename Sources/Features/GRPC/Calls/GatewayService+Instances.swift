@@ -1,21 +1,20 @@
-import GRPCCore
 import GRPCMessages
-import JSON
 import HTTPMessages
-import SwiftProtobuf
+import JSON
+import Protobuf
 
 /// The calls about process instances.
 extension GatewayService {
-    func createProcessInstance(request: ZeebeCreateRequest, context: ServerContext) async throws -> ZeebeInstance {
-        let answer = try await context.call.send(.POST, "/v2/process-instances") { try Self.write(request, to: &$0) }
+    func createProcessInstance(request: ZeebeCreateRequest, call: GRPCCall) async throws -> ZeebeInstance {
+        let answer = try await call.send(.POST, "/v2/process-instances") { try Self.write(request, to: &$0) }
         return Self.instance(try answer.object())
     }
 
-    func createProcessInstanceWithResult(request: ZeebeAwaitRequest, context: ServerContext) async throws
+    func createProcessInstanceWithResult(request: ZeebeAwaitRequest, call: GRPCCall) async throws
         -> ZeebeInstanceResult
     {
-        let answer = try await context.call.send(.POST, "/v2/process-instances") { body in
-            try Self.write(request.request, to: &body)
+        let answer = try await call.send(.POST, "/v2/process-instances") { body in
+            try Self.write(request.request ?? ZeebeCreateRequest(), to: &body)
             body.member("awaitCompletion", true)
             body.member("requestTimeout", max(0, request.requestTimeout))
             body.texts("fetchVariables", request.fetchVariables)
@@ -46,7 +45,7 @@ extension GatewayService {
         }
         if !request.runtimeInstructions.isEmpty {
             body.objects("runtimeInstructions", request.runtimeInstructions) {
-                $0.text("afterElementId", $1.terminateAfter.elementID)
+                $0.text("afterElementId", $1.terminateAfter?.elementID ?? "")
             }
         }
     }
@@ -63,14 +62,14 @@ extension GatewayService {
         return instance
     }
 
-    func cancelProcessInstance(request: ZeebeKeyRequest, context: ServerContext) async throws -> ZeebeEmpty {
-        try await context.call.send(.POST, "/v2/process-instances/\(request.key)/cancellation")
+    func cancelProcessInstance(request: ZeebeKeyRequest, call: GRPCCall) async throws -> ZeebeEmpty {
+        try await call.send(.POST, "/v2/process-instances/\(request.key)/cancellation")
         return ZeebeEmpty()
     }
 
-    func modifyProcessInstance(request: ZeebeModifyRequest, context: ServerContext) async throws -> ZeebeEmpty {
+    func modifyProcessInstance(request: ZeebeModifyRequest, call: GRPCCall) async throws -> ZeebeEmpty {
         try request.refuseUnknownFields(of: "The modification")
-        try await context.call.send(.POST, "/v2/process-instances/\(request.processInstanceKey)/modification") { body in
+        try await call.send(.POST, "/v2/process-instances/\(request.processInstanceKey)/modification") { body in
             try body.objects("activateInstructions", request.activateInstructions) { body, activation in
                 body.text("elementId", activation.elementID)
                 body.key("ancestorElementInstanceKey", activation.ancestorElementInstanceKey)
@@ -99,7 +98,7 @@ extension GatewayService {
             ("sourceParent", move.usesSourceParent),
         ].filter(\.1)
         guard ways.count <= 1 else {
-            throw RPCError(code: .invalidArgument, message: "A move chooses its ancestor in several ways. Keep one")
+            throw CallError(.invalidArgument, "A move chooses its ancestor in several ways. Keep one")
         }
         guard let way = ways.first else { return }
         body.object("ancestorScopeInstruction") {
@@ -115,10 +114,11 @@ extension GatewayService {
         }
     }
 
-    func migrateProcessInstance(request: ZeebeMigrateRequest, context: ServerContext) async throws -> ZeebeEmpty {
-        try await context.call.send(.POST, "/v2/process-instances/\(request.processInstanceKey)/migration") { body in
-            body.key("targetProcessDefinitionKey", request.plan.targetProcessDefinitionKey)
-            body.objects("mappingInstructions", request.plan.mappingInstructions) { body, mapping in
+    func migrateProcessInstance(request: ZeebeMigrateRequest, call: GRPCCall) async throws -> ZeebeEmpty {
+        let plan = request.plan ?? ZeebeMigrateRequest.Plan()
+        try await call.send(.POST, "/v2/process-instances/\(request.processInstanceKey)/migration") { body in
+            body.key("targetProcessDefinitionKey", plan.targetProcessDefinitionKey)
+            body.objects("mappingInstructions", plan.mappingInstructions) { body, mapping in
                 body.text("sourceElementId", mapping.sourceElementID)
                 body.text("targetElementId", mapping.targetElementID)
             }
@@ -126,16 +126,16 @@ extension GatewayService {
         return ZeebeEmpty()
     }
 
-    func setVariables(request: ZeebeSetVariablesRequest, context: ServerContext) async throws -> ZeebeVariablesUpdate {
+    func setVariables(request: ZeebeSetVariablesRequest, call: GRPCCall) async throws -> ZeebeVariablesUpdate {
         let path = "/v2/element-instances/\(request.elementInstanceKey)/variables?withKey=true"
-        return try await context.call.send(.PUT, path) { body in
+        return try await call.send(.PUT, path) { body in
             body.member("local", request.local)
             try body.variables(request.variables)
         }.decoded()
     }
 
-    func resolveIncident(request: ZeebeKeyRequest, context: ServerContext) async throws -> ZeebeEmpty {
-        try await context.call.send(.POST, "/v2/incidents/\(request.key)/resolution")
+    func resolveIncident(request: ZeebeKeyRequest, call: GRPCCall) async throws -> ZeebeEmpty {
+        try await call.send(.POST, "/v2/incidents/\(request.key)/resolution")
         return ZeebeEmpty()
     }
 }

@@ -1,45 +1,43 @@
-import GRPCCore
 import GRPCMessages
 import HTTPAPI
-import JSON
 import HTTPMessages
-import SwiftProtobuf
+import JSON
+import Protobuf
 
 /// The calls of workers.
 extension GatewayService {
     /// Jobs are sent in several messages of about this size, since clients refuse one of more than 4 MiB.
     private static let messageBytes = 1 << 20
 
-    func activateJobs(request: ZeebeActivateJobsRequest, response: RPCWriter<ZeebeJobs>, context: ServerContext)
+    func activateJobs(request: ZeebeActivateJobsRequest, response: ResponseStream<ZeebeJobs>, call: GRPCCall)
         async throws
     {
-        let batch = try await JobBatch(activating: request, for: context.call, headers: context.call.headers)
+        let batch = try await JobBatch(activating: request, for: call, headers: call.headers)
         // A worker that streams polls as well, and a job may reach it either way.
-        let window = context.call.windows.window(type: request.type, worker: request.worker)
+        let window = call.windows.window(type: request.type, worker: request.worker)
         try await batch.deliver(inPartsOf: Self.messageBytes) { jobs, isLast in
             for job in jobs { window?.add(job) }
             var message = ZeebeJobs()
             message.jobs = jobs.map(\.message)
-            if isLast { context.call.writer.endWithNextWrite() }
-            try await response.write(message)
+            try await response.write([message], isLast: isLast)
         }
     }
 
-    func streamActivatedJobs(request: ZeebeStreamJobsRequest, response: RPCWriter<ZeebeJob>, context: ServerContext)
+    func streamActivatedJobs(request: ZeebeStreamJobsRequest, response: ResponseStream<ZeebeJob>, call: GRPCCall)
         async throws
     {
-        try await JobStream(request, size: self.jobsPerStream, call: context.call).run(writingTo: response)
+        try await JobStream(request, size: self.jobsPerStream, call: call).run(writingTo: response)
     }
 
-    func completeJob(request: ZeebeCompleteJobRequest, context: ServerContext) async throws -> ZeebeEmpty {
-        try await self.finish(request.jobKey, by: "completion", context.call) { body in
+    func completeJob(request: ZeebeCompleteJobRequest, call: GRPCCall) async throws -> ZeebeEmpty {
+        try await self.finish(request.jobKey, by: "completion", call) { body in
             try body.variables(request.variables)
-            if request.hasResult { try Self.write(request.result, to: &body) }
+            if let result = request.result { try Self.write(result, to: &body) }
         }
     }
 
-    func failJob(request: ZeebeFailJobRequest, context: ServerContext) async throws -> ZeebeEmpty {
-        try await self.finish(request.jobKey, by: "failure", context.call) { body in
+    func failJob(request: ZeebeFailJobRequest, call: GRPCCall) async throws -> ZeebeEmpty {
+        try await self.finish(request.jobKey, by: "failure", call) { body in
             body.member("retries", max(0, request.retries))
             body.member("retryBackOff", max(0, request.retryBackOff))
             body.text("errorMessage", request.errorMessage)
@@ -47,23 +45,23 @@ extension GatewayService {
         }
     }
 
-    func throwError(request: ZeebeThrowErrorRequest, context: ServerContext) async throws -> ZeebeEmpty {
-        try await self.finish(request.jobKey, by: "error", context.call) { body in
+    func throwError(request: ZeebeThrowErrorRequest, call: GRPCCall) async throws -> ZeebeEmpty {
+        try await self.finish(request.jobKey, by: "error", call) { body in
             body.text("errorCode", request.errorCode)
             body.text("errorMessage", request.errorMessage)
             try body.variables(request.variables)
         }
     }
 
-    func updateJobRetries(request: ZeebeJobRetriesRequest, context: ServerContext) async throws -> ZeebeEmpty {
-        try await context.call.send(.PATCH, "/v2/jobs/\(request.jobKey)") { body in
+    func updateJobRetries(request: ZeebeJobRetriesRequest, call: GRPCCall) async throws -> ZeebeEmpty {
+        try await call.send(.PATCH, "/v2/jobs/\(request.jobKey)") { body in
             body.object("changeset") { $0.member("retries", request.retries) }
         }
         return ZeebeEmpty()
     }
 
-    func updateJobTimeout(request: ZeebeJobTimeoutRequest, context: ServerContext) async throws -> ZeebeEmpty {
-        try await context.call.send(.PATCH, "/v2/jobs/\(request.jobKey)") { body in
+    func updateJobTimeout(request: ZeebeJobTimeoutRequest, call: GRPCCall) async throws -> ZeebeEmpty {
+        try await call.send(.PATCH, "/v2/jobs/\(request.jobKey)") { body in
             body.object("changeset") { $0.member("timeout", max(0, request.timeout)) }
         }
         return ZeebeEmpty()
@@ -92,19 +90,19 @@ extension GatewayService {
             }
         }
         // An empty result says nothing, and may come with any job.
-        let changes = result.corrections
-        guard result.denied || changes != ZeebeJobResult.Corrections() else { return }
+        let changes = result.corrections ?? ZeebeJobResult.Corrections()
+        guard result.denied || !changes.isEmpty else { return }
         body.object("result") { body in
             body.member("denied", result.denied)
             body.text("deniedReason", result.deniedReason)
-            guard changes != ZeebeJobResult.Corrections() else { return }
+            guard !changes.isEmpty else { return }
             body.object("corrections") { body in
-                if changes.hasAssignee { body.member("assignee", changes.assignee) }
-                if changes.hasDueDate { body.member("dueDate", changes.dueDate) }
-                if changes.hasFollowUpDate { body.member("followUpDate", changes.followUpDate) }
-                if changes.hasCandidateUsers { body.stringsMember("candidateUsers", changes.candidateUsers.values) }
-                if changes.hasCandidateGroups { body.stringsMember("candidateGroups", changes.candidateGroups.values) }
-                if changes.hasPriority { body.member("priority", changes.priority) }
+                if let assignee = changes.assignee { body.member("assignee", assignee) }
+                if let date = changes.dueDate { body.member("dueDate", date) }
+                if let date = changes.followUpDate { body.member("followUpDate", date) }
+                if let users = changes.candidateUsers { body.stringsMember("candidateUsers", users.values) }
+                if let groups = changes.candidateGroups { body.stringsMember("candidateGroups", groups.values) }
+                if let priority = changes.priority { body.member("priority", priority) }
             }
         }
     }

@@ -1,29 +1,28 @@
-import GRPCCore
 import GRPCMessages
 import Gateway
 import HTTPAPI
 
 /// Reports whether this node takes commands, as `/thalweg/v1/ready` does. It needs no login.
-struct HealthService: StandardHealth.SimpleServiceProtocol {
-    private static let services = ["", ZeebeGateway.descriptor.fullyQualifiedService]
+struct HealthService {
+    private static let services = ["", ZeebeGateway.name]
 
-    func check(request: StandardHealthRequest, context: ServerContext) async throws -> StandardHealthReport {
-        let report = await Self.report(on: request.service, context.call)
+    func check(request: StandardHealthRequest, call: GRPCCall) async throws -> StandardHealthReport {
+        let report = await Self.report(on: request.service, call)
         guard report.status != .serviceUnknown else {
-            throw RPCError(Problem.notFound("No service named \(Problem.quoted(request.service)) exists"))
+            throw CallError(Problem.notFound("No service named \(Problem.quoted(request.service)) exists"))
         }
         return report
     }
 
-    func watch(request: StandardHealthRequest, response: RPCWriter<StandardHealthReport>, context: ServerContext)
+    func watch(request: StandardHealthRequest, response: ResponseStream<StandardHealthReport>, call: GRPCCall)
         async throws
     {
-        var last: StandardHealthReport?
+        var last: StandardHealthReport.Status?
         while true {
-            try context.call.checkInterruption()
-            let report = await Self.report(on: request.service, context.call)
-            if report != last { try await response.write(report) }
-            last = report
+            try call.checkInterruption()
+            let report = await Self.report(on: request.service, call)
+            if report.status != last { try await response.write([report]) }
+            last = report.status
             // Not a long wait, because unauthenticated clients could exhaust those. The stream is evicted when the
             // server is full.
             try await Task.sleep(for: .seconds(1))

@@ -1,15 +1,14 @@
 import JSON
-import SwiftProtobuf
+import Protobuf
 
 /// The body of a route's response.
 struct RouteAnswer {
     let bytes: [UInt8]
 
     /// A message whose fields have the names of the JSON members.
-    func decoded<Response: Message>() throws -> Response {
-        var options = JSONDecodingOptions()
-        options.ignoreUnknownFields = true
-        return try Response(jsonUTF8Bytes: self.bytes, options: options)
+    func decoded<Message: JSONReadableMessage>() throws -> Message {
+        // The body is our own, and a decision's output is one long string.
+        try Message(json: JSONParser.parse(self.bytes, limits: JSONLimits(bytes: .max, stringBytes: .max)))
     }
 
     func object() throws -> RouteObject { try RouteObject(self.bytes) }

@@ -1,7 +1,6 @@
-import GRPCCore
 import HTTPAPI
 import JSON
-import SwiftProtobuf
+import Protobuf
 
 /// Members of a route's request. Protobuf cannot tell an unset field from an empty one, so both are left out.
 extension JSONWriter {
@@ -25,17 +24,19 @@ extension JSONWriter {
         do {
             try JSONScanner.validate(bytes)
         } catch {
-            throw RPCError(code: .invalidArgument, message: "The variables are not valid JSON: \(error)")
+            throw CallError(.invalidArgument, "The variables are not valid JSON: \(error)")
         }
         self.member("variables", raw: bytes)
     }
 }
 
-extension Message {
+extension ProtobufMessage {
+    var isEmpty: Bool { !self.hasUnknownFields && self.serialized().isEmpty }
+
     /// For instructions, where ignoring a newer field would do something other than what the client has asked for.
     func refuseUnknownFields(of what: String) throws {
-        guard self.unknownFields != UnknownStorage() else { return }
+        guard self.hasUnknownFields else { return }
         let message = "\(what) has fields that are not supported over gRPC. Use the REST API for it"
-        throw RPCError(code: .unimplemented, message: message)
+        throw CallError(.unimplemented, message)
     }
 }

@@ -1,10 +1,10 @@
-import GRPCCore
 import GRPCMessages
 import Gateway
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import ProcessEngine
+import Protobuf
 
 /// The jobs of one activation that are being sent to a worker.
 struct JobBatch {
@@ -42,7 +42,7 @@ struct JobBatch {
             self.call.stream.backend.giveBack(rest.map { ($0.message.key, $0.lease) })
             withExtendedLifetime(budget) {}
         }
-        guard budget.resize(to: rest.reduce(0) { $0 + $1.bytes }) else { throw RPCError(Problem.noRoomForAnswer) }
+        guard budget.resize(to: rest.reduce(0) { $0 + $1.bytes }) else { throw CallError(Problem.noRoomForAnswer) }
         while !rest.isEmpty {
             try self.call.checkInterruption()
             var total = 0
@@ -58,15 +58,6 @@ struct JobBatch {
 }
 
 extension JobBatch.Job {
-    private static let kinds: [String: ZeebeJob.Kind] = [
-        "EXECUTION_LISTENER": .executionListener, "TASK_LISTENER": .taskListener,
-        "AD_HOC_SUB_PROCESS": .adHocSubProcess,
-    ]
-    private static let events: [String: ZeebeJob.ListenerEvent] = [
-        "ASSIGNING": .assigning, "CANCELING": .canceling, "COMPLETING": .completing, "CREATING": .creating,
-        "END": .end, "START": .start, "UPDATING": .updating, "BEFORE_ALL": .beforeAll, "CANCEL": .cancel,
-    ]
-
     fileprivate init(_ job: RouteObject) {
         self.lease = job.text("jobLeaseToken")
         self.message.key = job.key("jobKey")
@@ -83,8 +74,8 @@ extension JobBatch.Job {
         self.message.deadline = job.number("deadline")
         self.message.variables = job.document("variables")
         self.message.tenantID = job.text("tenantId")
-        self.message.kind = Self.kinds[job.text("kind")] ?? .bpmnElement
-        self.message.listenerEventType = Self.events[job.text("listenerEventType")] ?? .unspecified
+        self.message.kind = ZeebeJob.Kind(name: job.text("kind")) ?? .bpmnElement
+        self.message.listenerEventType = ZeebeJob.ListenerEvent(name: job.text("listenerEventType")) ?? .unspecified
         self.message.tags = job.texts("tags")
         if let task = job.object("userTask") { self.message.userTask = Self.userTask(task) }
     }
@@ -96,10 +87,10 @@ extension JobBatch.Job {
         message.candidateGroups = task.texts("candidateGroups")
         message.candidateUsers = task.texts("candidateUsers")
         message.changedAttributes = task.texts("changedAttributes")
-        message.priority = task.number("priority")
-        if let assignee = task.optionalText("assignee") { message.assignee = assignee }
-        if let date = task.optionalText("dueDate") { message.dueDate = date }
-        if let date = task.optionalText("followUpDate") { message.followUpDate = date }
+        message.priority = task.number("priority") as Int32
+        message.assignee = task.optionalText("assignee")
+        message.dueDate = task.optionalText("dueDate")
+        message.followUpDate = task.optionalText("followUpDate")
         if task.optionalText("formKey") != nil { message.formKey = task.key("formKey") }
         return message
     }

@@ -1,8 +1,6 @@
-import GRPCCore
 import GRPCMessages
 import Gateway
 import HTTPAPI
-import NIOCore
 import HTTPMessages
 import ProcessEngine
 
@@ -18,7 +16,7 @@ struct JobStream {
     private static let patience = Duration.seconds(30)
     private static let retryPause = Duration.milliseconds(250)
     /// The pause between checks of a full window. It grows while nothing changes.
-    private static let checkPauses = TimeAmount.milliseconds(20)...TimeAmount.seconds(1)
+    private static let checkPauses = Duration.milliseconds(20)...Duration.seconds(1)
 
     private var request = ZeebeActivateJobsRequest()
     private var headers: HeaderList
@@ -38,7 +36,7 @@ struct JobStream {
         self.request.tenantIds = request.tenantIds
     }
 
-    func run(writingTo response: RPCWriter<ZeebeJob>) async throws {
+    func run(writingTo response: ResponseStream<ZeebeJob>) async throws {
         let window = JobWindow(type: self.request.type, worker: self.request.worker, backend: self.call.stream.backend)
         self.call.windows.open(window)
         defer { self.call.windows.close(window) }
@@ -50,7 +48,7 @@ struct JobStream {
                 try await self.waitForRoom(in: window)
                 try await self.push(window, waiting: isFirst ? -1 : Self.pollMilliseconds, to: response)
                 (isFirst, failingSince) = (false, nil)
-            } catch let error as RPCError {
+            } catch let error as CallError {
                 try self.call.checkInterruption()
                 let since = failingSince ?? .now
                 failingSince = since
@@ -58,14 +56,16 @@ struct JobStream {
                 if isFirst, !mayPass { throw error }
                 // Workers open a new stream after this status, with a new token if theirs has expired.
                 guard mayPass, .now - since < Self.patience else {
-                    throw RPCError(code: .unavailable, message: error.message)
+                    throw CallError(.unavailable, error.message)
                 }
                 try? await Task.sleep(for: Self.retryPause)
             }
         }
     }
 
-    private func push(_ window: JobWindow, waiting milliseconds: Int64, to response: RPCWriter<ZeebeJob>) async throws {
+    private func push(_ window: JobWindow, waiting milliseconds: Int64, to response: ResponseStream<ZeebeJob>)
+        async throws
+    {
         try self.call.checkInterruption()
         var request = self.request
         request.maxJobsToActivate = Int32(max(1, min(Self.batchSize, self.size - window.count)))
@@ -73,7 +73,7 @@ struct JobStream {
         let batch = try await JobBatch(activating: request, for: self.call, headers: self.headers)
         try await batch.deliver(inPartsOf: Self.partBytes) { jobs, _ in
             for job in jobs { window.add(job) }
-            try await response.write(contentsOf: jobs.map(\.message))
+            try await response.write(jobs.map(\.message))
         }
     }
 
@@ -83,13 +83,13 @@ struct JobStream {
             try await self.call.stream.waiting {
                 var pause = Self.checkPauses.lowerBound
                 while window.count >= self.size, !Task.isCancelled {
-                    await window.wait(forFewerThan: self.size, atMost: pause, on: self.call.windows.loop)
+                    await window.wait(atMost: pause, on: self.call.windows.loop)
                     if window.count >= self.size, !Task.isCancelled { await self.forgetFinished(in: window) }
                     pause = min(pause * 2, Self.checkPauses.upperBound)
                 }
             }
         } catch {
-            throw RPCError(error)
+            throw CallError(error)
         }
     }
 
