@@ -2,6 +2,7 @@
 
 #include <dlfcn.h>
 #include <pthread.h>
+#include <stdlib.h>
 
 struct ccurl_functions libcurl;
 static bool is_loaded;
@@ -13,6 +14,8 @@ static void load(void)
         return;
 #define FIND(name) if (!(libcurl.name = dlsym(library, "curl_" #name))) return;
     FUNCTIONS(FIND)
+    /* libcurl would write the secrets of every TLS connection to that file, and has no option against it. */
+    unsetenv("SSLKEYLOGFILE");
     is_loaded = libcurl.global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
 }
 

@@ -8,7 +8,9 @@ _Static_assert(CCURL_ERROR_BYTES >= CURL_ERROR_SIZE, "libcurl needs more room fo
 
 #define FUNCTIONS(DO) \
     DO(global_init) DO(easy_init) DO(easy_setopt) DO(easy_perform) DO(easy_getinfo) DO(easy_reset) DO(easy_cleanup) \
-    DO(easy_strerror) DO(slist_append) DO(slist_free_all) DO(getdate)
+    DO(easy_strerror) DO(slist_append) DO(slist_free_all) DO(getdate) DO(easy_pause) DO(multi_init) DO(multi_setopt) \
+    DO(multi_add_handle) DO(multi_remove_handle) DO(multi_socket_action) DO(multi_info_read) DO(share_init) \
+    DO(share_setopt) DO(share_cleanup)
 
 #define DECLARE(name) __typeof__(&curl_##name) name;
 

@@ -5,7 +5,7 @@ import Glibc
 package struct DeliveryFailure: Error, Hashable, CustomStringConvertible {
     package let reason: String
     /// The receiver's response, if there was one.
-    package var status: UInt?
+    package var status: Int?
     package var retryAfter: Duration?
 
     package init(_ reason: String) { self.reason = String(reason.prefix(300)) }

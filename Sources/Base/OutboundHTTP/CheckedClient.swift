@@ -1,8 +1,4 @@
-import AsyncHTTPClient
-import Glibc
-import NIOCore
 import HTTPMessages
-import NIOSSL
 
 /// Sends a node's requests to one URL, and only to addresses that the rules allow. Makes one attempt for each call.
 /// Connections stay open until `close`, which must be called.
@@ -13,17 +9,17 @@ package actor CheckedClient {
     private let target: WebTarget
     private let rules: AddressRules
     private let proxies = ProxySettings.current
-    private let timeout: TimeAmount
+    private let timeout: Duration
     private let connections: Int
     /// Each connects only to the address that was checked, whatever the name resolves to by then.
-    private var clients: [String: RoutingClient] = [:]
+    private var clients: [String: OutboundClient] = [:]
     /// The one that worked last comes first.
     private var addresses: [String] = []
     private var lookedUpAt = ContinuousClock.now
 
     /// - Parameter timeout: for a response from one address.
     package init(_ target: WebTarget, rules: AddressRules, timeout: Duration, connections: Int = 1) {
-        (self.target, self.rules, self.timeout, self.connections) = (target, rules, TimeAmount(timeout), connections)
+        (self.target, self.rules, self.timeout, self.connections) = (target, rules, timeout, connections)
     }
 
     /// Provides a client for the duration of `body`, which as a whole has to end within the timeout.
@@ -38,7 +34,7 @@ package actor CheckedClient {
             tasks.addTask { try await body(client) }
             tasks.addTask {
                 try await Task.sleep(for: timeout)
-                throw client.failure(HTTPClientError.deadlineExceeded)
+                throw client.failure(OutboundFailure(.timedOut, isUnsent: false))
             }
             defer { tasks.cancelAll() }
             return await tasks.nextResult() ?? .failure(CancellationError())
@@ -63,27 +59,28 @@ package actor CheckedClient {
         let response = try await send(nil, headers: [])
         try Self.check(response)
         do {
-            return Array(try await response.body.collect(upTo: limit).readableBytesView)
-        } catch is NIOTooManyBytesError {
-            throw DeliveryFailure("the response has more than \(limit) bytes")
+            return try await response.body.collect(upTo: limit)
         } catch {
             throw failure(error)
         }
     }
 
-    private func send(_ body: [UInt8]?, headers: [(String, String)]) async throws(DeliveryFailure) -> HTTPClientResponse
-    {
+    private func send(_ body: [UInt8]?, headers: [(String, String)]) async throws(DeliveryFailure) -> OutboundResponse {
         try await lookUp()
-        var request = HTTPClientRequest(url: target.url)
-        request.headers = HeaderList(headers + [("User-Agent", "thalweg")])
-        if let body { (request.method, request.body) = (.POST, .bytes(ByteBuffer(bytes: body))) }
+        let fields = HeaderList(headers + [("User-Agent", "thalweg")])
+        let request = OutboundRequest(
+            body == nil ? .GET : .POST,
+            target.url,
+            headers: fields,
+            body: body.map { .bytes($0) }
+        )
         var last = DeliveryFailure(
             "the name '\(target.host)' does not resolve"
                 + (isProxied ? ". If only the proxy can resolve it, see --proxy-checks-addresses" : "")
         )
         for address in addresses {
             do {
-                let response = try await client(for: address).execute(request, deadline: .now() + timeout)
+                let response = try await client(for: address).send(request, timeout: timeout)
                 if let place = addresses.firstIndex(of: address) { addresses.swapAt(0, place) }
                 return response
             } catch {
@@ -115,22 +112,24 @@ package actor CheckedClient {
         for client in old.values { await client.shutDown() }
     }
 
-    private func client(for address: String) -> RoutingClient {
+    private func client(for address: String) -> OutboundClient {
         if let known = clients[address] { return known }
-        var configuration = HTTPClient.Configuration.outbound(
+        var settings = OutboundClient.Settings(
             connectTimeout: min(timeout, .seconds(5)),
+            idleTimeout: OutboundClient.Settings.shortIdleTimeout,
             connections: connections,
-            version: .http1Only,
-            authorities: rules.authorityFile.map { [$0] } ?? []
-        ).closingIdleConnections
-        if address != target.host, !target.isLiteral { configuration.dnsOverride = [target.host: address] }
-        let client = RoutingClient(configuration, proxies: proxies)
+            allowsHTTP2: false,
+            security: ClientSecurity(authorityFiles: rules.authorityFile.map { [$0] } ?? []),
+            proxies: proxies
+        )
+        if address != target.host, !target.isLiteral { settings.address = address }
+        let client = OutboundClient(settings)
         clients[address] = client
         return client
     }
 
-    private static func check(_ response: HTTPClientResponse) throws(DeliveryFailure) {
-        let status = response.status.code
+    private static func check(_ response: OutboundResponse) throws(DeliveryFailure) {
+        let status = response.status
         if (200..<300).contains(status) { return }
         let hint = (300..<400).contains(status) ? "; redirects are not followed, so configure the final address" : ""
         var failure = DeliveryFailure("the receiver answered \(status)\(hint)")
@@ -140,7 +139,7 @@ package actor CheckedClient {
     }
 
     /// A connection can be used again only once its response is read. One that dawdles is given up.
-    private static func drain(_ response: HTTPClientResponse) async {
+    private static func drain(_ response: OutboundResponse) async {
         await withTaskGroup(of: Void.self) { tasks in
             tasks.addTask { _ = try? await response.body.collect(upTo: ignoredBytes) }
             tasks.addTask { try? await Task.sleep(for: .seconds(1)) }
@@ -152,13 +151,11 @@ package actor CheckedClient {
     private nonisolated func failure(_ error: any Error) -> DeliveryFailure {
         let receiver = "the receiver" + (proxies.variable(for: target).map { " through \($0)" } ?? "")
         let reason =
-            switch error {
-            case let error as DeliveryFailure: error.reason
-            case let error as HTTPClientError where error == .deadlineExceeded: "the receiver did not respond in time"
-            case let error as HTTPClientError where error == .remoteConnectionClosed:
-                "the receiver closed the connection"
-            case let error as IOError: "cannot reach \(receiver): \(String(cString: strerror(error.errnoCode)))"
-            case is NIOSSLError, is NIOSSLExtraError:
+            switch (error as? OutboundFailure)?.reason {
+            case .timedOut: "the receiver did not respond in time"
+            case .closed: "the receiver closed the connection"
+            case .invalid, .tooLarge: "\(error)"
+            case .tls(let problem) where problem != .timedOut:
                 "TLS failed. Check the receiver's certificate, and add a private authority with "
                     + rules.authoritySetting
             default: "cannot reach \(receiver): \(error)"

@@ -1,4 +1,3 @@
-import AsyncHTTPClient
 import Foundation
 import Synchronization
 
@@ -7,16 +6,17 @@ package struct ProxySettings: Sendable {
     struct Server: Hashable {
         let host: String
         let port: Int
-        let login: HTTPClient.Authorization?
+        /// The value of `Proxy-Authorization`.
+        let login: String?
 
         init?(_ address: String) {
             guard let target = WebTarget(address.contains("://") ? address : "http://" + address), !target.isSecure
             else { return nil }
             (host, port) = (target.host, target.port)
-            login = target.login.map { .basic(username: $0.user, password: $0.password) }
+            login = target.login.map { "Basic " + Data("\($0.user):\($0.password)".utf8).base64EncodedString() }
         }
 
-        var url: String { "http://\(host.contains(":") ? "[\(host)]" : host):\(port)" }
+        var url: String { "http://\(WebTarget.bracketed(host)):\(port)" }
     }
 
     package static let none = ProxySettings([:])
@@ -55,10 +55,10 @@ package struct ProxySettings: Sendable {
     }
 
     /// - Throws: if the request needs a proxy whose address is invalid. It must not go around the proxy instead.
-    func server(for target: WebTarget) throws(DeliveryFailure) -> Server? {
+    func server(for target: WebTarget) throws(OutboundFailure) -> Server? {
         guard let name = variable(for: target) else { return nil }
         guard let server = addresses[name].flatMap(Server.init) else {
-            throw DeliveryFailure("\(name) is invalid. Set it like http://proxy.example.com:3128")
+            throw .unsent(.invalid("\(name) is invalid. Set it like http://proxy.example.com:3128"))
         }
         return server
     }

@@ -1,13 +1,13 @@
 import Foundation
-import NIOCore
 
 /// An HTTP or HTTPS URL that a node sends requests to.
 package struct WebTarget: Sendable {
     package let url: String
-    /// As the HTTP client reads it from the URL.
     package let host: String
     package let port: Int
     let isSecure: Bool
+    /// The path and query, for the request line.
+    let resource: String
     /// From the URL. The HTTP client ignores it.
     package let login: (user: String, password: String)?
 
@@ -18,12 +18,21 @@ package struct WebTarget: Sendable {
             host.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || ".-_:".contains($0)) })
         else { return nil }
         (url, self.host, port) = (text, host, parsed.port ?? (isSecure ? 443 : 80))
+        let path = parsed.path(percentEncoded: true)
+        resource = (path.isEmpty ? "/" : path) + (parsed.query(percentEncoded: true).map { "?" + $0 } ?? "")
         let (user, password) = (parsed.user(percentEncoded: false), parsed.password(percentEncoded: false))
         login = user == nil && password == nil ? nil : (user ?? "", password ?? "")
         guard (1...65_535).contains(port) else { return nil }
     }
 
-    var authority: String { "\(host.contains(":") ? "[\(host)]" : host):\(port)" }
+    var authority: String { "\(Self.bracketed(host)):\(port)" }
 
-    var isLiteral: Bool { (try? SocketAddress(ipAddress: host, port: 0)) != nil }
+    /// Without the scheme's usual port.
+    var origin: String {
+        (isSecure ? "https://" : "http://") + (port == (isSecure ? 443 : 80) ? Self.bracketed(host) : authority)
+    }
+
+    var isLiteral: Bool { Network(host) != nil }
+
+    static func bracketed(_ host: String) -> String { host.contains(":") ? "[\(host)]" : host }
 }

@@ -5,6 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "CCurlMulti.h"
+
 enum { CCURL_ERROR_BYTES = 256 };
 
 /* Loads libcurl, once. False if it is not installed. */

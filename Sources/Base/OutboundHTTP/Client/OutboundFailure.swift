@@ -1,0 +1,101 @@
+import CCurl
+import Glibc
+
+/// Why a request has no response, or only a part of one.
+package struct OutboundFailure: Error, Equatable, CustomStringConvertible {
+    package enum Reason: Equatable, Sendable {
+        /// The request or its settings cannot be used.
+        case invalid(String)
+        case unresolved(host: String)
+        case unreachable(errorNumber: Int32)
+        case connectTimeout
+        case noFreeConnection
+        case proxyRefused(status: Int)
+        case tls(TLSProblem)
+        case timedOut
+        case closed
+        /// The response is malformed, or the connection has failed in another way.
+        case broken(String)
+        case tooLarge(limit: Int)
+    }
+
+    package enum TLSProblem: Equatable, Sendable {
+        case untrusted, wrongName, notSpoken, unreadableAuthorities, timedOut
+        /// The server does not accept the client's certificate, or wants one. With TLS 1.3 the client learns that only
+        /// after it has sent the request, which a server that has failed the handshake does not execute.
+        case clientRefused
+        case other(String)
+    }
+
+    package let reason: Reason
+    /// Whether it is certain that no byte of the request has left this process.
+    package let isUnsent: Bool
+
+    init(_ reason: Reason, isUnsent: Bool) {
+        self.reason = reason
+        self.isUnsent = isUnsent
+    }
+
+    static func unsent(_ reason: Reason) -> Self { Self(reason, isUnsent: true) }
+
+    package var description: String {
+        switch reason {
+        case .invalid(let text), .broken(let text): text
+        case .unresolved(let host): "the host name \(host) could not be resolved"
+        case .unreachable(let number): String(cString: strerror(number))
+        case .connectTimeout: "the connection attempt timed out"
+        case .noFreeConnection: "no free connection in time"
+        case .proxyRefused(407): "the proxy wants a login, or refuses the one in its address"
+        case .proxyRefused(let status): "the proxy answered \(status)"
+        case .tls(.untrusted): "its certificate has expired or is not trusted"
+        case .tls(.wrongName): "its certificate is for another name"
+        case .tls(.notSpoken): "it does not speak TLS"
+        case .tls(.unreadableAuthorities): "the trusted certificates cannot be read as PEM"
+        case .tls(.timedOut): "the TLS handshake timed out"
+        case .tls(.clientRefused): "it wants a client certificate, or refuses this one"
+        case .tls(.other(let text)): "the TLS handshake failed (\(text))"
+        case .timedOut: "there was no response in time"
+        case .closed: "the server closed the connection"
+        case .tooLarge(let limit): "the response has more than \(limit) bytes"
+        }
+    }
+}
+
+extension OutboundFailure.Reason {
+    private static let clientAlerts = [
+        "alert certificate", "alert bad certificate", "alert unsupported certificate", "alert unknown ca",
+    ]
+
+    /// Nil for a success.
+    ///
+    /// - Parameters:
+    ///   - isSent: libcurl's own code does not tell, since it may come from an attempt to reconnect.
+    ///   - isAccepted: whether the server has ever responded on this connection, and so has completed the handshake.
+    init?(_ result: ccurl_result, to destination: Destination, isSent: Bool, isAccepted: Bool) {
+        guard result.ending != CCURL_ENDED_WELL else { return nil }
+        let text = String(cString: result.error)
+        let hasTunnel = (200..<300).contains(result.tunnel_status)
+        if !isAccepted, Self.clientAlerts.contains(where: { text.contains($0) }) {
+            self = .tls(.clientRefused)
+        } else if isSent {
+            let isClosed = result.ending == CCURL_ENDED_EARLY || text.contains("unexpected eof")
+            self = isClosed ? .closed : .broken(text)
+        } else if result.tunnel_status != 0, !hasTunnel {
+            self = .proxyRefused(status: Int(result.tunnel_status))
+        } else {
+            switch result.ending {
+            case CCURL_ENDED_UNRESOLVED: self = .unresolved(host: destination.proxy?.host ?? destination.host)
+            case CCURL_ENDED_UNCONNECTED where result.error_number != 0:
+                self = .unreachable(errorNumber: result.error_number)
+            case CCURL_ENDED_LATE:
+                let isInHandshake = destination.proxy == nil ? result.was_connected : hasTunnel
+                self = isInHandshake && destination.security != nil ? .tls(.timedOut) : .connectTimeout
+            case CCURL_ENDED_UNVERIFIED: self = .tls(text.contains("subject name") ? .wrongName : .untrusted)
+            case CCURL_ENDED_BAD_AUTHORITIES: self = .tls(.unreadableAuthorities)
+            case CCURL_ENDED_IN_HANDSHAKE:
+                self = .tls(text.contains("wrong version number") ? .notSpoken : .other(text))
+            default: self = .broken(text)
+            }
+        }
+    }
+}

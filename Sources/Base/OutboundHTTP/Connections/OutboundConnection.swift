@@ -1,0 +1,113 @@
+import CCurl
+import Glibc
+import Networking
+
+/// One connection, for one request at a time, also with HTTP/2: a stream that shared it could not be paused without
+/// buffering its whole window. Used only on the driver's loop, and must be closed.
+final class OutboundConnection {
+    private let driver: CurlDriver
+    private let destination: Destination
+    private let parts: [RequestPart]
+    private var link: OpaquePointer?
+    /// Several while addresses are tried.
+    private var descriptors: [Int32] = []
+    private var socketError: Int32?
+    private var hasReceived = false
+    private var idleTimer: LoopTimer?
+    private(set) var transfer: Transfer?
+
+    init(to destination: Destination, driver: CurlDriver) throws(OutboundFailure) {
+        self.driver = driver
+        self.destination = destination
+        parts = try destination.parts()
+        let events = ccurl_link_events(
+            context: Unmanaged.passUnretained(self).toOpaque(),
+            open_socket: { OutboundConnection.at($0)?.openSocket(family: $1, type: $2, protocol: $3) ?? -1 },
+            close_socket: { OutboundConnection.at($0)?.closeSocket($1) },
+            prepare_tls: { ClientSecurity.forbidLaterHandshakes(OpaquePointer($0)) },
+            will_send: { OutboundConnection.at($0)?.transfer?.willSend() ?? false },
+            supply: { OutboundConnection.at($0)?.transfer?.supply(.init(start: $1, count: $2)) ?? CCURL_ABORT },
+            receive_line: { OutboundConnection.at($0)?.receiver()?.receiveLine(.init(start: $1, count: $2)) ?? false },
+            receive: { OutboundConnection.at($0)?.receiver()?.receive(.init(start: $1, count: $2)) ?? true }
+        )
+        link = ccurl_link_open(driver.multi, events)
+        guard link != nil else { throw .unsent(.unreachable(errorNumber: ENOMEM)) }
+    }
+
+    static func at(_ context: UnsafeMutableRawPointer?) -> OutboundConnection? {
+        context.map { Unmanaged.fromOpaque($0).takeUnretainedValue() }
+    }
+
+    /// Whether it is open, and the server has sent nothing since its last response. libcurl would take a connection
+    /// with a closing alert or a 408 on it for alive, and the request would be lost.
+    var isReusable: Bool {
+        guard descriptors.count == 1 else { return false }
+        var entry = pollfd(fd: descriptors[0], events: Int16(POLLIN), revents: 0)
+        return poll(&entry, 1, 0) == 0
+    }
+
+    func start(_ transfer: Transfer, _ settings: OutboundClient.Settings) throws(OutboundFailure) {
+        idleTimer.take()?.cancel()
+        for descriptor in descriptors { driver.watchIdle(descriptor, onDisturbance: nil) }
+        for (kind, text) in parts + transfer.plan.parts { ccurl_link_set(link, kind, text) }
+        let refusal = transfer.withExchange { exchange in
+            var exchange = exchange
+            exchange.connect_milliseconds = max(1, Int(settings.connectTimeout / .milliseconds(1)))
+            exchange.allows_http2 = settings.allowsHTTP2
+            return ccurl_link_start(link, exchange)
+        }
+        if let refusal { throw .unsent(.invalid("libcurl refuses the request: \(String(cString: refusal))")) }
+        self.transfer = transfer
+        transfer.connection = self
+    }
+
+    /// Waits for the next request, and calls `expire` if the time passes or the server stirs first.
+    ///
+    /// - Returns: false if libcurl has closed it.
+    func rest(for time: Duration, expire: @escaping () -> Void) -> Bool {
+        transfer = nil
+        guard descriptors.count == 1 else { return false }
+        idleTimer = driver.after(time, expire)
+        driver.watchIdle(descriptors[0], onDisturbance: expire)
+        return true
+    }
+
+    /// - Returns: false if the request has failed.
+    func resume() -> Bool { ccurl_link_resume(link) }
+
+    func close() {
+        transfer = nil
+        idleTimer.take()?.cancel()
+        if let link = link.take() { ccurl_link_close(link) }
+    }
+
+    func didReceive() { transfer?.didReceive() }
+
+    func didEnd(_ result: ccurl_result) {
+        guard let transfer else { return }
+        var result = result
+        if result.error_number == 0, let socketError { result.error_number = socketError }
+        transfer.didEnd(
+            OutboundFailure.Reason(result, to: destination, isSent: transfer.isSent, isAccepted: hasReceived)
+        )
+    }
+
+    private func receiver() -> Transfer? {
+        hasReceived = true
+        driver.noteReceiver(self)
+        return transfer
+    }
+
+    private func openSocket(family: Int32, type: Int32, protocol number: Int32) -> Int32 {
+        // A new socket in the middle of a request is libcurl's attempt to send it again.
+        guard transfer?.forbidsRepeating() == false else { return -1 }
+        let descriptor = driver.openSocket(family: family, type: type, protocol: number)
+        if descriptor < 0 { socketError = errno } else { descriptors.append(descriptor) }
+        return descriptor
+    }
+
+    private func closeSocket(_ descriptor: Int32) {
+        descriptors.removeAll { $0 == descriptor }
+        driver.closeSocket(descriptor)
+    }
+}
