@@ -181,6 +181,7 @@ let targets: [Target] = [
     .tests("Base/LinearizabilityTests", uses: ["Linearizability", "Randomness"]),
     .tests("Base/NetworkingTests", uses: ["COpenSSL", "Networking"]),
     .tests("Base/LogsTests", uses: ["Logs"]),
+    .tests("Base/OutboundHTTPTests", uses: ["COpenSSL", "HTTPMessages", "OutboundHTTP", "ProcessKit"]),
     .tests("Base/ProcessKitTests", uses: ["JSON", "ProcessKit"]),
     .tests("Base/ProtobufTests", uses: ["JSON", "Protobuf"], exclude: ["Sample.proto", "judge.py"]),
     .tests("Base/RandomnessTests", uses: ["Randomness"]),
@@ -311,8 +312,8 @@ let targets: [Target] = [
         "Client/CommandLineClientTests",
         uses: [
             "AlarmsCommands", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient", "CommandParsing",
-            "FeatureKit", "HTTPMessages", "InstalledFeatures", "JSON", "ObjectsCommands", "ProcessesCommands",
-            "ProcessKit",
+            "FeatureKit", "HTTPFraming", "HTTPMessages", "InstalledFeatures", "JSON", "Networking", "ObjectsCommands",
+            "ProcessesCommands", "ProcessKit",
         ]
     ),
 

@@ -12,6 +12,7 @@ from harness import PYTHON, TIMEOUT_SECONDS, wait_for
 sys.path[1:1] = map(str, PYTHON.parents[1].glob("lib/*/site-packages"))
 try:
     import grpc
+    import h2.config
     import h2.connection
     import h2.events
     import h2.settings
@@ -20,7 +21,7 @@ try:
 except ImportError as error:
     raise unittest.SkipTest(f"{error.name} is not installed; run scripts/setup --tests") from None
 
-__all__ = ["grpc", "messages", "pyzeebe"]
+__all__ = ["grpc", "h2", "messages", "pyzeebe"]
 
 HOUR = 3_600_000
 # Otherwise all channels to one address share a connection.
