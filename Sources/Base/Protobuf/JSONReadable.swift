@@ -48,9 +48,14 @@ extension JSONReadableMessage {
 }
 
 extension JSONReadableEnumeration {
+    package init?(name: String) {
+        guard let number = Self.numbers[name] else { return nil }
+        self.init(rawValue: number)
+    }
+
     package static func value(of json: JSONValue) throws(ProtobufError) -> Self? {
-        let number = if let name = json.stringValue { Self.numbers[name] } else { try Int32.value(of: json) }
-        return number.map(Self.init(rawValue:))
+        if let name = json.stringValue { return Self(name: name) }
+        return try Int32.value(of: json).map(Self.init(rawValue:))
     }
 }
 

@@ -1,7 +1,7 @@
 import Identifiers
+import Protobuf
 import RaftCore
 import Randomness
-import SwiftProtobuf
 import Testing
 
 @testable import ClusterTransport
@@ -18,7 +18,7 @@ import Testing
                 return count
             }
             if let frame = try reader.next() {
-                let envelope = try WireEnvelope(serializedBytes: frame.header)
+                let envelope = try WireEnvelope(serialized: frame.header)
                 guard case .raft(let wire) = envelope.body else { return nil }
                 return try RaftMessage(wire, attachments: frame.attachments)
             }
@@ -138,7 +138,7 @@ import Testing
 
         var request = WireAppendRequest()
         var entry = WireEntry()
-        entry.kind = .UNRECOGNIZED(9)
+        entry.kind = .init(rawValue: 9)
         request.entries = [entry]
         var wire = WireRaft()
         wire.body = .appendRequest(request)
@@ -146,7 +146,7 @@ import Testing
         #expect(error?.text == "The peer sent an entry of the unknown kind 9. Upgrade this node")
 
         var vote = WireVoteRequest()
-        vote.phase = .UNRECOGNIZED(5)
+        vote.phase = .init(rawValue: 5)
         wire.body = .voteRequest(vote)
         #expect(throws: UnknownMessage.self) { try RaftMessage(wire, attachments: []) }
     }

@@ -1,6 +1,6 @@
+import Protobuf
 import RaftCore
 import Randomness
-import SwiftProtobuf
 import Testing
 
 @testable import ClusterTransport

@@ -98,7 +98,7 @@ struct Identity: Hashable, Sendable {
         case .consensus: return .consensus
         case .requests: return .requests
         case .bulk: return .bulk
-        case .unspecified, .UNRECOGNIZED:
+        default:
             throw Refusal(.malformed, "Unknown kind of stream: \(hello.stream.rawValue)")
         }
     }

@@ -1,6 +1,6 @@
 import Identifiers
+import Protobuf
 import RaftCore
-import SwiftProtobuf
 
 @testable import ClusterTransport
 
@@ -24,7 +24,7 @@ extension FuzzTarget {
             let whole = read(Array(input.dropFirst()), piece: 1 << 16)
             guard read(Array(input.dropFirst()), piece: piece) == whole else { return "other frames from other pieces" }
             for frame in whole.frames {
-                guard let envelope = try? WireEnvelope(serializedBytes: frame.header),
+                guard let envelope = try? WireEnvelope(serialized: frame.header),
                     case .raft(let raft) = envelope.body
                 else { continue }
                 _ = try? RaftMessage(raft, attachments: frame.attachments)
@@ -48,13 +48,13 @@ extension FuzzTarget {
         },
         run: { input in
             let attachments = (0..<Int(input.first ?? 0)).map { [UInt8](repeating: 1, count: $0) }
-            guard let envelope = try? WireEnvelope(serializedBytes: Array(input.dropFirst())),
+            guard let envelope = try? WireEnvelope(serialized: Array(input.dropFirst())),
                 case .raft(let raft) = envelope.body,
                 let message = try? RaftMessage(raft, attachments: attachments)
             else { return nil }
             guard let bytes = try? OutgoingFrame(message, limit: limit).bytes,
                 let frame = read(bytes, piece: 4_096).frames.first,
-                let again = try? WireEnvelope(serializedBytes: frame.header), case .raft(let copy) = again.body
+                let again = try? WireEnvelope(serialized: frame.header), case .raft(let copy) = again.body
             else { return "a message that cannot be sent on" }
             return (try? RaftMessage(copy, attachments: frame.attachments)) == message
                 ? nil : "another message when sent"
