@@ -20,7 +20,7 @@ RELEASE_BINARY = GIVEN_RELEASE or ".build/release/thalweg"
 BROWSER = "Web/ConsoleTests/browser"
 
 # Swift test targets that use sockets, clocks or servers. All others only compute.
-IN_PROCESS = "(BuiltInJobs|ClusterTransport|CommandLineClient|HTTPAPI|Node|NodeService|ProcessKit)Tests"
+IN_PROCESS = "(BuiltInJobs|ClusterTransport|CommandLineClient|HTTPAPI|Networking|Node|NodeService|OutboundHTTP|ProcessKit)Tests"
 AS_PROCESSES = "DrillsTests|EndToEndTests"
 # About half of the computation runs in a second process. JSONTests has an exit test, after which Swift Testing spins on
 # one core while any ended child is not waited for, so no target that starts programs belongs here.
