@@ -172,6 +172,7 @@ let targets: [Target] = [
     .library("Base/TimeZones", uses: ["FEEL"]),
     .library("Base/Waiting", .hot),
     .library("Base/XMLReading", uses: ["CExpat"]),
+    .tests("Base/CommandParsingTests", uses: ["CommandParsing", "JSON", "Randomness"]),
     .tests("Base/DMNTests", uses: ["DMN", "FEEL", "JSON", "Randomness", "TimeZones", "XMLReading"]),
     .tests("Base/FEELTests", uses: ["FEEL", "Randomness", "Tiers"]),
     .tests("Base/FormsTests", uses: ["FEEL", "Forms", "JSON", "Randomness"]),

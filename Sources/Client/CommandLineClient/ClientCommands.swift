@@ -23,41 +23,44 @@ package enum ClientCommands {
         throw ExitCode(failure.code.rawValue)
     }
 
-    /// The exit code for an error that parsing or running a command threw: argument-parser's own code for wrong usage
+    /// The exit code for an error that parsing or running a command threw: the parser's own code for wrong usage
     /// becomes 2, everything else stays.
     package static func exitCode(for error: any Error, of root: any ParsableCommand.Type) -> ExitCode {
-        documented(root.exitCode(for: error))
-    }
-
-    private static func documented(_ code: ExitCode) -> ExitCode {
-        code == .validationFailure ? ExitCode(ClientFailure.Code.usage.rawValue) : code
+        let code = CommandExit(error, of: root).code
+        return code == .validationFailure ? ExitCode(ClientFailure.Code.usage.rawValue) : code
     }
 
     /// Parses the process's arguments with `root`, runs the command and exits with a documented exit code.
     package static func main(_ root: any ParsableCommand.Type) async -> Never {
+        let arguments = Array(CommandLine.arguments.dropFirst())
         do {
-            var command = try root.parseAsRoot()
+            var command = try root.parseAsRoot(arguments)
             if var asyncCommand = command as? any AsyncParsableCommand {
                 try await asyncCommand.run()
             } else {
                 try command.run()
             }
         } catch {
-            // Each such call renders the help text.
-            let parserCode = root.exitCode(for: error)
-            let (code, isUsage) = (documented(parserCode), parserCode == .validationFailure)
-            let unknown =
-                isUsage ? Spelling.unknownCommand(in: Array(CommandLine.arguments.dropFirst()), of: root) : nil
-            let text = unknown.map { "Error: \($0)" } ?? root.fullMessage(for: error)
-            if !text.isEmpty {
-                if code == .success {
-                    try? Console.line(Overview.replacing(text, of: root))
-                } else {
-                    Console.note(text)
-                }
+            let ending = CommandExit(error, of: root)
+            if ending.code == .success, !ending.message.isEmpty {
+                try? Console.line(Overview.replacing(ending.message, of: root))
+            } else if !ending.message.isEmpty {
+                Console.note(Self.errorText(of: ending, arguments: arguments, root: root))
             }
-            Self.exit(code)
+            Self.exit(Self.exitCode(for: ending, of: root))
         }
         Self.exit(.success)
+    }
+
+    /// The text for an error that no command has reported: for a person, or one JSON object under `--json`.
+    static func errorText(of ending: CommandExit, arguments: [String], root: any ParsableCommand.Type) -> String {
+        let isUsage = ending.code == .validationFailure
+        let unknown = isUsage ? Spelling.unknownCommand(in: arguments, of: root) : nil
+        // The flag is looked for here, because wrong arguments give no command that could be asked.
+        guard arguments.prefix(while: { $0 != "--" }).contains("--json") else {
+            return unknown.map { "Error: \($0)" } ?? ending.description
+        }
+        let failure = ClientFailure(code: isUsage ? .usage : .refused, message: unknown ?? ending.message)
+        return CommonOptions.text(of: failure, isJSON: true)
     }
 }

@@ -1,6 +1,6 @@
 import CommandParsing
 
-/// The page of `thalweg --help`. ArgumentParser's own gives each command a line, which takes several screens.
+/// The page of `thalweg --help`. The parser's own gives each command a line, which takes several screens.
 enum Overview {
     private static let width = 80
     private static let indent = 13
@@ -32,7 +32,7 @@ enum Overview {
 
     private static func lines(of group: CommandGroup) -> [String] {
         var lines = [TerminalText.padded("  \(group.name)", to: indent - 1)]
-        let names = group.subcommands.filter { $0.configuration.shouldDisplay }.map { $0._commandName }
+        let names = group.subcommands.filter { $0.configuration.shouldDisplay }.map { $0.commandName }
         for (index, name) in names.enumerated() {
             let word = " \(name)\(index == names.count - 1 ? "" : ",")"
             if lines[lines.count - 1].count + word.count > width {

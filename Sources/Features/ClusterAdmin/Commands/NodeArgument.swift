@@ -1,5 +1,5 @@
-import CommandParsing
 import CommandLineClient
+import CommandParsing
 
 /// A node's id on the command line.
 struct NodeArgument: Equatable, Sendable, CustomStringConvertible {
@@ -17,7 +17,7 @@ struct NodeArgument: Equatable, Sendable, CustomStringConvertible {
 
     init(_ number: Int) { self.number = number }
 
-    /// For argument-parser's `transform`.
+    /// For the `transform` of an option or argument.
     static func argument(_ text: String) throws -> NodeArgument {
         guard let node = NodeArgument(text) else {
             throw ValidationError("A node id must be from 1 to \(Int32.max), not '\(text.prefix(32))'.")

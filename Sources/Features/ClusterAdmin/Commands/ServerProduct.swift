@@ -3,7 +3,7 @@ package import Node
 import Synchronization
 
 /// What commands that open a data folder need from the executable, which alone knows all features.
-/// ArgumentParser creates commands without parameters, so the executable registers this before it runs one.
+/// The parser creates commands without parameters, so the executable registers this before it runs one.
 package struct ServerProduct: Sendable {
     private static let registered = Mutex<ServerProduct?>(nil)
 
