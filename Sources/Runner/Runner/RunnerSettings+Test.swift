@@ -25,7 +25,6 @@ extension RunnerSettings {
     }
 
     private func testInChild(_ connection: [UInt8]) throws -> (works: Bool, detail: String) {
-        RunnerSupervisor.blockBrokenPipes()
         let folder = try Files.makeTemporaryFolder()
         defer { Files.removeTree(folder) }
         let child = try ChildProcess(

@@ -49,7 +49,6 @@ package final class RunnerSupervisor: Sendable {
     /// Starts the runner, and again whenever it ends.
     package func run(url: String) async {
         try? await onOwnThread {
-            Self.blockBrokenPipes()
             var failures = 0
             while !self.isStopping.value {
                 let start = ContinuousClock.now
@@ -64,14 +63,6 @@ package final class RunnerSupervisor: Sendable {
                 _ = waitFor(seconds: Double(wait.wholeMilliseconds) / 1_000) { self.isStopping.value ? true : nil }
             }
         }
-    }
-
-    /// A child inherits the blocked signals of its parent's thread. It may die before it has read its input.
-    static func blockBrokenPipes() {
-        var blocked = sigset_t()
-        sigemptyset(&blocked)
-        sigaddset(&blocked, SIGPIPE)
-        pthread_sigmask(SIG_SETMASK, &blocked, nil)
     }
 
     /// The runner of a node that ignores its proxies still follows `HTTPS_PROXY`, as it has in every release.

@@ -1,7 +1,8 @@
 package import Glibc
 import Synchronization
 
-/// A child process in its own process group, killed when this object is deallocated.
+/// A child process in its own process group, killed when this object is deallocated. It starts with no signal blocked
+/// or ignored, and with no descriptors but its three streams.
 package final class ChildProcess: Sendable {
     /// How a process ended.
     package enum Ending: Hashable, Sendable, CustomStringConvertible {
@@ -42,9 +43,10 @@ package final class ChildProcess: Sendable {
     /// The writing end of its standard input; -1 when there is none.
     private let input: Mutex<Int32>
     private let lastEnding = Mutex<Ending?>(nil)
-    /// Held while a pipe is made and given to a new process, so that no other new process inherits it and keeps it
-    /// open.
+    /// Held while a pipe or a process is made, so that no new process inherits a pipe and keeps it open.
     private static let spawning = Mutex(())
+    /// `POSIX_SPAWN_SETSID`, which Swift's Glibc does not declare.
+    private static let newSession: Int32 = 0x80
 
     /// Swift's Glibc does not declare it.
     private static let addCloseFrom = dlsym(nil, "posix_spawn_file_actions_addclosefrom_np").map {
@@ -65,12 +67,43 @@ package final class ChildProcess: Sendable {
         environment: [String: String] = [:]
     ) throws {
         let command = directory.map { ["env", "--chdir=\($0)"] + arguments } ?? arguments
+        var ends: (reading: Int32, writing: Int32) = (-1, -1)
+        if case .pipe = input { ends = try Self.makePipe() }
+        defer { if ends.reading >= 0 { close(ends.reading) } }
         self.startTime = MonotonicClock.nanoseconds()
-        let (identifier, writingEnd) = try Self.spawning.withLock { _ in
-            try Self.spawn(command, input, output, errors: errors, environment: environment)
+        do {
+            // A separate process group keeps terminal signals from the child, and lets a shell be killed with its own
+            // children.
+            self.identifier = try Self.spawn(command, environment, grouping: POSIX_SPAWN_SETPGROUP) { actions in
+                let appending = O_WRONLY | O_CREAT | O_APPEND
+                switch input {
+                case .file(let path): posix_spawn_file_actions_addopen(&actions, 0, path, O_RDONLY, 0)
+                case .pipe: posix_spawn_file_actions_adddup2(&actions, ends.reading, 0)
+                }
+                posix_spawn_file_actions_addopen(&actions, 2, errors, appending, 0o644)
+                switch output {
+                case .file(let path): posix_spawn_file_actions_addopen(&actions, 1, path, appending, 0o644)
+                case .descriptor(let descriptor): posix_spawn_file_actions_adddup2(&actions, descriptor, 1)
+                case .errors: posix_spawn_file_actions_adddup2(&actions, 2, 1)
+                }
+            }
+        } catch {
+            if ends.writing >= 0 { close(ends.writing) }
+            throw error
         }
-        self.identifier = identifier
-        self.input = Mutex(writingEnd)
+        self.input = Mutex(ends.writing)
+    }
+
+    /// Starts a process that leads a session of its own.
+    /// - Parameter streams: become its descriptors from 0 on. It shares the other standard streams with this process.
+    init(inSession arguments: [String], streams: [Int32], environment: [String: String?]) throws {
+        self.startTime = MonotonicClock.nanoseconds()
+        self.identifier = try Self.spawn(arguments, environment, grouping: Self.newSession) { actions in
+            for (place, stream) in zip(Int32(0)..., streams) {
+                posix_spawn_file_actions_adddup2(&actions, stream, place)
+            }
+        }
+        self.input = Mutex(-1)
     }
 
     deinit {
@@ -78,55 +111,52 @@ package final class ChildProcess: Sendable {
         self.closeInput()
     }
 
-    /// The process and the end of its standard input that is written to, -1 without a pipe.
+    static func makePipe() throws -> (reading: Int32, writing: Int32) {
+        try Self.spawning.withLock { _ in
+            var ends: [Int32] = [-1, -1]
+            guard pipe(&ends) == 0 else { throw SystemFailure.system("make a pipe") }
+            for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
+            return (ends[0], ends[1])
+        }
+    }
+
+    /// - Parameter grouping: the flag for a new process group or a new session.
     private static func spawn(
         _ arguments: [String],
-        _ input: Input,
-        _ output: Output,
-        errors: String,
-        environment changes: [String: String]
-    ) throws -> (pid_t, Int32) {
-        var ends: [Int32] = [-1, -1]
+        _ changes: [String: String?],
+        grouping: Int32,
+        addStreams: (inout posix_spawn_file_actions_t) -> Void
+    ) throws -> pid_t {
         var actions = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&actions)
         defer { posix_spawn_file_actions_destroy(&actions) }
-        switch input {
-        case .file(let path): posix_spawn_file_actions_addopen(&actions, 0, path, O_RDONLY, 0)
-        case .pipe:
-            guard pipe(&ends) == 0 else { throw SystemFailure.system("make a pipe") }
-            for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
-            posix_spawn_file_actions_adddup2(&actions, ends[0], 0)
-        }
-        defer { if ends[0] >= 0 { close(ends[0]) } }
-        posix_spawn_file_actions_addopen(&actions, 2, errors, O_WRONLY | O_CREAT | O_APPEND, 0o644)
-        switch output {
-        case .file(let path): posix_spawn_file_actions_addopen(&actions, 1, path, O_WRONLY | O_CREAT | O_APPEND, 0o644)
-        case .descriptor(let descriptor): posix_spawn_file_actions_adddup2(&actions, descriptor, 1)
-        case .errors: posix_spawn_file_actions_adddup2(&actions, 2, 1)
-        }
+        addStreams(&actions)
         // Not every library marks its sockets as close-on-exec, and a child must not keep a server's port open.
         _ = Self.addCloseFrom?(&actions, 3)
-        // A separate process group keeps terminal signals from the child, and lets a shell be killed with its own
-        // children.
         var attributes = posix_spawnattr_t()
         posix_spawnattr_init(&attributes)
         defer { posix_spawnattr_destroy(&attributes) }
-        posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETPGROUP))
-        posix_spawnattr_setpgroup(&attributes, 0)
+        posix_spawnattr_setflags(&attributes, Int16(grouping | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK))
+        // This process ignores SIGPIPE, and Dispatch's threads block most signals. A child would inherit both.
+        var signals = sigset_t()
+        sigemptyset(&signals)
+        posix_spawnattr_setsigmask(&attributes, &signals)
+        sigfillset(&signals)
+        posix_spawnattr_setsigdefault(&attributes, &signals)
 
         let kept = SystemText.environment().filter { entry in
             !changes.keys.contains { entry.hasPrefix("\($0)=") }
         }
+        let added = changes.compactMap { name, value in value.map { "\(name)=\($0)" } }
         let argumentPointers = arguments.map { strdup($0) } + [nil]
-        let environmentPointers = (kept + changes.map { "\($0.key)=\($0.value)" }).map { strdup($0) } + [nil]
+        let environmentPointers = (kept + added).map { strdup($0) } + [nil]
         defer { for pointer in argumentPointers + environmentPointers { free(pointer) } }
         var child: pid_t = 0
-        let code = posix_spawnp(&child, arguments[0], &actions, &attributes, argumentPointers, environmentPointers)
-        guard code == 0 else {
-            if ends[1] >= 0 { close(ends[1]) }
-            throw SystemFailure.system("start '\(arguments[0])'", code)
+        let code = Self.spawning.withLock { _ in
+            posix_spawnp(&child, arguments[0], &actions, &attributes, argumentPointers, environmentPointers)
         }
-        return (child, ends[1])
+        guard code == 0 else { throw SystemFailure.system("start '\(arguments[0])'", code) }
+        return child
     }
 
     // MARK: Input

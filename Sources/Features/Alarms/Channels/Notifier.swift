@@ -2,8 +2,7 @@ import Foundation
 package import Health
 package import Identifiers
 import OutboundHTTP
-import Subprocess
-import SystemPackage
+import ProcessKit
 
 /// Sends notices to the channels of a node. Makes one attempt; when to make another is not decided here.
 package struct Notifier: Sendable {
@@ -58,25 +57,9 @@ package struct Notifier: Sendable {
     }
 
     private static func execute(_ words: [String], _ text: NoticeText) async throws {
-        var options = PlatformOptions()
-        options.createSession = true
-        options.teardownSequence = [.send(signal: .kill, toProcessGroup: true, allowedDurationToNextStep: .seconds(1))]
-        let result = try await Subprocess.run(
-            .path(FilePath(words[0])),
-            arguments: Arguments(Array(words.dropFirst())),
-            environment: .inherit.updating([
-                "THALWEG_ALARM_TITLE": text.subject, "THALWEG_ALARM_TEXT": text.lines.joined(separator: "\n"),
-            ]),
-            platformOptions: options,
-            input: .inputWriter,
-            output: .discarded,
-            error: .currentStandardError
-        ) { execution in
-            // A command need not read its input.
-            _ = try? await execution.standardInputWriter.write(Array("\(text.cloudEvent)\n".utf8))
-            try? await execution.standardInputWriter.finish()
-        }
-        switch result.terminationStatus {
+        let variables = ["THALWEG_ALARM_TITLE": text.subject, "THALWEG_ALARM_TEXT": text.lines.joined(separator: "\n")]
+        let process = try PipedProcess(words, environment: variables, sharesErrors: true)
+        switch try await process.run(input: Array("\(text.cloudEvent)\n".utf8)) {
         case .exited(0): return
         case .exited(let code): throw ChannelFailure("the command ended with exit code \(code)")
         case .signaled(let number): throw ChannelFailure("the command was ended by signal \(number)")

@@ -1,8 +1,6 @@
 import CommandLineClient
-import Glibc
-import Subprocess
+import ProcessKit
 import Synchronization
-import SystemPackage
 
 /// Runs one shell command for one job, with a timeout, and cleans up its child processes.
 struct CommandRunner: Sendable {
@@ -49,10 +47,6 @@ struct CommandRunner: Sendable {
             await group.waitForAll()
             return ending
         }
-        switch ending {
-        case .timedOut, .abandoned: output.killSurvivors()
-        case .exited, .signaled, .couldNotStart: break
-        }
         return output.result(ending: ending)
     }
 
@@ -61,66 +55,22 @@ struct CommandRunner: Sendable {
         environment: [(name: String, value: String)],
         output: CommandOutput
     ) async -> CommandResult.Ending {
-        var options = PlatformOptions()
-        // A session of its own: a process group to signal, and no interrupts from the worker's terminal.
-        options.createSession = true
-        options.teardownSequence = [
-            .send(signal: .terminate, toProcessGroup: true, allowedDurationToNextStep: self.killDelay)
-        ]
         // A command that is fed with a job's variables does not get the worker's secrets.
-        var changes: [Environment.Key: String?] = ["THALWEG_TOKEN": nil, "THALWEG_PASSWORD": nil]
-        for (name, value) in environment {
-            guard let key = Environment.Key(rawValue: name) else { continue }
-            changes[key] = value
-        }
+        var changes: [String: String?] = ["THALWEG_TOKEN": nil, "THALWEG_PASSWORD": nil]
+        for (name, value) in environment { changes[name] = value }
         do {
-            let result = try await Subprocess.run(
-                .path("/bin/sh"),
-                arguments: ["-c", self.command],
-                environment: .inherit.updating(changes),
-                platformOptions: options,
-                input: .inputWriter,
-                output: .sequence,
-                error: .sequence
-            ) { execution in
-                output.began(execution.processIdentifier.value)
-                await Self.exchange(with: execution, input: input, output: output)
-            }
-            switch result.terminationStatus {
+            let ending = try await PipedProcess(["/bin/sh", "-c", self.command], environment: changes).run(
+                input: input,
+                killDelay: self.killDelay,
+                onOutput: output.appendOutput,
+                onErrors: output.appendError
+            )
+            switch ending {
             case .exited(let code): return .exited(code)
             case .signaled(let number): return .signaled(number)
             }
         } catch {
             return .couldNotStart(String(describing: error))
-        }
-    }
-
-    /// Feeds standard input and drains both outputs at the same time, since a full pipe in any of them would stop the
-    /// command. Errors are ignored: a command need not read its input, and the exit status tells the rest.
-    private static func exchange(
-        with execution: Execution<CustomWriteInput, SequenceOutput, SequenceOutput>,
-        input: [UInt8],
-        output: CommandOutput
-    ) async {
-        await withTaskGroup(of: Void.self) { group in
-            group.addTask {
-                _ = try? await execution.standardInputWriter.write(input)
-                try? await execution.standardInputWriter.finish()
-            }
-            group.addTask {
-                do {
-                    for try await buffer in execution.standardOutput {
-                        output.appendOutput(buffer.withUnsafeBytes { Array($0) })
-                    }
-                } catch {}
-            }
-            group.addTask {
-                do {
-                    for try await buffer in execution.standardError {
-                        output.appendError(buffer.withUnsafeBytes { Array($0) })
-                    }
-                } catch {}
-            }
         }
     }
 }
@@ -131,7 +81,6 @@ final class CommandOutput: Sendable {
         var output: [UInt8] = []
         var isCut = false
         var tail: [UInt8] = []
-        var processGroup: Int32?
     }
 
     private let limitBytes: Int
@@ -141,11 +90,6 @@ final class CommandOutput: Sendable {
     init(limitBytes: Int, tailBytesLimit: Int) {
         self.limitBytes = limitBytes
         self.tailBytesLimit = tailBytesLimit
-    }
-
-    /// Records the process group that the command leads.
-    func began(_ processGroup: Int32) {
-        self.state.withLock { $0.processGroup = processGroup }
     }
 
     func appendOutput(_ bytes: [UInt8]) {
@@ -162,13 +106,6 @@ final class CommandOutput: Sendable {
             let surplus = state.tail.count - self.tailBytesLimit
             if surplus > 0 { state.tail.removeFirst(surplus) }
         }
-    }
-
-    /// Kills the rest of the command's process group after its leader has exited. A process group's id is not reused
-    /// while the group exists, so this can only hit the command's own children.
-    func killSurvivors() {
-        guard let group = self.state.withLock({ $0.processGroup }), group > 1 else { return }
-        _ = kill(-group, SIGKILL)
     }
 
     func result(ending: CommandResult.Ending) -> CommandResult {

@@ -1,9 +1,7 @@
 import CommandLineClient
 import Glibc
 import ProcessKit
-import Subprocess
 import Synchronization
-import SystemPackage
 
 /// A cluster whose nodes all run on this machine, as processes of their own: to try it out and to kill one.
 struct LocalCluster: Sendable {
@@ -189,7 +187,7 @@ extension LocalCluster {
             await group.next()
             group.cancelAll()
         }
-        if !Task.isCancelled { running.signal(.kill) }
+        if !Task.isCancelled { running.signal(SIGKILL) }
     }
 
     private func run(
@@ -202,30 +200,19 @@ extension LocalCluster {
         let arguments =
             ["serve", "--data", dataFolder(node), "--port", String(node.httpPort)] + definition.serveOptions
             + definition.nodes.flatMap { ["--console-url", "http://127.0.0.1:\($0.httpPort)"] }
-        var options = PlatformOptions()
-        // A session of its own: Ctrl-C reaches this process alone, which then shuts the nodes down gracefully.
-        options.createSession = true
         do {
-            let result = try await Subprocess.run(
-                .path(FilePath(binary)),
-                arguments: Arguments(arguments + ["--stop-at-end-of-input"]),
-                platformOptions: options,
-                // Stays open as long as this process lives, so that the nodes end with it, however it ends.
-                input: .inputWriter,
-                output: .sequence,
-                error: .sequence
-            ) { execution in
-                running.began(node.nodeID, execution.processIdentifier.value) { try? execution.send(signal: $0) }
-                await withTaskGroup(of: Void.self) { group in
-                    group.addTask { await Self.pass(execution.standardOutput, prefix) }
-                    group.addTask { await Self.pass(execution.standardError, prefix) }
-                }
-                try? await execution.standardInputWriter.finish()
-            }
+            // Ctrl-C reaches this process alone, which then shuts the nodes down gracefully.
+            let process = try PipedProcess([binary] + arguments + ["--stop-at-end-of-input"])
+            running.began(node.nodeID, process)
+            let (output, errors) = (PrefixedLines(prefix), PrefixedLines(prefix))
+            // The input stays open as long as this process lives, so that the nodes end with it, however it ends.
+            let result = try await process.run(input: nil, onOutput: output.add, onErrors: errors.add)
+            output.end()
+            errors.end()
             running.ended(node.nodeID)
             guard !running.isStopping else { return }
             let ending: String
-            switch result.terminationStatus {
+            switch result {
             case .exited(let code): ending = "ended with exit code \(code)"
             case .signaled(let number): ending = "was ended by signal \(number)"
             }
@@ -238,18 +225,24 @@ extension LocalCluster {
             Console.note(prefix + style.bad("cannot be started: \(error)"))
         }
     }
+}
 
-    private static func pass(_ output: SubprocessOutputSequence, _ prefix: String) async {
-        var splitter = LineSplitter()
-        do {
-            for try await buffer in output {
-                for line in splitter.lines(adding: buffer.withUnsafeBytes { Array($0) }) { show(line, prefix) }
-            }
-        } catch {}
-        if let line = splitter.end() { show(line, prefix) }
+/// Shows one output of a node, line by line.
+private final class PrefixedLines: Sendable {
+    private let prefix: String
+    private let splitter = Mutex(LineSplitter())
+
+    init(_ prefix: String) { self.prefix = prefix }
+
+    func add(_ bytes: [UInt8]) {
+        for line in splitter.withLock({ $0.lines(adding: bytes) }) { show(line) }
     }
 
-    private static func show(_ line: String, _ prefix: String) {
+    func end() {
+        if let line = splitter.withLock({ $0.end() }) { show(line) }
+    }
+
+    private func show(_ line: String) {
         // A reader that is gone is no reason to stop the nodes.
         try? Console.line(prefix + TerminalText.sanitizedLines(line))
     }
@@ -259,13 +252,8 @@ extension LocalCluster {
 private func writeBytes(_ descriptor: Int32, _ bytes: [UInt8]) -> Int { write(descriptor, bytes, bytes.count) }
 
 private final class RunningNodes: Sendable {
-    private struct Process: Sendable {
-        var identifier: Int32
-        var send: @Sendable (Signal) -> Void
-    }
-
     private struct State: Sendable {
-        var processes: [UInt64: Process] = [:]
+        var processes: [UInt64: PipedProcess] = [:]
         var started = 0
         var isStopping = false
     }
@@ -277,9 +265,9 @@ private final class RunningNodes: Sendable {
 
     func process(of node: UInt64) -> Int32? { state.withLock { $0.processes[node]?.identifier } }
 
-    func began(_ node: UInt64, _ identifier: Int32, _ send: @escaping @Sendable (Signal) -> Void) {
+    func began(_ node: UInt64, _ process: PipedProcess) {
         state.withLock { state in
-            state.processes[node] = Process(identifier: identifier, send: send)
+            state.processes[node] = process
             state.started += 1
         }
         changes.continuation.yield()
@@ -300,10 +288,10 @@ private final class RunningNodes: Sendable {
 
     func stop() {
         state.withLock { $0.isStopping = true }
-        signal(.terminate)
+        signal(SIGTERM)
     }
 
-    func signal(_ signal: Signal) {
-        for process in state.withLock({ $0.processes }).values { process.send(signal) }
+    func signal(_ number: Int32) {
+        for process in state.withLock({ $0.processes }).values { process.signal(number) }
     }
 }
