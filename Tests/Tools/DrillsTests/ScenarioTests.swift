@@ -109,6 +109,18 @@ import Testing
         #expect(throws: ScenarioError.self) { try Self.read(text) }
     }
 
+    @Test(arguments: [
+        ("timer: 10,", "timer: 10, timer: 10,", "given twice"),
+        ("  duration: 10s", "  duration: 10s\n  duration: 10s", "given twice"),
+        ("Ctrl-C", String(repeating: "[", count: 50) + String(repeating: "]", count: 50), "levels of nesting"),
+        ("  times: 2", "  times: 2\n---\nname: other", "more than one document"),
+    ])
+    func `repeated keys, deep nesting and further documents are refused`(_ old: String, _ new: String, _ word: String) {
+        let error = #expect(throws: ScenarioError.self) { try Self.read(Self.good.replacing(old, with: new)) }
+
+        #expect(error?.reason.contains(word) == true, "\(String(describing: error))")
+    }
+
     @Test func `bytes that are no text are refused`() {
         #expect(throws: ScenarioError.self) { try ScenarioReader.read([0xFF, 0xFE, 0x00], file: "x") }
     }

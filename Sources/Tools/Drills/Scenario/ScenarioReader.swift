@@ -1,5 +1,5 @@
+import Bundles
 import ProcessKit
-import Yams
 
 /// Reads scenario files. Unknown keys, values out of range and files of unreasonable size or depth are refused, with
 /// the line.
@@ -30,22 +30,17 @@ package enum ScenarioReader {
             throw refusal(1, "The file is not UTF-8 text")
         }
         if let (line, reason) = Self.excess(in: text) { throw refusal(line, reason) }
-        let root: Node?
+        let root: YAMLNode
         do {
-            root = try Parser(yaml: text).singleRoot()
-        } catch YamlError.duplicatedKeysInMapping(let duplicates, let context) {
-            let names = duplicates.map { "'\($0)'" }.joined(separator: ", ")
-            throw refusal(context.mark.line, "A key is given twice: \(names)")
-        } catch let error as YamlError {
-            throw refusal(Self.line(of: error), "\(error)".split(separator: "\n").joined(separator: " "))
+            root = try YAMLDocument.tree(bytes, byteLimit: Self.bytesLimit, valueLimit: Self.bytesLimit)
         } catch {
-            throw refusal(1, "The file is not valid YAML: \(error)")
+            throw refusal(error.line, String(error.message.dropLast(error.message.hasSuffix(".") ? 1 : 0)))
         }
-        guard let root else { throw refusal(1, "The file is empty") }
+        guard root.scalar != "" else { throw refusal(1, "The file is empty") }
         return try ScenarioBuilder.file(DocumentNode(node: root, file: file))
     }
 
-    /// Finds deep nesting and references, which no scenario needs and which could overload the parser.
+    /// Finds deep nesting and references, which no scenario needs.
     private static func excess(in text: String) -> (Int, String)? {
         var brackets = 0
         for (index, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
@@ -74,13 +69,6 @@ package enum ScenarioReader {
             guard bytes[index] == UInt8(ascii: "&") || bytes[index] == UInt8(ascii: "*") else { return false }
             let isAtBegin = index == 0 || " \t,[{:".utf8.contains(bytes[index - 1])
             return isAtBegin && index + 1 < bytes.count && bytes[index + 1] > 32
-        }
-    }
-
-    private static func line(of error: YamlError) -> Int {
-        switch error {
-        case .scanner(_, _, let mark, _), .parser(_, _, let mark, _), .composer(_, _, let mark, _): mark.line
-        default: 1
         }
     }
 }

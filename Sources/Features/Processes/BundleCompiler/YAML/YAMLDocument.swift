@@ -10,14 +10,17 @@ package enum YAMLDocument {
 
     /// The file as JSON. The limits count an alias as what it stands for.
     package static func json(_ file: [UInt8], byteLimit: Int, valueLimit: Int) throws(Fault) -> JSONValue {
-        let root: YAMLNode
+        try json(tree(file, byteLimit: byteLimit, valueLimit: valueLimit))
+    }
+
+    /// The file's values with their positions. A mapping may still have a key twice.
+    package static func tree(_ file: [UInt8], byteLimit: Int, valueLimit: Int) throws(Fault) -> YAMLNode {
         do {
-            root = try YAMLReader.read(file, limits: .init(bytes: byteLimit, nodes: valueLimit))
+            return try YAMLReader.read(file, limits: .init(bytes: byteLimit, nodes: valueLimit))
         } catch {
             let advice = " Check the indentation. Put a value in quotes if it begins with '*' or contains ': '."
             throw Fault(line: error.line, message: error.message + (error.isSyntax ? advice : ""))
         }
-        return try json(root)
     }
 
     static func json(_ node: YAMLNode) throws(Fault) -> JSONValue {

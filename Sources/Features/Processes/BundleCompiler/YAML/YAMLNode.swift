@@ -1,7 +1,7 @@
 import JSON
 
 /// A value of a YAML file, with its position.
-struct YAMLNode {
+package struct YAMLNode {
     enum Content {
         /// Only a plain one, without quotes, can be anything but text.
         case scalar(String, isPlain: Bool)
@@ -9,28 +9,28 @@ struct YAMLNode {
         case mapping([Entry])
     }
 
-    struct Entry {
-        var key: YAMLNode
-        var value: YAMLNode
+    package struct Entry {
+        package var key: YAMLNode
+        package var value: YAMLNode
 
         var name: String { self.key.scalar ?? "" }
     }
 
     var content: Content
     /// Both from 1.
-    var line: Int
+    package var line: Int
     var column: Int
 
     /// The text of any scalar, as it is written.
-    var scalar: String? {
+    package var scalar: String? {
         if case .scalar(let text, _) = self.content { text } else { nil }
     }
 
-    var items: [YAMLNode]? {
+    package var items: [YAMLNode]? {
         if case .list(let items) = self.content { items } else { nil }
     }
 
-    var entries: [Entry]? {
+    package var entries: [Entry]? {
         if case .mapping(let entries) = self.content { entries } else { nil }
     }
 
