@@ -1,13 +1,9 @@
 package import JSON
 import JobKit
-import Mustache
 
 /// A Mustache template that is filled with JSON data (`docs/reference/templates.md`).
 ///
 ///     try Template(text, name: "with.html", escaping: .html).render(data, formats: TemplateFormats(with, zones))
-///
-/// The library lays out text and sections, but tags are evaluated here. Left to itself, it prints nothing for a missing
-/// field, takes only ASCII names, and does not escape a quotation mark that a combining accent follows.
 package struct Template: Sendable {
     package enum Escaping: Sendable {
         /// Values stay text in HTML elements and in quoted attributes.
@@ -21,16 +17,16 @@ package struct Template: Sendable {
 
     let name: String
     let escaping: Escaping
-    let tags: [TemplateTag]
-    private let layout: MustacheTemplate
+    private let parts: [TemplatePart]
 
     /// - Parameter name: what messages call it, such as its path.
     /// - Throws: a final `JobFailure`: `TEMPLATE` with the line of the mistake, or `TOO_LARGE`.
     package init(_ text: String, name: String, escaping: Escaping) throws {
         guard text.utf8.count <= Self.byteLimit else { throw Self.tooLarge(name) }
         var scanner = TagScanner(text, name: name, escaping: escaping)
-        layout = try MustacheTemplate(string: scanner.scan())
-        (self.name, self.escaping, tags) = (name, escaping, scanner.tags)
+        parts = try scanner.scan()
+        self.name = name
+        self.escaping = escaping
     }
 
     /// For the contents of a file. Read at most `byteLimit + 1` bytes of it.
@@ -45,10 +41,9 @@ package struct Template: Sendable {
 
     /// - Throws: a final `JobFailure`: `TEMPLATE` with the field and its line, or `TOO_LARGE`.
     package func render(_ data: JSONValue, formats: TemplateFormats) throws -> String {
-        let rendering = Rendering(self, formats)
-        let text = layout.render(Scope(data, in: rendering))
-        if let failure = rendering.failure { throw failure }
-        return text
+        var rendering = Rendering(self)
+        try rendering.add(parts, in: Scope(data, formatter: ValueFormatter(formats)))
+        return rendering.text
     }
 
     private static func tooLarge(_ name: String) -> JobFailure {

@@ -15,6 +15,13 @@ struct TemplateTag: Sendable {
     var contentBytes = 0
 }
 
+/// A piece of a template.
+enum TemplatePart: Sendable {
+    case text(String)
+    /// Only a section has content.
+    case tag(TemplateTag, content: [TemplatePart])
+}
+
 /// What a tag contains: a field, or a call like `money(total, "EUR")`.
 enum TagExpression: Equatable, Sendable {
     enum Function: String, CaseIterable, Sendable {
