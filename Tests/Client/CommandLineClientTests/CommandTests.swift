@@ -79,6 +79,25 @@ private var featureCommands: [any ParsableCommand.Type] {
         #expect(ending.map { text?.hasSuffix($0) == true } ?? (text == nil), "\(text ?? "nothing")")
     }
 
+    @Test(
+        arguments: [
+            (["start", "--json"], #"{"error":"Missing expected argument '<process-id>'","exitCode":2}"#),
+            (["start", "p", "--count", "--json"], #"{"error":"Missing value for '--count <count>'","exitCode":2}"#),
+            (["stauts", "--json"], #"{"error":"'thalweg' has no command 'stauts'. Did you mean 'status'?","#),
+            (["start", "p", "--", "--json"], "Error: Unexpected argument '--json'\nUsage: thalweg start"),
+            (["alarms", "ack"], "Error: Missing expected argument '<id>'"),
+        ])
+    func `an error in the arguments obeys --json`(arguments: [String], start: String) throws {
+        let ending = try #require(throws: CommandExit.self) { try Root.parseAsRoot(arguments) }
+
+        #expect(ClientCommands.errorText(of: ending, arguments: arguments, root: Root.self).hasPrefix(start))
+    }
+
+    @Test func `an empty value does not take the next word`() {
+        #expect(self.exitCode(["publish", "--correlation-key=", "paid"]) == nil)
+        #expect(self.exitCode(["publish", "paid", "--correlation-key=", "x"]) == 2)
+    }
+
     @Test func `every command that lists can be watched`() {
         func lists(_ commands: [any ParsableCommand.Type]) -> [any ParsableCommand.Type] {
             commands.flatMap { command in
