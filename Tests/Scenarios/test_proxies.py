@@ -172,6 +172,18 @@ class OutboundProxyTests(unittest.TestCase):
         self.assertLessEqual(set(expected), set(self.passed()))
         self.assertFalse(any("direct" in line for line in self.passed()))
 
+    def test_the_library_obeys_no_variables_of_its_own(self):
+        secrets = self.folder / "secrets.log"
+        options = ["--runner-trust", str(self.certificate)]
+        # libcurl would ignore the final dot, and so go around the proxy.
+        variables = {"no_proxy": "localhost.", "https_proxy": "", "all_proxy": self.variables["http_proxy"]}
+        thalweg = self.start(*options, SSLKEYLOGFILE=str(secrets), **variables)
+        named = self.plain.url.replace("127.0.0.1", "localhost") + "/named"
+        steps = [{"http": named}, {"http": {"url": self.secure.url, "body": {"a": 1}}}]
+        thalweg.run_bundle(json.dumps({"name": "calls", "steps": steps}))
+        self.assertEqual(self.passed(), [f"GET {named}"])
+        self.assertFalse(secrets.exists())
+
     def test_private_addresses_stay_refused_and_the_provider_is_reached(self):
         issuer = self.secure.url.removesuffix("/events")
         thalweg = self.start(

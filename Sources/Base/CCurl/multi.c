@@ -74,7 +74,7 @@ static int close_socket(void *data, curl_socket_t socket)
 
 static CURLcode prepare_tls(CURL *handle, void *tls, void *data)
 {
-    ((struct ccurl_link *) data)->events.prepare_tls(tls);
+    EVENT(data, prepare_tls, tls);
     return CURLE_OK;
 }
 

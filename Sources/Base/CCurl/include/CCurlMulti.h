@@ -36,7 +36,7 @@ struct ccurl_link_events {
     int (*open_socket)(void *context, int family, int type, int protocol);
     void (*close_socket)(void *context, int descriptor);
     /* Adjusts an `SSL_CTX`. */
-    void (*prepare_tls)(void *tls);
+    void (*prepare_tls)(void *context, void *tls);
     /* The connection is ready, and the first byte of the request is about to be sent. */
     bool (*will_send)(void *context);
     /* Returns the number of bytes of the body that it gave, 0 at the end, `CCURL_WAIT` or `CCURL_ABORT`. */

@@ -72,16 +72,6 @@ package struct ClientSecurity: Hashable, Sendable {
         if let identity { parts += [(CCURL_PART_CERTIFICATE, identity.certificate), (CCURL_PART_KEY, identity.key)] }
         return parts
     }
-
-    /// Allows only one handshake on an `SSL_CTX`, so that a server can refuse the client's certificate only before it
-    /// has read a request. A server then need not support secure renegotiation.
-    static func forbidLaterHandshakes(_ context: OpaquePointer?) {
-        // Swift does not import SSL_OP_NO_RENEGOTIATION and SSL_OP_LEGACY_SERVER_CONNECT.
-        let noRenegotiation: UInt64 = 1 << 30
-        let legacyServerConnect: UInt64 = 1 << 2
-        SSL_CTX_set_options(context, noRenegotiation | legacyServerConnect)
-        SSL_CTX_set_post_handshake_auth(context, 0)
-    }
 }
 
 /// Checks certificates and keys where they are configured, long before a connection needs them.

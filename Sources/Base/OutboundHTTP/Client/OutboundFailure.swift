@@ -62,24 +62,15 @@ package struct OutboundFailure: Error, Equatable, CustomStringConvertible {
 }
 
 extension OutboundFailure.Reason {
-    private static let clientAlerts = [
-        "alert certificate", "alert bad certificate", "alert unsupported certificate", "alert unknown ca",
-    ]
-
     /// Nil for a success.
     ///
-    /// - Parameters:
-    ///   - isSent: libcurl's own code does not tell, since it may come from an attempt to reconnect.
-    ///   - isAccepted: whether the server has ever responded on this connection, and so has completed the handshake.
-    init?(_ result: ccurl_result, to destination: Destination, isSent: Bool, isAccepted: Bool) {
+    /// - Parameter isSent: libcurl's own code does not tell, since it may come from an attempt to reconnect.
+    init?(_ result: ccurl_result, to destination: Destination, isSent: Bool) {
         guard result.ending != CCURL_ENDED_WELL else { return nil }
         let text = String(cString: result.error)
         let hasTunnel = (200..<300).contains(result.tunnel_status)
-        if !isAccepted, Self.clientAlerts.contains(where: { text.contains($0) }) {
-            self = .tls(.clientRefused)
-        } else if isSent {
-            let isClosed = result.ending == CCURL_ENDED_EARLY || text.contains("unexpected eof")
-            self = isClosed ? .closed : .broken(text)
+        if isSent {
+            self = result.ending == CCURL_ENDED_EARLY ? .closed : .broken(text)
         } else if result.tunnel_status != 0, !hasTunnel {
             self = .proxyRefused(status: Int(result.tunnel_status))
         } else {

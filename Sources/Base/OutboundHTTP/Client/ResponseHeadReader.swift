@@ -10,6 +10,8 @@ struct ResponseHeadReader {
     private var fields: [(String, String)] = []
     private var byteCount = 0
     private(set) var isComplete = false
+    /// Whether the body has an end of its own, rather than that of the connection.
+    private(set) var isDelimited = false
 
     /// - Returns: the head, if this line completes it.
     mutating func read(_ bytes: some Collection<UInt8>) throws(OutboundFailure) -> ResponseInbox.Head? {
@@ -23,6 +25,7 @@ struct ResponseHeadReader {
         if line.last == UInt8(ascii: "\r") { line.removeLast() }
         guard let status else {
             self.status = try Self.status(in: line)
+            isDelimited = line.starts(with: "HTTP/2".utf8)
             return nil
         }
         guard line.isEmpty else {
@@ -34,6 +37,10 @@ struct ResponseHeadReader {
         guard status >= 200 || status == 101 else { return nil }
         try Self.checkLength(headers)
         isComplete = true
+        let isChunked = headers.members(of: "Transfer-Encoding").last?.lowercased() == "chunked"
+        if isChunked || headers.contains(name: "Content-Length") || status == 204 || status == 304 {
+            isDelimited = true
+        }
         return (status, headers)
     }
 

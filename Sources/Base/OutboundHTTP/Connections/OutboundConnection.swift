@@ -8,6 +8,7 @@ final class OutboundConnection {
     private let driver: CurlDriver
     private let destination: Destination
     private let parts: [RequestPart]
+    private let tls = TLSMonitor()
     private var link: OpaquePointer?
     /// Several while addresses are tried.
     private var descriptors: [Int32] = []
@@ -24,7 +25,7 @@ final class OutboundConnection {
             context: Unmanaged.passUnretained(self).toOpaque(),
             open_socket: { OutboundConnection.at($0)?.openSocket(family: $1, type: $2, protocol: $3) ?? -1 },
             close_socket: { OutboundConnection.at($0)?.closeSocket($1) },
-            prepare_tls: { ClientSecurity.forbidLaterHandshakes(OpaquePointer($0)) },
+            prepare_tls: { OutboundConnection.at($0)?.tls.attach(to: OpaquePointer($1)) },
             will_send: { OutboundConnection.at($0)?.transfer?.willSend() ?? false },
             supply: { OutboundConnection.at($0)?.transfer?.supply(.init(start: $1, count: $2)) ?? CCURL_ABORT },
             receive_line: { OutboundConnection.at($0)?.receiver()?.receiveLine(.init(start: $1, count: $2)) ?? false },
@@ -68,7 +69,8 @@ final class OutboundConnection {
         transfer = nil
         guard descriptors.count == 1 else { return false }
         idleTimer = driver.after(time, expire)
-        driver.watchIdle(descriptors[0], onDisturbance: expire)
+        // The event may be left over from the response, which libcurl can read along with those of other sockets.
+        driver.watchIdle(descriptors[0]) { if !self.isReusable { expire() } }
         return true
     }
 
@@ -87,9 +89,12 @@ final class OutboundConnection {
         guard let transfer else { return }
         var result = result
         if result.error_number == 0, let socketError { result.error_number = socketError }
-        transfer.didEnd(
-            OutboundFailure.Reason(result, to: destination, isSent: transfer.isSent, isAccepted: hasReceived)
-        )
+        if let reason = OutboundFailure.Reason(result, to: destination, isSent: transfer.isSent) {
+            transfer.didEnd(tls.hasRefusedClient && !hasReceived ? .tls(.clientRefused) : reason)
+        } else {
+            let mayBeCut = transfer.endsWithConnection && destination.security != nil && !tls.hasClosedCleanly
+            transfer.didEnd(mayBeCut ? .closed : nil)
+        }
     }
 
     private func receiver() -> Transfer? {

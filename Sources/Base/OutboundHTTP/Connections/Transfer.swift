@@ -34,6 +34,9 @@ final class Transfer: @unchecked Sendable {
     private var lastProgress = Duration.zero
     private var waitTimer, headTimer, readTimer: LoopTimer?
 
+    /// Whether only the end of the connection marks the end of the response.
+    var endsWithConnection: Bool { !plan.isHead && !headReader.isDelimited }
+
     private var driver: CurlDriver { pool.driver }
 
     init(_ plan: Plan, _ inbox: ResponseInbox, pool: ConnectionPool) {
