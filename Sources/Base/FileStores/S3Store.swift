@@ -1,6 +1,4 @@
-import AsyncHTTPClient
 import Glibc
-import NIOCore
 import HTTPMessages
 import OutboundHTTP
 import ProcessKit
@@ -11,7 +9,7 @@ import XMLReading
 struct S3Store: FileStore {
     private static let attempts = 5
     /// By the authority that they trust. They live as long as the process.
-    private static let clients = Mutex<[String?: RoutingClient]>([:])
+    private static let clients = Mutex<[String?: OutboundClient]>([:])
 
     private let location: String
     private let endpoint: S3Endpoint
@@ -20,7 +18,7 @@ struct S3Store: FileStore {
     /// The largest file, and so the most memory that an answer can take. S3 accepts 5 GB in one request.
     private let byteLimit: Int
     /// For all attempts of a request together.
-    private let timeLimit: TimeAmount
+    private let timeLimit: Duration
 
     init(_ location: String, for use: StoreUse) throws {
         let parts = location.dropFirst("s3://".count).split(separator: "/")
@@ -33,7 +31,7 @@ struct S3Store: FileStore {
         endpoint = try S3Endpoint(bucket: bucket, for: use)
         (self.location, prefix) = ("s3://" + parts.joined(separator: "/"), parts.dropFirst().map { "\($0)/" }.joined())
         // A client waits for an object.
-        (byteLimit, timeLimit) = use == .objects ? (512 << 20, .minutes(2)) : (2 << 30, .minutes(10))
+        (byteLimit, timeLimit) = use == .objects ? (512 << 20, .seconds(120)) : (2 << 30, .seconds(600))
     }
 
     func prepare() {}
@@ -104,9 +102,9 @@ struct S3Store: FileStore {
         let (host, bucket) = (endpoint.host, endpoint.bucketPath)
         let key = file.map { (prefix + $0).split(separator: "/").map { "/" + String($0).percentEncoded }.joined() }
         let path = key.map { bucket + $0 } ?? (bucket.isEmpty ? "/" : bucket)
-        let deadline = NIODeadline.now() + timeLimit
+        let deadline = ContinuousClock.now + timeLimit
         var reason = ""
-        for attempt in 0..<Self.attempts where NIODeadline.now() < deadline {
+        for attempt in 0..<Self.attempts where ContinuousClock.now < deadline {
             if attempt > 0 { usleep(UInt32.random(in: 50_000...100_000) << attempt) }
             let signed = endpoint.signer.headers(method.rawValue, host: host, path: path, query: query, body: body)
             var headers = HeaderList(signed)
@@ -136,22 +134,18 @@ struct S3Store: FileStore {
         _ target: String,
         _ headers: HeaderList,
         _ body: [UInt8],
-        deadline: NIODeadline
-    ) throws -> (status: UInt, body: [UInt8]) {
-        let routing = Self.clients.withLock { [authority = endpoint.authority] clients in
+        deadline: ContinuousClock.Instant
+    ) throws -> (status: Int, body: [UInt8]) {
+        let client = Self.clients.withLock { [authority = endpoint.authority] clients in
             if let known = clients[authority] { return known }
-            let trusted = authority.map { [$0] } ?? []
-            let client = RoutingClient(.outbound(readTimeout: .seconds(60), connections: 32, authorities: trusted))
+            let security = ClientSecurity(authorityFiles: authority.map { [$0] } ?? [])
+            let client = OutboundClient(.init(readTimeout: .seconds(60), connections: 32, security: security))
             clients[authority] = client
             return client
         }
-        var (url, headers) = ("\(endpoint.scheme)//\(endpoint.host)\(target)", headers)
-        let (client, _) = try routing.route(&url, &headers)
-        let content: HTTPClient.Body? = method == .PUT ? .byteBuffer(ByteBuffer(bytes: body)) : nil
-        let request = try HTTPClient.Request(url: url, method: method, headers: headers, body: content)
-        let collector = ResponseAccumulator(request: request, maxBodySize: byteLimit)
-        let response = try client.execute(request: request, delegate: collector, deadline: deadline).futureResult.wait()
-        return (response.status.code, response.body?.withUnsafeReadableBytes { [UInt8]($0) } ?? [])
+        let url = "\(endpoint.scheme)//\(endpoint.host)\(target)"
+        let request = OutboundRequest(method, url, headers: headers, body: .bytes(body))
+        return try client.sendBlocking(request, until: deadline, limit: byteLimit)
     }
 
     private static func document(_ bytes: [UInt8], root: String) -> XMLDocument? {

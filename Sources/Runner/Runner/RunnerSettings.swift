@@ -1,10 +1,10 @@
-import CommandParsing
 import BuiltInJobs
 import CommandLineClient
+import CommandParsing
 import ConnectorKit
 import JobKit
 import JobSchema
-import NIOSSL
+import OutboundHTTP
 
 /// What a runner takes, and what it lets jobs do.
 package struct RunnerSettings: Sendable {
@@ -41,7 +41,7 @@ package struct RunnerSettings: Sendable {
             )
         }
         try self.validateAllowances()
-        if let file = self.authorities.first(where: { (try? NIOSSLCertificate.fromPEMFile($0))?.isEmpty ?? true }) {
+        if let file = self.authorities.first(where: { !PEMText.hasCertificates(PEMText.read($0) ?? "") }) {
             throw ValidationError("Cannot read certificates in PEM from '\(file)'.")
         }
         guard !self.takesConnectors || !self.hosts.isEmpty else {

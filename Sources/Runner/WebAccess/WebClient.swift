@@ -1,11 +1,8 @@
-package import AsyncHTTPClient
 package import Foundation
+package import HTTPMessages
 import JSON
 package import JobKit
-import NIOCore
-package import HTTPMessages
-import NIOSSL
-import OutboundHTTP
+package import OutboundHTTP
 import ProcessKit
 import Synchronization
 
@@ -45,7 +42,7 @@ package final class WebClient: JobResource {
     package static let isPerTenant = true
     private static let tokenLimit = 1_000
 
-    private let client: RoutingClient
+    private let client: OutboundClient
     private let proxies: ProxySettings
     private let authorities: [String]
     private let hosts: AllowedHosts
@@ -53,9 +50,9 @@ package final class WebClient: JobResource {
     private let tokens = Mutex<[Connection: (token: String, end: Int64)]>([:])
 
     package init(_ allowances: Allowances) {
-        let configuration = HTTPClient.Configuration.outbound(connections: 256, authorities: allowances.authorities)
         proxies = ProxySettings(allowances.environment)
-        client = RoutingClient(configuration, proxies: proxies)
+        let security = ClientSecurity(authorityFiles: allowances.authorities)
+        client = OutboundClient(.init(connections: 256, security: security, proxies: proxies))
         hosts = AllowedHosts(allowances.hosts)
         authorities = allowances.authorities
     }
@@ -67,22 +64,25 @@ package final class WebClient: JobResource {
         _ method: String,
         _ url: URL,
         _ headers: HeaderList,
-        content: HTTPClientRequest.Body?,
+        content: OutboundRequest.Body?,
         _ attempt: Attempt
-    ) async throws -> HTTPClientResponse {
+    ) async throws -> OutboundResponse {
         try hosts.check(url)
         try attempt.check()
-        var request = HTTPClientRequest(url: url.absoluteString)
-        (request.method, request.headers) = (RequestMethod(rawValue: method), headers)
+        var request = OutboundRequest(
+            RequestMethod(rawValue: method),
+            url.absoluteString,
+            headers: headers,
+            body: content
+        )
         if !headers.contains(name: "traceparent"),
             let trace = attempt.environment.first(where: { $0.name == "TRACEPARENT" })
         {
             request.headers.add(name: "traceparent", value: trace.value)
         }
-        request.body = content
-        request.tlsConfiguration = try security(for: url, attempt.connection)
+        request.security = try security(for: url, attempt.connection)
         do {
-            return try await client.execute(request, deadline: .distantFuture)
+            return try await client.send(request)
         } catch {
             let proxy = WebTarget(request.url).flatMap(proxies.variable)
             throw error as? JobFailure ?? Self.failure(error, url, proxy: proxy)
@@ -90,7 +90,7 @@ package final class WebClient: JobResource {
     }
 
     /// A connection's CA and client certificate apply to its own servers, not to those that they redirect to.
-    private func security(for url: URL, _ connection: Connection?) throws -> TLSConfiguration? {
+    private func security(for url: URL, _ connection: Connection?) throws -> ClientSecurity? {
         guard let connection, let origin = url.origin, origin.isSecure,
             ["url", "tokenUrl"].contains(where: { URL(string: connection.settings[$0] ?? "")?.origin == origin })
         else { return nil }
@@ -99,7 +99,7 @@ package final class WebClient: JobResource {
             certificate: connection.settings["clientCertificate"],
             key: connection.secrets["clientKey"]
         )
-        security?.additionalTrustRoots += authorities.map { NIOSSLAdditionalTrustRoots.file($0) }
+        security?.authorityFiles = authorities
         return security
     }
 
@@ -107,20 +107,20 @@ package final class WebClient: JobResource {
     ///
     /// - Parameter coding: the content coding to undo.
     package static func read(
-        _ response: HTTPClientResponse,
+        _ response: OutboundResponse,
         from url: URL,
         coding: String?,
         _ take: ([UInt8]) async throws -> Void
     ) async throws {
         do {
             var inflater: Inflater?
-            for try await buffer in response.body {
+            while let bytes = try await response.body.next() {
                 if inflater == nil, let coding { inflater = try Inflater(coding: coding) }
                 guard let inflater else {
-                    try await take(Array(buffer.readableBytesView))
+                    try await take(bytes)
                     continue
                 }
-                inflater.add(Array(buffer.readableBytesView))
+                inflater.add(bytes)
                 while let piece = try inflater.next() { try await take(piece) }
             }
             if let rest = try inflater?.finish() { try await take(rest) }
@@ -129,7 +129,7 @@ package final class WebClient: JobResource {
         }
     }
 
-    package static func body(of response: HTTPClientResponse, from url: URL, limit: Int) async throws -> [UInt8] {
+    package static func body(of response: OutboundResponse, from url: URL, limit: Int) async throws -> [UInt8] {
         var bytes: [UInt8] = []
         try await read(response, from: url, coding: response.contentCoding) { piece in
             bytes += piece
@@ -141,10 +141,8 @@ package final class WebClient: JobResource {
     }
 
     private static func failure(_ error: any Error, _ url: URL, proxy: String? = nil) -> JobFailure {
-        let isUntrusted = "\(error)".contains("CERTIFICATE_VERIFY_FAILED")
-        let reason =
-            isUntrusted
-            ? "its certificate has expired or is not trusted; see --trust, or a connection's 'ca'" : "\(error)"
+        let isUntrusted = (error as? OutboundFailure)?.reason == .tls(.untrusted)
+        let reason = "\(error)" + (isUntrusted ? "; see --trust, or a connection's 'ca'" : "")
         let route = proxy.map { " through \($0)" } ?? ""
         return JobFailure("NETWORK", "no answer from \(url.origin?.host ?? "")\(route): \(reason.prefix(500))")
     }
@@ -202,12 +200,12 @@ package final class WebClient: JobResource {
         let further = fields.compactMap { name, value in value.map { "&\(name)=\($0.percentEncoded)" } }.joined()
         let asked = Attempt.now
         let grant = connection.secrets["refreshToken"].map { "refresh_token&refresh_token=\($0.percentEncoded)" }
-        let form = ByteBuffer(string: "grant_type=\(grant ?? "client_credentials")\(further)")
+        let form = Array("grant_type=\(grant ?? "client_credentials")\(further)".utf8)
         let response = try await send("POST", url, headers, content: .bytes(form), attempt)
         let answer = (try? JSONParser.parse(await Self.body(of: response, from: url, limit: 1 << 20)))?.objectValue
-        guard response.status == .ok, let token = answer?["access_token"]?.stringValue else {
+        guard response.status == 200, let token = answer?["access_token"]?.stringValue else {
             let reason = answer?["error"]?.stringValue.map { " (\(quoted(attempt.secrets.masked($0))))" } ?? ""
-            let text = "\(url.origin?.host ?? "") gave no token, but the status \(response.status.code)\(reason)"
+            let text = "\(url.origin?.host ?? "") gave no token, but the status \(response.status)\(reason)"
             let description = answer?["error_description"]?.stringValue.map {
                 ": "
                     + attempt.secrets.masked($0).split(whereSeparator: \.isWhitespace).joined(separator: " ").prefix(
@@ -225,7 +223,7 @@ package final class WebClient: JobResource {
     }
 }
 
-extension HTTPClientResponse {
+extension OutboundResponse {
     package var contentCoding: String? {
         headers.members(of: "Content-Encoding").map { $0.lowercased() }.last { $0 != "identity" }
     }
@@ -235,7 +233,7 @@ extension HTTPClientResponse {
 
     /// The failure that this status is.
     package func failure(_ code: String, _ text: String) -> JobFailure {
-        var failure = JobFailure(code, text, isFinal: status.code < 500 && ![408, 425, 429].contains(status.code))
+        var failure = JobFailure(code, text, isFinal: status < 500 && ![408, 425, 429].contains(status))
         failure.backoff = retryAfter ?? .zero
         return failure
     }

@@ -1,10 +1,8 @@
-import AsyncHTTPClient
 import Foundation
+import HTTPMessages
 import Hashing
 package import JSON
 package import Logs
-import NIOCore
-import HTTPMessages
 import OutboundHTTP
 import Synchronization
 
@@ -140,24 +138,26 @@ package final class IdentityProvider: Sendable {
 
     /// A GET request to the provider, or a POST if it has an encoded form.
     package static func send(to url: String, authorization: String? = nil, form: String? = nil) async throws
-        -> (status: UInt, body: [UInt8])
+        -> (status: Int, body: [UInt8])
     {
         guard isSafe(url: url) else { throw ProviderFailure.invalid("'\(url.prefix(200))' is not an HTTPS address") }
-        var request = HTTPClientRequest(url: url)
+        var request = OutboundRequest(form == nil ? .GET : .POST, url)
         if let authorization { request.headers.add(name: "Authorization", value: authorization) }
         if let form {
-            (request.method, request.body) = (.POST, .bytes(ByteBuffer(string: form)))
+            request.body = .bytes(Array(form.utf8))
             request.headers.add(name: "Content-Type", value: "application/x-www-form-urlencoded")
         }
         // Plain HTTP is safe only because it does not leave this machine.
         let client = url.hasPrefix("https:") ? clients.secure : clients.local
-        let response = try await client.execute(request, deadline: .now() + .seconds(5))
-        return (response.status.code, Array(try await response.body.collect(upTo: documentBytes).readableBytesView))
+        let response = try await client.send(request, timeout: .seconds(5))
+        return (response.status, try await response.body.collect(upTo: documentBytes))
     }
 
     /// They last as long as the process.
-    private static let clients = (
-        secure: RoutingClient(.outbound(readTimeout: .seconds(5)).closingIdleConnections),
-        local: RoutingClient(.outbound(readTimeout: .seconds(5)).closingIdleConnections, proxies: .none)
-    )
+    private static let clients = (secure: client(proxies: .current), local: client(proxies: .none))
+
+    private static func client(proxies: ProxySettings) -> OutboundClient {
+        let idleTimeout = OutboundClient.Settings.shortIdleTimeout
+        return OutboundClient(.init(readTimeout: .seconds(5), idleTimeout: idleTimeout, proxies: proxies))
+    }
 }

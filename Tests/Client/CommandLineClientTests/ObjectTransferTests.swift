@@ -1,7 +1,6 @@
 import CommandParsing
 import Glibc
 import JSON
-import NIOCore
 import ProcessKit
 import Synchronization
 import Testing
@@ -97,7 +96,7 @@ import Testing
                 try Files.write("other content".utf8, to: path)
 
                 let second = try await pieces.next()
-                #expect(first?.readableBytes == 7 && second == nil)
+                #expect(first?.count == 7 && second == nil)
                 await #expect(throws: ClientFailure.self) {
                     for try await _ in transfer.pieces(of: descriptor, source) {}
                 }

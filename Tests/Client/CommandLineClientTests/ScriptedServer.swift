@@ -1,7 +1,7 @@
-import JSON
-import NIOCore
+import HTTPFraming
 import HTTPMessages
-import NIOPosix
+import JSON
+import Networking
 import Synchronization
 
 @testable import CommandLineClient
@@ -33,48 +33,38 @@ struct ScriptedAnswer: Sendable {
 
 /// An HTTP server on a free port of the loopback address whose answers the test decides, one closure call a request.
 final class ScriptedServer: Sendable {
-    private let channel: any Channel
-    private let seen: Recorder
+    private let port: Int
+    private let script: @Sendable (SeenRequest) -> ScriptedAnswer
+    private let seen = Mutex<[SeenRequest]>([])
 
     /// The requests so far, in order.
-    var requests: [SeenRequest] { self.seen.requests.withLock { $0 } }
-    var url: String { "http://127.0.0.1:\(self.channel.localAddress?.port ?? 0)" }
+    var requests: [SeenRequest] { self.seen.withLock { $0 } }
+    var url: String { "http://127.0.0.1:\(self.port)" }
 
-    fileprivate final class Recorder: Sendable {
-        let requests = Mutex<[SeenRequest]>([])
-    }
-
-    private init(channel: any Channel, seen: Recorder) {
-        self.channel = channel
-        self.seen = seen
+    private init(port: Int, script: @escaping @Sendable (SeenRequest) -> ScriptedAnswer) {
+        self.port = port
+        self.script = script
     }
 
     /// Runs `body` against a server that answers with `script`.
     @discardableResult
     static func with<Result>(
-        port: Int = 0,
         _ script: @escaping @Sendable (SeenRequest) -> ScriptedAnswer,
         body: (ScriptedServer) async throws -> Result
     ) async throws -> Result {
-        let seen = Recorder()
-        let channel = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-            .serverChannelOption(ChannelOptions.socketOption(.so_reuseaddr), value: 1)
-            .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.configureHTTPServerPipeline()
-                    try channel.pipeline.syncOperations.addHandler(ScriptHandler(script: script, seen: seen))
-                }
-            }
-            .bind(host: "127.0.0.1", port: port).get()
-        let server = ScriptedServer(channel: channel, seen: seen)
-        do {
-            let result = try await body(server)
-            try await channel.close()
-            return result
-        } catch {
-            try? await channel.close()
-            throw error
+        let listener = try Listener(host: "127.0.0.1", port: 0)
+        defer { listener.stop() }
+        let server = ScriptedServer(port: listener.port, script: script)
+        listener.start(limit: 1_024) { stream in
+            stream.delegate = ScriptedConnection(stream, of: server)
+            stream.isReading = true
         }
+        return try await body(server)
+    }
+
+    fileprivate func answer(to request: SeenRequest) -> ScriptedAnswer {
+        self.seen.withLock { $0.append(request) }
+        return self.script(request)
     }
 
     /// A client connection to this server.
@@ -89,61 +79,49 @@ final class ScriptedServer: Sendable {
     }
 }
 
-private final class ScriptHandler: ChannelInboundHandler {
-    typealias InboundIn = HTTPServerRequestPart
-    typealias OutboundOut = HTTPServerResponsePart
-
-    private let script: @Sendable (SeenRequest) -> ScriptedAnswer
-    private let seen: ScriptedServer.Recorder
+private final class ScriptedConnection: ByteStreamDelegate {
+    private let stream: ByteStream
+    private let server: ScriptedServer
+    private var parser = RequestParser(byteLimit: 32 << 10, fieldLimit: 100)
     private var head: RequestHead?
     private var body: [UInt8] = []
+    private var timer: LoopTimer?
 
-    init(script: @escaping @Sendable (SeenRequest) -> ScriptedAnswer, seen: ScriptedServer.Recorder) {
-        self.script = script
-        self.seen = seen
+    init(_ stream: ByteStream, of server: ScriptedServer) {
+        self.stream = stream
+        self.server = server
     }
 
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        switch self.unwrapInboundIn(data) {
-        case .head(let head):
-            self.head = head
-            self.body = []
-        case .body(let buffer): self.body += Array(buffer.readableBytesView)
-        case .end: self.answer(context)
+    func received(_ bytes: UnsafeRawBufferPointer) {
+        self.parser.append(bytes)
+        do {
+            while let part = try self.parser.next() {
+                switch part {
+                case .head(let head): self.head = head
+                case .body(let piece): self.body += piece
+                case .end: self.answer()
+                }
+            }
+        } catch {
+            self.stream.close()
         }
     }
 
-    private func answer(_ context: ChannelHandlerContext) {
+    func inputEnded(isClean: Bool) { self.stream.close() }
+
+    func closed() { self.timer?.cancel() }
+
+    private func answer() {
         guard let head else { return }
         var headers: [String: String] = [:]
         for (name, value) in head.headers { headers[name.lowercased()] = value }
-        let request = SeenRequest(
-            method: head.method.rawValue,
-            uri: head.uri,
-            headers: headers,
-            body: self.body
+        let body = exchange(&self.body, with: [])
+        let answer = self.server.answer(
+            to: SeenRequest(method: head.method.rawValue, uri: head.target, headers: headers, body: body)
         )
-        self.seen.requests.withLock { $0.append(request) }
-        let answer = self.script(request)
-        let channel = context.channel
-        let write: @Sendable () -> Void = {
-            var responseHeaders = HeaderList()
-            let bytes = ByteBuffer(string: answer.body)
-            if answer.status != 204 { responseHeaders.add(name: "content-length", value: "\(bytes.readableBytes)") }
-            let status = HTTPResponseStatus(statusCode: answer.status)
-            channel.write(
-                HTTPServerResponsePart.head(.init(version: .http1_1, status: status, headers: responseHeaders)),
-                promise: nil
-            )
-            if bytes.readableBytes > 0 {
-                channel.write(HTTPServerResponsePart.body(.byteBuffer(bytes)), promise: nil)
-            }
-            channel.writeAndFlush(HTTPServerResponsePart.end(nil), promise: nil)
-        }
-        if answer.afterMilliseconds > 0 {
-            context.eventLoop.scheduleTask(in: .milliseconds(answer.afterMilliseconds), write)
-        } else {
-            write()
+        let length = answer.status == 204 ? "" : "content-length: \(answer.body.utf8.count)\r\n"
+        self.timer = self.stream.loop.after(.milliseconds(answer.afterMilliseconds)) {
+            self.stream.write(Array("HTTP/1.1 \(answer.status) Scripted\r\n\(length)\r\n\(answer.body)".utf8))
         }
     }
 }

@@ -1,8 +1,7 @@
-import AsyncHTTPClient
 import Glibc
-package import JSON
-import NIOCore
 import HTTPMessages
+package import JSON
+import OutboundHTTP
 import ProcessKit
 import Synchronization
 
@@ -105,17 +104,19 @@ package final class ObjectTransfer: Sendable {
     package func put(_ request: APIRequest, _ terms: Terms, from descriptor: Int32) async throws -> JSONValue {
         let source = Source(descriptor)
         return try await self.put(request, terms, canStartOver: source != nil) {
-            .stream(self.pieces(of: descriptor, source), length: source.map { .known(Int64($0.size)) } ?? .unknown)
+            .stream(length: source?.size) { write in
+                for try await piece in self.pieces(of: descriptor, source) { try await write(piece) }
+            }
         }
     }
 
     /// The body of one attempt.
     ///
     /// - Parameter source: nil for a pipe.
-    func pieces(of descriptor: Int32, _ source: Source?) -> AsyncThrowingStream<ByteBuffer, any Error> {
+    func pieces(of descriptor: Int32, _ source: Source?) -> AsyncThrowingStream<[UInt8], any Error> {
         // Each attempt has its own position, because the reader of an abandoned attempt may still be running.
         let position = Mutex(0)
-        return AsyncThrowingStream<ByteBuffer, any Error>(unfolding: {
+        return AsyncThrowingStream<[UInt8], any Error>(unfolding: {
             let before = position.withLock { $0 }
             // The server has all that was announced and will store it, whatever becomes of the file now.
             if before == source?.size { return nil }
@@ -123,28 +124,28 @@ package final class ObjectTransfer: Sendable {
             let piece = try await self.watch.excusing {
                 try await onOwnThread { try Self.read(descriptor, at: offset) }
             }
-            let done = before + piece.readableBytes
+            let done = before + piece.count
             position.withLock { $0 = done }
             self.bytes.withLock { $0 = (done, source?.size) }
             // Before the last piece goes out.
-            if let source, done >= source.size || piece.readableBytes == 0 {
+            if let source, done >= source.size || piece.isEmpty {
                 guard done == source.size, Source(descriptor) == source else {
                     throw ClientFailure.usage("the file changed while it was read; try again when nothing writes to it")
                 }
             }
-            return piece.readableBytes == 0 ? nil : piece
+            return piece.isEmpty ? nil : piece
         })
     }
 
     package func put(_ request: APIRequest, _ terms: Terms, bytes: [UInt8]) async throws -> JSONValue {
-        try await self.put(request, terms, canStartOver: true) { .bytes(ByteBuffer(bytes: bytes)) }
+        try await self.put(request, terms, canStartOver: true) { .bytes(bytes) }
     }
 
     private func put(
         _ request: APIRequest,
         _ terms: Terms,
         canStartOver: Bool,
-        body: () -> HTTPClientRequest.Body
+        body: () -> OutboundRequest.Body
     ) async throws -> JSONValue {
         guard (terms.contentType + (terms.ifMatch ?? "")).utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
             throw ClientFailure.usage("the content type and the ETag must contain only ASCII characters")
@@ -162,7 +163,7 @@ package final class ObjectTransfer: Sendable {
             watch: self.watch,
             body: { body() },
             canStartOver: { canStartOver },
-            read: { try JSONText.parse(Array(try await $0.body.collect(upTo: 1 << 20).readableBytesView)) }
+            read: { try JSONText.parse(await $0.body.collect(upTo: 1 << 20)) }
         )
     }
 
@@ -185,7 +186,7 @@ package final class ObjectTransfer: Sendable {
     }
 
     private func receive(
-        _ response: HTTPClientResponse,
+        _ response: OutboundResponse,
         _ write: @escaping @Sendable ([UInt8]) throws -> Void
     ) async throws {
         self.bytes.withLock { $0 = (0, response.headers.first(name: "content-length").flatMap { Int($0) }) }
@@ -195,9 +196,9 @@ package final class ObjectTransfer: Sendable {
             try await self.watch.excusing { try await onOwnThread { try write(piece) } }
             self.bytes.withLock { $0.done += piece.count }
         }
-        for try await piece in response.body {
+        while let piece = try await response.body.next() {
             self.watch.noteProgress()
-            piece.withUnsafeReadableBytes { pending += $0.assumingMemoryBound(to: UInt8.self) }
+            pending += piece
             if pending.count >= Self.pieceBytes { try await flush() }
         }
         try await flush()
@@ -212,9 +213,8 @@ package final class ObjectTransfer: Sendable {
     }
 
     /// - Parameter offset: nil for a pipe.
-    private static func read(_ descriptor: Int32, at offset: Int?) throws -> ByteBuffer {
-        var piece = ByteBuffer()
-        try piece.writeWithUnsafeMutableBytes(minimumWritableBytes: Self.pieceBytes) { space in
+    private static func read(_ descriptor: Int32, at offset: Int?) throws -> [UInt8] {
+        try [UInt8](unsafeUninitializedCapacity: Self.pieceBytes) { space, filled in
             while true {
                 let count: Int =
                     if let offset {
@@ -222,12 +222,14 @@ package final class ObjectTransfer: Sendable {
                     } else {
                         Glibc.read(descriptor, space.baseAddress, Self.pieceBytes)
                     }
-                if count >= 0 { return count }
+                if count >= 0 {
+                    filled = count
+                    return
+                }
                 guard errno == EINTR else {
                     throw ClientFailure.usage("cannot read: \(SystemInfo.description(of: errno))")
                 }
             }
         }
-        return piece
     }
 }

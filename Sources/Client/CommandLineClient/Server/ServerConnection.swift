@@ -1,12 +1,8 @@
-import AsyncHTTPClient
-package import JSON
-import NIOCore
 import HTTPMessages
-import NIOPosix
-import NIOSSL
+package import JSON
 import OutboundHTTP
 
-/// Sends requests to a server and classifies the responses. The only place that knows the HTTP library.
+/// Sends requests to a server and classifies the responses.
 package struct ServerConnection: Sendable {
     /// A larger response is not read to its end.
     static let answerBytesLimit = 64 << 20
@@ -14,7 +10,7 @@ package struct ServerConnection: Sendable {
     private let servers: ServerRotation
     package let credentials: Credentials
     package let tenant: String?
-    private let client: HTTPClient
+    private let client: OutboundClient
 
     /// The node that gets the next request.
     package var address: ServerAddress { self.servers.current }
@@ -24,38 +20,45 @@ package struct ServerConnection: Sendable {
         _ settings: ConnectionSettings,
         body: (ServerConnection) async throws -> Result
     ) async throws -> Result {
-        var configuration = HTTPClient.Configuration.outbound(
-            connectTimeout: .seconds(5),
-            connections: 1_024,
-            version: .http1Only
-        )
         let servers = ServerRotation(settings.address, others: settings.otherAddresses)
-        if servers.inTurn.contains(where: \.isSecure) { configuration.tlsConfiguration = try Self.security(settings) }
-        return try await HTTPClient.withHTTPClient(configuration: configuration) { client in
-            let connection = ServerConnection(
-                servers: servers,
-                credentials: settings.credentials,
-                tenant: settings.tenant,
-                client: client
+        let client = OutboundClient(
+            .init(
+                connectTimeout: .seconds(5),
+                connections: 1_024,
+                allowsHTTP2: false,
+                security: servers.inTurn.contains(where: \.isSecure) ? try Self.security(settings) : ClientSecurity(),
+                proxies: .none
             )
-            return try await body(connection)
+        )
+        let connection = ServerConnection(
+            servers: servers,
+            credentials: settings.credentials,
+            tenant: settings.tenant,
+            client: client
+        )
+        do {
+            let result = try await body(connection)
+            await client.shutDown()
+            return result
+        } catch {
+            await client.shutDown()
+            throw error
         }
     }
 
-    private static func security(_ settings: ConnectionSettings) throws(ClientFailure) -> TLSConfiguration {
-        var security = TLSConfiguration.makeClientConfiguration()
-        if let file = settings.authorityFile { security.trustRoots = .file(file) }
+    private static func security(_ settings: ConnectionSettings) throws(ClientFailure) -> ClientSecurity {
+        let authorities = settings.authorityFile.map { [$0] } ?? []
+        var security = ClientSecurity(trustsSystem: authorities.isEmpty, authorityFiles: authorities)
         guard let file = settings.certificateFile else { return security }
-        guard let chain = try? NIOSSLCertificate.fromPEMFile(file),
-            let key = try? NIOSSLPrivateKey(file: settings.keyFile ?? file, format: .pem)
+        guard let chain = PEMText.read(file), PEMText.hasCertificates(chain),
+            let key = PEMText.read(settings.keyFile ?? file), PEMText.hasKey(key)
         else {
             throw .usage(
                 "cannot load the client certificate; set THALWEG_CERT_FILE and THALWEG_KEY_FILE to a PEM "
                     + "certificate and its key"
             )
         }
-        security.certificateChain = chain.map { .certificate($0) }
-        security.privateKey = .privateKey(key)
+        security.identity = ClientSecurity.Identity(certificate: chain, key: key)
         return security
     }
 
@@ -104,10 +107,7 @@ package struct ServerConnection: Sendable {
 
     private func exchange(_ request: APIRequest, with address: ServerAddress) async throws -> ServerResponse {
         do {
-            let response = try await self.client.execute(
-                self.encoded(request, for: address),
-                timeout: .milliseconds(Int64(request.timeout.wholeMilliseconds))
-            )
+            let response = try await self.client.send(self.encoded(request, for: address), timeout: request.timeout)
             if let nodes = response.headers.first(name: "Thalweg-Unconfirmed-Nodes") {
                 Console.note(
                     "Warning: not confirmed by node \(TerminalText.sanitized(nodes)). If it is running but "
@@ -116,12 +116,10 @@ package struct ServerConnection: Sendable {
                 )
             }
             let body = try await response.body.collect(upTo: Self.answerBytesLimit)
-            return ServerResponse(status: Int(response.status.code), body: Array(body.readableBytesView))
+            return ServerResponse(status: response.status, body: body)
         } catch is CancellationError {
             throw CancellationError()
-        } catch let error as HTTPClientError where error == .cancelled {
-            throw CancellationError()
-        } catch is NIOTooManyBytesError {
+        } catch let failure as OutboundFailure where failure.reason == .tooLarge(limit: Self.answerBytesLimit) {
             throw ClientFailure.refused(
                 "the server's response is larger than \(Self.answerBytesLimit) bytes; request less, for example with "
                     + "--limit"
@@ -143,9 +141,9 @@ package struct ServerConnection: Sendable {
         _ request: APIRequest,
         fields: [(String, String)],
         watch: IdleTimer,
-        body: () -> HTTPClientRequest.Body?,
+        body: () -> OutboundRequest.Body?,
         canStartOver: () -> Bool,
-        read: @escaping @Sendable (HTTPClientResponse) async throws -> Value
+        read: @escaping @Sendable (OutboundResponse) async throws -> Value
     ) async throws -> Value {
         var (untried, retries) = (self.servers.inTurn, RequestRetries())
         // Once an attempt may have been executed, no later one can say that nothing was changed.
@@ -156,11 +154,11 @@ package struct ServerConnection: Sendable {
             encoded.headers.add(contentsOf: fields)
             encoded.body = body()
             let attempt: @Sendable () async throws -> Value = { [encoded] in
-                let response = try await self.client.execute(encoded, timeout: .hours(24))
+                let response = try await self.client.send(encoded, timeout: .seconds(86_400))
                 watch.noteProgress()
-                if (200..<300).contains(response.status.code) { return try await read(response) }
-                let text = Array(try await response.body.collect(upTo: 1 << 20).readableBytesView)
-                throw Problem(ServerResponse(status: Int(response.status.code), body: text)).failure(for: request)
+                if (200..<300).contains(response.status) { return try await read(response) }
+                let text = try await response.body.collect(upTo: 1 << 20)
+                throw Problem(ServerResponse(status: response.status, body: text)).failure(for: request)
             }
             do {
                 return try await race(attempt) { try await watch.expire(after: request.timeout) }
@@ -181,12 +179,12 @@ package struct ServerConnection: Sendable {
         }
     }
 
-    private func encoded(_ request: APIRequest, for address: ServerAddress) -> HTTPClientRequest {
+    private func encoded(_ request: APIRequest, for address: ServerAddress) -> OutboundRequest {
         var request = request
         if let tenant, !request.isForAllTenants { request = request.within(tenant: tenant) }
         let query = request.isStale ? (request.path.contains("?") ? "&" : "?") + "consistency=stale" : ""
-        var result = HTTPClientRequest(url: address.base + request.root + request.path + query)
-        result.method = RequestMethod(rawValue: request.method.rawValue)
+        let url = address.base + request.root + request.path + query
+        var result = OutboundRequest(RequestMethod(rawValue: request.method.rawValue), url)
         result.headers.add(name: "accept", value: "application/json, application/problem+json")
         if let value = (request.credentials ?? self.credentials).headerValue {
             result.headers.add(name: "authorization", value: value)
@@ -197,11 +195,11 @@ package struct ServerConnection: Sendable {
         case .none: break
         case .json(let value):
             result.headers.add(name: "content-type", value: "application/json")
-            result.body = .bytes(ByteBuffer(bytes: value.serialized()))
+            result.body = .bytes(value.serialized())
         case .multipart(let form):
             let (contentType, body) = form.encoded(boundary: form.boundary)
             result.headers.add(name: "content-type", value: contentType)
-            result.body = .bytes(ByteBuffer(bytes: body))
+            result.body = .bytes(body)
         }
         return result
     }
@@ -219,30 +217,15 @@ enum TransportProblem: Error, Equatable {
     case connectionLost(String)
 
     init(_ error: any Error) {
-        if let failure = error as? HTTPClientError {
-            switch failure {
-            case .connectTimeout: self = .notConnected("the connection attempt timed out")
-            case .tlsHandshakeTimeout: self = .notSecured("the TLS handshake timed out")
-            case .deadlineExceeded, .readTimeout: self = .timedOut
-            case .getConnectionFromPoolTimeout: self = .notConnected("no free connection in time")
-            case .remoteConnectionClosed: self = .connectionLost("the server closed the connection")
-            default: self = .connectionLost(failure.shortDescription)
-            }
-        } else if let failure = error as? NIOConnectionError {
-            if failure.dnsAError != nil || failure.dnsAAAAError != nil, failure.connectionErrors.isEmpty {
-                self = .notConnected("the host name \(failure.host) could not be resolved")
-            } else {
-                self = .notConnected(Self.reason(failure.connectionErrors.first?.error))
-            }
-        } else if let failure = error as? IOError, failure.errnoCode == Self.refusedNumber {
-            self = .notConnected("connection refused")
-        } else if error as? NIOSSLError == .uncleanShutdown {
-            // A server that dies sends no closing alert. It may have executed the request.
-            self = .connectionLost("the server closed the connection")
-        } else if error is NIOSSLError || error is BoringSSLError || error is NIOSSLExtraError {
-            self = .notSecured(Self.tlsReason(String(describing: error)))
-        } else {
+        guard let failure = error as? OutboundFailure else {
             self = .connectionLost(String(describing: error))
+            return
+        }
+        switch failure.reason {
+        case .timedOut: self = .timedOut
+        case .tls(let problem): self = .notSecured(Self.tlsReason(problem) ?? failure.description)
+        case .unreachable(let number): self = .notConnected(SystemInfo.description(of: number))
+        default: self = failure.isUnsent ? .notConnected(failure.description) : .connectionLost(failure.description)
         }
     }
 
@@ -253,30 +236,19 @@ enum TransportProblem: Error, Equatable {
         }
     }
 
-    /// What the TLS library's description of an error means, and what to do.
-    static func tlsReason(_ description: String) -> String {
-        let client = "it does not accept this client; set THALWEG_CERT_FILE and THALWEG_KEY_FILE"
-        let known = [
-            ("WRONG_VERSION_NUMBER", "it does not speak TLS; try http:// instead of https://"),
-            (
-                "CERTIFICATE_VERIFY_FAILED",
-                "its certificate has expired or is not trusted; name its authority with --ca-file"
-            ),
-            ("ailedToValidateHostname", "its certificate is for another name; use a name or address that it lists"),
-            ("ALERT_CERTIFICATE", client), ("ALERT_UNKNOWN_CA", client), ("ALERT_BAD_CERTIFICATE", client),
-            ("ailedToLoadCertificate", "the file given as --ca-file cannot be read as PEM"),
-        ]
-        if let match = known.first(where: { description.contains($0.0) }) { return match.1 }
-        let name = description.split(separator: "OPENSSL_internal:").dropFirst().first?.prefix { $0 != " " }
-        return "the handshake failed (\(name ?? description.prefix(80))); check the address, --ca-file, and whether it "
-            + "wants THALWEG_CERT_FILE and THALWEG_KEY_FILE"
-    }
-
-    private static let refusedNumber = SystemInfo.connectionRefused
-
-    private static func reason(_ error: (any Error)?) -> String {
-        guard let error = error as? IOError else { return error.map { String(describing: $0) } ?? "no address" }
-        return SystemInfo.description(of: error.errnoCode)
+    /// What is wrong and what to do; nil if there is no advice.
+    private static func tlsReason(_ problem: OutboundFailure.TLSProblem) -> String? {
+        switch problem {
+        case .notSpoken: "it does not speak TLS; try http:// instead of https://"
+        case .untrusted: "its certificate has expired or is not trusted; name its authority with --ca-file"
+        case .wrongName: "its certificate is for another name; use a name or address that it lists"
+        case .clientRefused: "it does not accept this client; set THALWEG_CERT_FILE and THALWEG_KEY_FILE"
+        case .unreadableAuthorities: "the file given as --ca-file cannot be read as PEM"
+        case .timedOut: nil
+        case .other(let text):
+            "the handshake failed (\(text)); check the address, --ca-file, and whether it wants THALWEG_CERT_FILE and "
+                + "THALWEG_KEY_FILE"
+        }
     }
 
     /// One sentence with what to do next.

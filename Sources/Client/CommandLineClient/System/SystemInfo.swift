@@ -2,8 +2,6 @@ import Glibc
 
 /// Facts and texts from the operating system, without Foundation.
 package enum SystemInfo {
-    static let connectionRefused = ECONNREFUSED
-
     /// The system's sentence for an error number, beginning with a small letter: "connection refused".
     package static func description(of errorNumber: Int32) -> String {
         var buffer = [CChar](repeating: 0, count: 256)

@@ -1,5 +1,5 @@
 import JSON
-import NIOSSL
+import OutboundHTTP
 
 /// Why something about the fleet was not done, in words for the operator.
 package enum FleetFailure: Error, Hashable {
@@ -20,7 +20,8 @@ package struct FleetMember: Sendable {
     let token: String?
     /// As PEM; nil trusts what the system trusts.
     private let authority: String?
-    let security: TLSConfiguration?
+
+    var security: ClientSecurity { ClientSecurity(trustsSystem: authority == nil, authorities: authority) }
 
     /// - Throws: `FleetFailure.invalid`.
     package init(name: String, colour: String?, addresses: [String], token: String?, authority: String?) throws {
@@ -46,15 +47,10 @@ package struct FleetMember: Sendable {
             token.map { (1...8_192).contains($0.utf8.count) && $0.utf8.allSatisfy { (33...126).contains($0) } } ?? true,
             "a token as 'thalweg tokens create' prints it"
         )
-        guard let authority else {
-            security = nil
-            return
-        }
-        let roots = authority.utf8.count <= 16_384 ? try? NIOSSLCertificate.fromPEMBytes(Array(authority.utf8)) : nil
-        try require(roots?.isEmpty == false, "the certificate of an authority as PEM, of at most 16 KiB")
-        var security = TLSConfiguration.makeClientConfiguration()
-        security.trustRoots = .certificates(roots ?? [])
-        self.security = security
+        try require(
+            authority.map { $0.utf8.count <= 16_384 && PEMText.hasCertificates($0) } ?? true,
+            "the certificate of an authority as PEM, of at most 16 KiB"
+        )
     }
 
     init(stored: JSONValue) throws {

@@ -1,7 +1,4 @@
-import AsyncHTTPClient
-import NIOCore
 import HTTPMessages
-import NIOSSL
 import OutboundHTTP
 import Synchronization
 
@@ -44,9 +41,9 @@ package struct RelayedReply: Sendable {
     private static let bodyLimit = 32 << 20
     private static let lineLimit = 1 << 20
 
-    fileprivate let response: HTTPClientResponse
+    fileprivate let response: OutboundResponse
 
-    package var status: Int { Int(response.status.code) }
+    package var status: Int { response.status }
 
     /// Without parameters.
     package var mediaType: String {
@@ -62,14 +59,14 @@ package struct RelayedReply: Sendable {
         let failure = FleetFailure.unreachable(
             "The other cluster's response is incomplete or larger than \(Self.bodyLimit >> 20) MiB. Try again"
         )
-        var (pieces, rest, count) = (response.body.makeAsyncIterator(), [UInt8](), 0)
+        var (rest, count) = ([UInt8](), 0)
         while true {
-            let piece: ByteBuffer?
-            do { piece = try await pieces.next() } catch { throw failure }
+            let piece: [UInt8]?
+            do { piece = try await response.body.next() } catch { throw failure }
             guard let piece else { return rest }
-            count += piece.readableBytes
+            count += piece.count
             guard count <= Self.bodyLimit else { throw failure }
-            rest += piece.readableBytesView
+            rest += piece
             if rest.count >= Self.lineLimit { try await spill(exchange(&rest, with: [])) }
         }
     }
@@ -77,9 +74,8 @@ package struct RelayedReply: Sendable {
     /// Gives whole lines as they come, until the body ends or breaks off, or they may not be passed on any more.
     package func passLines(to write: (String) -> Void, while isAllowed: () async -> Bool) async {
         var rest: [UInt8] = []
-        var pieces = response.body.makeAsyncIterator()
-        while rest.count <= Self.lineLimit, let piece = try? await pieces.next(), await isAllowed() {
-            rest += piece.readableBytesView
+        while rest.count <= Self.lineLimit, let piece = try? await response.body.next(), await isAllowed() {
+            rest += piece
             guard let end = rest.lastIndex(of: UInt8(ascii: "\n")) else { continue }
             write(String(decoding: rest[...end], as: UTF8.self))
             rest.removeFirst(end + 1)
@@ -89,14 +85,14 @@ package struct RelayedReply: Sendable {
 
 extension FleetRegistry {
     /// Made when it is first needed, and kept with its connections as long as the process lives.
-    private static let client = HTTPClient(
-        eventLoopGroupProvider: .singleton,
-        configuration: .outbound(
+    private static let client = OutboundClient(
+        .init(
             connectTimeout: .seconds(3),
             readTimeout: .seconds(60),
             // Each event stream keeps one.
             connections: 300,
-            version: .http1Only
+            allowsHTTP2: false,
+            proxies: .none
         )
     )
 
@@ -110,24 +106,29 @@ extension FleetRegistry {
         for turn in first..<first + (relayed.isRead ? member.addresses.count : 1) {
             let address = member.addresses[turn % member.addresses.count]
             try check(address)
-            var request = HTTPClientRequest(url: "\(address)\(relayed.target)")
-            request.method = RequestMethod(rawValue: relayed.method)
-            request.headers = HeaderList(relayed.fields)
+            var request = OutboundRequest(
+                RequestMethod(rawValue: relayed.method),
+                "\(address)\(relayed.target)",
+                headers: HeaderList(relayed.fields),
+                body: .bytes(relayed.body)
+            )
             if let token = member.token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
-            if !relayed.body.isEmpty { request.body = .bytes(ByteBuffer(bytes: relayed.body)) }
-            request.tlsConfiguration = member.security
-            let response: HTTPClientResponse
+            request.security = member.security
+            let response: OutboundResponse
             do {
-                response = try await Self.client.execute(request, timeout: .seconds(relayed.isRead ? 15 : 60))
+                response = try await Self.client.send(request, timeout: .seconds(relayed.isRead ? 15 : 60))
             } catch {
                 if Task.isCancelled { break }
-                let isInsecure = error is NIOSSLError || error is NIOSSLExtraError
+                let isInsecure =
+                    if case .tls(let problem)? = (error as? OutboundFailure)?.reason { problem != .timedOut } else {
+                        false
+                    }
                 reason = isInsecure ? "\(address) has no certificate that is trusted" : "\(address) does not answer"
                 if member.addresses.count > 1 { failures.withLock { $0[member.name] = turn + 1 } }
                 continue
             }
             // Passed on, it would tell the caller that their own session has ended.
-            guard response.status != .unauthorized else {
+            guard response.status != 401 else {
                 throw FleetFailure.unreachable("Cluster '\(member.name)' refuses the token; add it with a valid one")
             }
             return RelayedReply(response: response)

@@ -129,7 +129,7 @@ final class SingleSignOn: Sendable {
             }
         }
         let url = try self.endpoint("token_endpoint", in: discovery)
-        let reply: (status: UInt, body: [UInt8])
+        let reply: (status: Int, body: [UInt8])
         do {
             reply = try await IdentityProvider.send(to: url, authorization: authorization, form: Self.form(fields))
         } catch {

@@ -1,5 +1,4 @@
 import CommandParsing
-import NIOSSL
 package import OutboundHTTP
 
 /// Where the webhooks of subscriptions, and the key sets of webhook connectors, may be.
@@ -35,7 +34,7 @@ package struct WebhookOptions: ParsableArguments, Sendable {
                 "--webhook-allow-network must be an address or a range like 10.0.0.0/8, not '\(wrong)'."
             )
         }
-        if let webhookCaFile, (try? NIOSSLCertificate.fromPEMFile(webhookCaFile))?.isEmpty != false {
+        if let webhookCaFile, !PEMText.hasCertificates(PEMText.read(webhookCaFile) ?? "") {
             throw ValidationError("Cannot read certificates from '\(webhookCaFile)'. Name a PEM file.")
         }
     }

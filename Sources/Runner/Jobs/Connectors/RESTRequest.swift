@@ -1,11 +1,11 @@
-import AsyncHTTPClient
 import CommandLineClient
 import ConnectorKit
 import Foundation
+import HTTPMessages
 import JSON
 import JobKit
 import JobSchema
-import HTTPMessages
+import OutboundHTTP
 import WebAccess
 
 /// The REST and GraphQL connectors, as an `http` job.
@@ -169,13 +169,13 @@ struct RESTRequest: ConnectorRequest {
         job.followsRedirects = followsRedirects
         let (response, url) = try await job.sendOnce()
         var (bytes, document) = ([UInt8](), JSONValue.null)
-        if storesResponse, response.status.code < 400 {
+        if storesResponse, response.status < 400 {
             document = try await Document.store(contentType: response.headers.first(name: "Content-Type"), context) {
                 try await WebClient.read(response, from: url, coding: response.contentCoding, $0)
             }
         } else {
             do {
-                if let encoding, format == "TEXT", response.status.code < 300 {
+                if let encoding, format == "TEXT", response.status < 300 {
                     let raw = try await WebClient.body(of: response, from: url, limit: JobLimits.resultBytes)
                     bytes = Array(try IntrinsicFunctions.text(raw, encoding: encoding).utf8)
                 } else {
@@ -183,7 +183,7 @@ struct RESTRequest: ConnectorRequest {
                 }
             } catch let failure as JobFailure where failure.code == "TOO_LARGE" {
                 // An error keeps its status, without the body.
-                guard response.status.code >= 400 else {
+                guard response.status >= 400 else {
                     throw JobFailure.tooLarge("The response has more than 2 MiB. Set 'storeResponse' to get a document")
                 }
             }
@@ -193,7 +193,7 @@ struct RESTRequest: ConnectorRequest {
             let (values, isList) = (response.headers[name], groupsCookies && name.lowercased() == "set-cookie")
             headers.set(name, isList ? .array(values.map { .string($0) }) : .string(values.joined(separator: ", ")))
         }
-        let (status, reason) = (Int(response.status.code), response.status.reasonPhrase)
+        let (status, reason) = (response.status, StatusCode.reason(for: response.status))
         let body = try self.body(bytes, format: status < 300 ? format : nil)
         let result = JSONValue(members: [
             "status": .count(status), "reason": .string(reason), "headers": .object(headers), "body": body,

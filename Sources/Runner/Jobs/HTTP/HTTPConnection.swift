@@ -1,7 +1,7 @@
 import JSON
 import JobKit
 import JobSchema
-import NIOSSL
+import OutboundHTTP
 import WebAccess
 
 /// A base URL and a way to log in.
@@ -45,15 +45,12 @@ enum HTTPConnection: ConnectionType {
         }
         do {
             let (ca, certificate) = (settings["ca"]?.stringValue, settings["clientCertificate"]?.stringValue)
-            guard
-                var security = try WebClient.security(
-                    ca: ca,
-                    certificate: certificate,
-                    key: secrets["clientKey"]?.stringValue
-                )
-            else { return nil }
-            security.trustRoots = .certificates([])
-            let fits = (try? NIOSSLContext(configuration: security)) != nil
+            let security = try WebClient.security(
+                ca: ca,
+                certificate: certificate,
+                key: secrets["clientKey"]?.stringValue
+            )
+            let fits = security?.identity?.isConsistent ?? true
             return fits ? nil : "'clientKey' is not the key of 'clientCertificate'. Put the client's certificate first"
         } catch {
             return error.text

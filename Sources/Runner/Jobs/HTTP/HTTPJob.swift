@@ -1,8 +1,8 @@
-import AsyncHTTPClient
 import Foundation
+import HTTPMessages
 import JSON
 import JobKit
-import HTTPMessages
+import OutboundHTTP
 import ProcessKit
 import WebAccess
 
@@ -83,10 +83,10 @@ struct HTTPJob {
     }
 
     /// The status of the first response.
-    func probe() async throws -> Int { Int(try await send(to: start, page: 1).response.status.code) }
+    func probe() async throws -> Int { try await send(to: start, page: 1).response.status }
 
     /// The response whatever its status, and where it came from.
-    func sendOnce() async throws -> (response: HTTPClientResponse, url: URL) { try await send(to: start, page: 1) }
+    func sendOnce() async throws -> (response: OutboundResponse, url: URL) { try await send(to: start, page: 1) }
 
     /// Sends one of many bodies. Transient failures are retried here, since a new attempt would have to find its
     /// position again.
@@ -116,9 +116,9 @@ struct HTTPJob {
         for (name, _) in first.headers.prefix(200) where name.lowercased() != "set-cookie" {
             fields.set(name.lowercased(), .string(first.headers[name].joined(separator: ", ")))
         }
-        result.set("status", .count(Int(first.status.code)))
+        result.set("status", .count(first.status))
         result.set("headers", .object(fields))
-        if let paging, first.status.code < 300 {
+        if let paging, first.status < 300 {
             try await follow(paging, from: first, at: url, draft: draft, into: &result)
         } else if let draft {
             try await save(first, from: url, in: draft)
@@ -139,13 +139,13 @@ struct HTTPJob {
     }
 
     /// The body in UTF-8.
-    func text(of response: HTTPClientResponse, from url: URL, limit: Int) async throws -> [UInt8] {
+    func text(of response: OutboundResponse, from url: URL, limit: Int) async throws -> [UInt8] {
         let bytes = try await WebClient.body(of: response, from: url, limit: limit)
         return ResponseText.utf8(bytes, contentType: response.headers.first(name: "Content-Type"), attempt)
     }
 
     /// Disks are written on other threads: a slow one must not delay the leases of all jobs.
-    private func save(_ response: HTTPClientResponse, from url: URL, in draft: FileDraft) async throws {
+    private func save(_ response: OutboundResponse, from url: URL, in draft: FileDraft) async throws {
         // Servers often label an archive with its compression, and its name says that it is wanted that way.
         let staysCompressed = [".gz", ".tgz", ".br", ".zst"].contains { draft.target.path.lowercased().hasSuffix($0) }
         // A coding that cannot be decoded is saved as it came.
@@ -168,7 +168,7 @@ struct HTTPJob {
 
     private func follow(
         _ paging: Paging,
-        from first: HTTPClientResponse,
+        from first: OutboundResponse,
         at firstURL: URL,
         draft: FileDraft?,
         into result: inout JSONObject
@@ -196,11 +196,11 @@ struct HTTPJob {
     }
 
     /// Fetches a response that the job accepts.
-    private func fetch(_ url: URL, page: Int) async throws -> (response: HTTPClientResponse, url: URL) {
+    private func fetch(_ url: URL, page: Int) async throws -> (response: OutboundResponse, url: URL) {
         var waits = 0
         while true {
             let (response, url) = try await send(to: url, page: page)
-            let status = response.status.code
+            let status = response.status
             if (200..<300).contains(status) || page == 1 && accepted.contains(String(status)) { return (response, url) }
             if page > 1, let wait = response.retryAfter, wait <= Self.patience.wait, waits < Self.patience.count {
                 waits += 1
@@ -215,7 +215,7 @@ struct HTTPJob {
     }
 
     /// Sends a request and follows its redirects.
-    private func send(to first: URL, page: Int) async throws -> (response: HTTPClientResponse, url: URL) {
+    private func send(to first: URL, page: Int) async throws -> (response: OutboundResponse, url: URL) {
         var (url, redirects, isRenewed) = (first, 0, false)
         var (method, body, headers) = (self.method, self.body, self.headers)
         while true {
@@ -230,7 +230,7 @@ struct HTTPJob {
                 fields.set(name: name, value: value)
             }
             let response = try await web.send(method, url, fields, content: body?.content(attempt), attempt)
-            let status = response.status.code
+            let status = response.status
             if page == 1 || status >= 300 { attempt.note("\(method) \(url.shown): \(status)") }
             if status == 401, isHome, attempt.connection?.settings["auth"] == "oauth2", !isRenewed {
                 isRenewed = true

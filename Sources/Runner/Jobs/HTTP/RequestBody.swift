@@ -1,16 +1,15 @@
-import AsyncHTTPClient
 import Encodings
 import Hashing
 import JSON
 import JobKit
 import JobSchema
-import NIOCore
+import OutboundHTTP
 import ProcessKit
 import WebAccess
 
 /// The body of a request. Files are streamed, and read anew each time that it is sent.
 struct RequestBody: Sendable {
-    fileprivate enum Segment: Sendable {
+    private enum Segment: Sendable {
         case bytes([UInt8])
         case file(FileSource)
     }
@@ -25,7 +24,7 @@ struct RequestBody: Sendable {
     ]
 
     let contentType: String
-    fileprivate let segments: [Segment]
+    private let segments: [Segment]
 
     init(_ bytes: [UInt8], contentType: String) { self.init(segments: [.bytes(bytes)], contentType: contentType) }
 
@@ -115,8 +114,8 @@ struct RequestBody: Sendable {
         }
     }
 
-    func content(_ attempt: Attempt) -> HTTPClientRequest.Body {
-        if segments.count == 1, case .bytes(let bytes) = segments[0] { return .bytes(ByteBuffer(bytes: bytes)) }
+    func content(_ attempt: Attempt) -> OutboundRequest.Body {
+        if segments.count == 1, case .bytes(let bytes) = segments[0] { return .bytes(bytes) }
         var length = 0
         for segment in segments {
             switch segment {
@@ -124,36 +123,30 @@ struct RequestBody: Sendable {
             case .file(let file): length += file.size
             }
         }
-        return .stream(BodyPieces(segments: segments[...], attempt: attempt), length: .known(Int64(length)))
+        return .stream(length: length) { write in
+            for segment in segments {
+                switch segment {
+                case .bytes(let bytes): try await write(bytes)
+                case .file(let file): try await Self.send(file, to: write, attempt)
+                }
+            }
+        }
     }
-}
 
-private struct BodyPieces: AsyncSequence, AsyncIteratorProtocol, Sendable {
-    typealias Element = ByteBuffer
-
-    var segments: ArraySlice<RequestBody.Segment>
-    let attempt: Attempt
-    /// In the first segment.
-    var offset = 0
-
-    func makeAsyncIterator() -> BodyPieces { self }
-
-    mutating func next() async throws -> ByteBuffer? {
-        switch segments.first {
-        case nil: return nil
-        case .bytes(let bytes)?:
-            segments.removeFirst()
-            return ByteBuffer(bytes: bytes)
-        case .file(let file)?:
-            let piece = try await onOwnThread { [offset, attempt] in
+    private static func send(_ file: FileSource, to write: ([UInt8]) async throws -> Void, _ attempt: Attempt)
+        async throws
+    {
+        var offset = 0
+        repeat {
+            let piece = try await onOwnThread { [offset] in
                 let piece = try file.piece(at: offset, limit: 1 << 20, attempt)
                 // Before the piece is sent, so that the server never gets all of a file that has changed.
                 try file.checkUnchanged()
                 return piece
             }
+            if piece.isEmpty { return }
             offset += piece.count
-            if offset >= file.size || piece.isEmpty { (segments, offset) = (segments.dropFirst(), 0) }
-            return ByteBuffer(bytes: piece)
-        }
+            try await write(piece)
+        } while offset < file.size
     }
 }

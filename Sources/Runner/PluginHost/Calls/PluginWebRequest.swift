@@ -1,10 +1,9 @@
-import AsyncHTTPClient
 import CommandLineClient
 import Foundation
+import HTTPMessages
 import JSON
 import JobKit
-import NIOCore
-import HTTPMessages
+import OutboundHTTP
 import WebAccess
 
 /// The request `http`. The runner sends it, so that a sandbox needs no network and hosts can be checked by name.
@@ -47,7 +46,7 @@ struct PluginWebRequest {
     }
 
     func send() async throws -> JSONValue {
-        let content = body.map { HTTPClientRequest.Body.bytes(ByteBuffer(bytes: $0)) }
+        let content = body.map(OutboundRequest.Body.bytes)
         let client = context.shared(WebClient.self)
         let response = try await client.send(method, url, headers, content: content, context.attempt)
         let bytes: [UInt8]
@@ -61,7 +60,7 @@ struct PluginWebRequest {
             fields.set(name, .string(response.headers[name].joined(separator: ", ")))
         }
         var result = JSONFields()
-        (result["status"], result["headers"]) = (.int(Int64(response.status.code)), .object(fields))
+        (result["status"], result["headers"]) = (.int(Int64(response.status)), .object(fields))
         if let text = String(validating: bytes, as: UTF8.self) {
             result["body"] = .string(text)
         } else {
