@@ -20,7 +20,7 @@ final class TraceExporter: NodeService {
     /// How far a cursor moves without any span before it is stored, in milliseconds.
     private static let idleSaving: Int64 = 600_000
     /// The collector would refuse these spans again.
-    private static let finalStatuses: Set<UInt> = [400, 413]
+    private static let finalStatuses: Set<Int> = [400, 413]
 
     private let settings: TraceSettings
     private let node: NodeContext
