@@ -130,7 +130,7 @@ import Testing
                 case "CCurl": #expect(["OutboundHTTP", "RemoteFiles"].contains(file.target), "\(file.path)")
                 case "COpenSSL":
                     let users = [
-                        "Authentication", "ClusterCertificates", "ClusterTransport", "Encryption", "Hashing",
+                        "Authentication", "ClusterCertificates", "Encryption", "Hashing",
                         "Networking", "ObjectsFeature", "OutboundHTTP", "PluginHost", "ProcessKit",
                     ]
                     #expect(users.contains(file.target), "\(file.path)")
