@@ -130,6 +130,15 @@ import Testing
         #expect(results == [false, false] && self.client.closedCount == 1)
     }
 
+    @Test func `a stream that the server resets closes although its client does not read`() {
+        self.client.send([.request(1)])
+
+        self.client.streams.first?.reset()
+
+        #expect(self.client.session.output(upTo: 0).isEmpty && self.client.closedCount == 1)
+        #expect(self.client.send([]) == [.reset(1, code: 8)] && self.client.closedCount == 1)
+    }
+
     @Test func `after GOAWAY the open streams finish, and then the connection`() throws {
         self.client.send([.request(1)])
         self.client.session.goAway()

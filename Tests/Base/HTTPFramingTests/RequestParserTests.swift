@@ -84,7 +84,7 @@ import Testing
         #expect(judgements.count == 600 && (100..<400).contains(refused))
     }
 
-    @Test(arguments: [
+    private static let ambiguous = [
         get(["Content-Length: 1", "Content-Length: 1"]), get(["Content-Length: 1, 1"]), get(["Content-Length: +1"]),
         get(["Content-Length: 18446744073709551638"]), get(["Content-Length:"]), get(["Content-Length : 1"]),
         get(["Content-Length: 4", "Transfer-Encoding: chunked"]), get(["Transfer-Encoding: chunked, gzip"]),
@@ -93,9 +93,10 @@ import Testing
         "GET /a\tb HTTP/1.1\r\n", "GET a HTTP/1.0\r\n\r\n", "GET / HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n",
         "\u{16}\u{03}", chunked("0x1\r\n"), chunked("1 x\r\n"), chunked("-0\r\n"), chunked("10000000000000000\r\n"),
         chunked("1;a\nb\r\n"), chunked("1\r\naxx0\r\n\r\n"), chunked("0\r\n\n"),
-    ])
-    func `what a proxy might read differently is refused`(_ text: String) {
-        #expect(Self.read(text) == Reading(refusal: .invalid))
+    ]
+
+    @Test func `what a proxy might read differently is refused`() {
+        #expect(Self.ambiguous.filter { Self.read($0) != Reading(refusal: .invalid) } == [])
     }
 
     @Test func `a transfer coding other than chunked is not implemented`() {

@@ -103,7 +103,8 @@ package struct RequestParser {
             case .trailers:
                 guard let line = try self.headLine() else { return nil }
                 guard !line.isEmpty else { return self.endRequest() }
-                _ = try self.field(line)
+                let name = try self.field(line).name.lowercased()
+                guard name != "content-length", name != "transfer-encoding" else { throw .invalid }
             case .failed(let error): throw error
             }
         }

@@ -24,6 +24,8 @@ package final class HTTP2Session {
     /// Nil once it is closed.
     private var handle: OpaquePointer?
     private var isOutputDue = false
+    /// They close without waiting for their reset to be sent, which a client that does not read would prevent.
+    private var resetStreams: [Int32] = []
     /// Whether the client has broken the protocol or a limit.
     package internal(set) var hasFailed = false
 
@@ -76,7 +78,7 @@ package final class HTTP2Session {
         self.noteOutput()
     }
 
-    /// The frames that can be sent now, until they reach the limit; empty if there are none.
+    /// The frames that can be sent now, until they reach the limit. While the socket is full, call it with 0.
     package func output(upTo limit: Int) -> [UInt8] {
         var bytes: [UInt8] = []
         while let handle, bytes.count < limit {
@@ -88,6 +90,7 @@ package final class HTTP2Session {
         }
         self.isOutputDue = false
         for completion in exchange(&self.completions, with: []) { completion(true) }
+        for id in exchange(&self.resetStreams, with: []) { self.streams.removeValue(forKey: id)?.close() }
         return bytes
     }
 
@@ -132,6 +135,7 @@ package final class HTTP2Session {
     }
 
     func submitReset(of stream: HTTP2Stream) {
+        self.resetStreams.append(stream.id)
         self.submit { nghttp2_submit_rst_stream($0, 0, stream.id, NGHTTP2_CANCEL.rawValue) }
     }
 

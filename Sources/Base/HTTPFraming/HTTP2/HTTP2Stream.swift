@@ -30,7 +30,7 @@ package final class HTTP2Stream {
     var headerBytes = 0
     /// Whether the end of the response has been passed to this stream, or the server has reset it.
     private(set) var isAnswered = false
-    private(set) var isResetByServer = false
+    private var isResetByServer = false
     private var writes: ArraySlice<Write> = []
     private var unsentCount = 0
     private var trailers: HeaderList?

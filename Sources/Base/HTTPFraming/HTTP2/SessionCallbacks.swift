@@ -116,7 +116,8 @@ extension HTTP2Session {
 
     fileprivate func didSend(_ frame: UnsafePointer<nghttp2_frame>) {
         switch nghttp2_frame_type(UInt32(frame.pointee.hd.type)) {
-        case NGHTTP2_RST_STREAM where self.streams[frame.pointee.hd.stream_id]?.isResetByServer != true:
+        // The server cancels; all other resets are the library's.
+        case NGHTTP2_RST_STREAM where frame.pointee.rst_stream.error_code != NGHTTP2_CANCEL.rawValue:
             self.count(.streamError)
         case NGHTTP2_GOAWAY where frame.pointee.goaway.error_code != NGHTTP2_NO_ERROR.rawValue: self.hasFailed = true
         default: break

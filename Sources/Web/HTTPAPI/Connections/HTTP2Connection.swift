@@ -89,8 +89,8 @@ final class HTTP2Connection: ServedConnection, HTTP2SessionDelegate {
     /// Not for use while the session is reading.
     func flush() {
         guard !self.isClosed else { return }
-        while self.stream.isWritable {
-            let bytes = self.session.output(upTo: Self.writeBytes)
+        while true {
+            let bytes = self.session.output(upTo: self.stream.isWritable ? Self.writeBytes : 0)
             guard !bytes.isEmpty else { break }
             self.stream.write(bytes)
         }
