@@ -1047,7 +1047,7 @@ let targets: [Target] = [
             "AlarmsFeature", "Authentication", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient",
             "CommandParsing", "ConnectorsFeature", "DoctorFeature", "Drills", "EventsFeature", "FeatureKit",
             "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures",
-            "LakeFeature", "LegacyImport", "Lifecycle", "Logs", "Node", "ObjectsFeature", "OutboundHTTP",
+            "LakeFeature", "LegacyImport", "Lifecycle", "Logs", "Networking", "Node", "ObjectsFeature", "OutboundHTTP",
             "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature", "SchedulesFeature", "StateMachine",
             "SubscriptionsFeature", "TracingFeature",
         ]

@@ -3,9 +3,9 @@ import CommandLineClient
 import CommandParsing
 import Drills
 import FeatureKit
-import Glibc
 import InstalledFeatures
 import Logs
+import Networking
 import Node
 
 /// The one binary: server and client.
@@ -36,8 +36,7 @@ struct Thalweg: AsyncParsableCommand {
     }
 }
 
-// A write to a closed socket or pipe is an error to handle, and must not end the process.
-signal(SIGPIPE, SIG_IGN)
+prepareProcessForNetworking()
 if !Thalweg.isServing {
     let logger = Logger { LineLogHandler().log($0) }
     ServerProduct.register(
