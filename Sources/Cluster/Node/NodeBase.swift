@@ -1,6 +1,6 @@
 import Identifiers
 import Logs
-import NIOPosix
+import Networking
 import RaftLog
 import ReplicaCore
 import StateMachine
@@ -65,7 +65,7 @@ struct NodeBase: Sendable {
     var node: NodeID { NodeID(folder.identity.nodeID) }
 
     /// For blocking reads of the states.
-    var queryThreads: NIOThreadPool { queryLanes.light }
+    var queryThreads: BlockingPool { queryLanes.light }
 
     /// Nil for a single server.
     var briefing: LeaderCatchUp? { link.map { LeaderCatchUp(groups: groups, link: $0, clock: clock) } }

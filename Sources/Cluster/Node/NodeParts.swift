@@ -2,7 +2,7 @@ import Gateway
 import Identifiers
 import InstanceRecords
 import Logs
-import NIOPosix
+import Networking
 import RaftCore
 import RaftLog
 import ReplicaCore
@@ -90,10 +90,7 @@ struct NodeParts: Sendable {
         try mapGroups(replicas.filter { $0.1.source.history != nil }) {
             try NodeParts.attachReaders(base, $0.0, $0.1.source, files)
         }
-        for threads in base.queryLanes.pools {
-            threads.start()
-            undo.add { threads.shutdownGracefully { _ in } }
-        }
+        for threads in base.queryLanes.pools { undo.add { Task { await threads.shutDown() } } }
         let pace = FileScan.Pace(secondsBetweenPasses: base.configuration.scanInterval)
         scan = FileScan(log: base.log, sources: { files.all }, damages: base.damages, logger: logger, pace: pace)
     }
@@ -153,7 +150,7 @@ struct NodeParts: Sendable {
         for runner in base.groups.possible.reversed() { runner.stop() }
         await cluster?.link.stop()
         for runner in base.groups.possible { runner.stopReaders() }
-        for threads in base.queryLanes.pools { try? await threads.shutdownGracefully() }
+        for threads in base.queryLanes.pools { await threads.shutDown() }
         base.log.close()
     }
 

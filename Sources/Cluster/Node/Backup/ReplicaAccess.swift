@@ -3,7 +3,7 @@ import ClusterTransport
 import Foundation
 import Gateway
 import Identifiers
-import NIOPosix
+import Networking
 import RaftCore
 import RaftLog
 import ReplicaCore
@@ -31,7 +31,7 @@ struct ReplicaAccess: Sendable {
             throw BackupWriter.noQuorum(.cluster)
         }
         let source = try source(.cluster)
-        return try await base.queryThreads.runIfActive { try source.folder.file(of: source.generation).clusterGroups() }
+        return try await base.queryThreads.run { try source.folder.file(of: source.generation).clusterGroups() }
     }
 
     /// Asks the first of `nodes` that has a healthy replica of the group.
@@ -81,7 +81,7 @@ struct ReplicaAccess: Sendable {
         let isCaughtUp = request.after >= view.appliedIndex
         runner.logHolds.hold(after: request.after, for: request.reader, isCaughtUp: isCaughtUp, now: base.clock.now)
 
-        var excerpt = try await base.queryThreads.runIfActive { try read(request, group) }
+        var excerpt = try await base.queryThreads.run { try read(request, group) }
         excerpt.applied = view.appliedIndex
         excerpt.time = view.groupTime
         excerpt.isConfirmed = isConfirmed

@@ -1,6 +1,6 @@
 import Comparison
 import Identifiers
-import NIOPosix
+import Networking
 import ReplicaCore
 import Synchronization
 
@@ -8,7 +8,7 @@ import Synchronization
 struct ComparisonAnswers: Sendable {
     let groups: NodeGroups
     /// Reading blocks, so it has threads of its own.
-    let threads: NIOThreadPool
+    let threads: BlockingPool
     let clock: NodeClock
 
     func answer(_ question: ComparisonQuestion, _ group: GroupID, _ session: UInt64) async -> ComparisonAnswer {
@@ -29,7 +29,7 @@ struct ComparisonAnswers: Sendable {
             return .taken
         default:
             let now = clock.now
-            let answer = try? await threads.runIfActive { comparison.answer(question, session, now: now) }
+            let answer = try? await threads.run { comparison.answer(question, session, now: now) }
             return answer ?? .failed("it is stopping")
         }
     }

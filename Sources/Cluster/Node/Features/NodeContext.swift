@@ -1,7 +1,7 @@
 package import Gateway
 package import Identifiers
 package import Logs
-package import NIOPosix
+package import Networking
 import RaftCore
 package import RaftLog
 package import Records
@@ -26,7 +26,7 @@ package struct NodeContext: Sendable {
     package var groups: NodeGroups { base.groups }
     package var queries: NodeQueries { NodeQueries(placed: PlacedQueries(base: base)) }
     /// For reads that block.
-    package var queryThreads: NIOThreadPool { base.queryThreads }
+    package var queryThreads: BlockingPool { base.queryThreads }
     /// Only for reading.
     package var log: any DurableLog { base.log }
 

@@ -1,5 +1,5 @@
 import Gateway
-import NIOPosix
+import Networking
 import StateStore
 import Synchronization
 
@@ -9,13 +9,13 @@ final class QueryLanes: Sendable {
     /// About a tenth of a second. A page with its total takes a fifth of this.
     private static let lightSteps = 1_000_000
 
-    let light = NIOThreadPool(numberOfThreads: 4)
-    private let heavy = NIOThreadPool(numberOfThreads: 2)
+    let light = BlockingPool(threads: 4, name: "query")
+    private let heavy = BlockingPool(threads: 2, name: "heavy-query")
     private let steps = Atomic<Int>(0)
     private let heavyQueries = Atomic<Int>(0)
     private let abandonedQueries = Atomic<Int>(0)
 
-    var pools: [NIOThreadPool] { [light, heavy] }
+    var pools: [BlockingPool] { [light, heavy] }
 
     /// A light query always finishes, since a client that has only closed its sending side looks like one that left.
     func run<Value: Sendable>(_ body: @escaping @Sendable (QueryEffort) throws -> Value) async throws -> Value {
@@ -34,11 +34,11 @@ final class QueryLanes: Sendable {
 
     private func run<Value: Sendable>(
         _ body: @escaping @Sendable (QueryEffort) throws -> Value,
-        on threads: NIOThreadPool,
+        on threads: BlockingPool,
         _ effort: QueryEffort
     ) async throws -> Value {
         defer { steps.add(effort.steps, ordering: .relaxed) }
-        return try await threads.runIfActive { try body(effort) }
+        return try await threads.run { try body(effort) }
     }
 
     /// In the Prometheus text format.

@@ -1,7 +1,7 @@
 import ClusterState
 import EventStream
 import Identifiers
-import NIOPosix
+import Networking
 import Node
 import ReplicaCore
 import StateMachine
@@ -70,7 +70,7 @@ final class PlacedStream: Sendable {
             return .success(GroupPage(position: request.after))
         }
         do {
-            let page = try await node.queryThreads.runIfActive { try self.stream.answer(question, end: end) }
+            let page = try await node.queryThreads.run { try self.stream.answer(question, end: end) }
             if case .page = question, page.position.index == end { lastPosition.withLock { $0 = page.position } }
             return .success(page)
         } catch let error as EventStreamError {

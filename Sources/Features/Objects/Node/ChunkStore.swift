@@ -1,6 +1,6 @@
 import Gateway
 import Logs
-import NIOPosix
+import Networking
 import Node
 import Objects
 import StateMachine
@@ -47,12 +47,8 @@ final class ChunkStore: Sendable {
     /// 256 GiB of full chunks, in about 10 MB of memory.
     private static let tagLimit = 65_536
 
-    /// Started with the first chunk. New threads would need fresh memory for each.
-    private static let threads = {
-        let threads = NIOThreadPool(numberOfThreads: 8)
-        threads.start()
-        return threads
-    }()
+    /// Shared by all stores, since new threads would need fresh memory for each chunk.
+    private static let threads = BlockingPool(threads: 8, name: "chunks")
 
     let folder: ChunkFolder
     /// Held while a chunk is deleted, so that a chunk cannot be pinned and then deleted anyway.
@@ -86,7 +82,7 @@ final class ChunkStore: Sendable {
 
     /// For what reads, writes or hashes one chunk.
     func perform<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
-        try await Self.threads.runIfActive(work)
+        try await Self.threads.run(work)
     }
 
     /// Nil unless there is an intact copy.

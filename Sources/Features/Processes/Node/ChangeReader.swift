@@ -1,6 +1,6 @@
 import Gateway
 import Identifiers
-import NIOPosix
+import Networking
 import Node
 import ProcessEngine
 import RaftCore
@@ -27,7 +27,7 @@ final class ChangeReader: Sendable {
 
     /// The round is incomplete if the log does not have these entries any more, or they cannot be read.
     func round(after: LogIndex, through: LogIndex) async -> ChangeRound {
-        let round = try? await base.queryThreads.runIfActive { try self.read(after: after, through: through) }
+        let round = try? await base.queryThreads.run { try self.read(after: after, through: through) }
         return round ?? ChangeRound(group: runner.group, after: after, through: through, isComplete: false)
     }
 
