@@ -1,4 +1,3 @@
-import NIOCore
 import Shares
 
 /// One line from a client.
@@ -8,9 +7,9 @@ struct FTPCommand {
     /// All that follows the first space: a name may begin or end with spaces.
     let argument: String
 
-    init(_ line: ByteBuffer) {
+    init(_ line: [UInt8]) {
         // Clients put Telnet's signals before ABOR.
-        var bytes = Array(line.readableBytesView.drop { $0 >= 0xF0 })[...]
+        var bytes = line.drop { $0 >= 0xF0 }
         if bytes.last == UInt8(ascii: "\r") { bytes.removeLast() }
         let word = bytes.prefix { $0 != UInt8(ascii: " ") }
         verb = String(decoding: word.map { (0x61...0x7A).contains($0) ? $0 - 0x20 : $0 }, as: UTF8.self)
@@ -46,14 +45,9 @@ struct Reply: Error {
         self.init(code, error.description)
     }
 
-    var bytes: ByteBuffer {
+    var bytes: [UInt8] {
         let lines =
             details.isEmpty ? ["\(code) \(text)"] : ["\(code)-\(text)"] + details.map { " " + $0 } + ["\(code) End"]
-        var buffer = ByteBuffer()
-        for line in lines {
-            buffer.writeBytes(line.utf8.map { $0 < 0x20 ? UInt8(ascii: "?") : $0 })
-            buffer.writeString("\r\n")
-        }
-        return buffer
+        return lines.flatMap { line in line.utf8.map { $0 < 0x20 ? UInt8(ascii: "?") : $0 } + "\r\n".utf8 }
     }
 }

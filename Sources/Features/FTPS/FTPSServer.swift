@@ -1,8 +1,7 @@
 package import HTTPAPI
-import NIOCore
 import HTTPMessages
-import NIOPosix
 import Lifecycle
+import Networking
 import Synchronization
 
 package struct FTPSSettings: Sendable {
@@ -12,7 +11,7 @@ package struct FTPSSettings: Sendable {
     /// The IPv4 address that replies to PASV name instead of the server's own.
     let publicAddress: String?
     let tls: ServerTLS
-    let idleTimeout: TimeAmount
+    let idleTimeout: Duration
     /// Whether an upload counts as complete if its connection is closed without TLS's closing alert.
     let allowsMissingCloseNotify: Bool
     let sessionLimit: Int
@@ -30,21 +29,24 @@ package struct FTPSSettings: Sendable {
         limits: HTTPAPIConfiguration.Limits
     ) {
         (self.host, self.port, self.passivePorts, self.publicAddress) = (host, port, passivePorts, publicAddress)
-        (self.tls, idleTimeout) = (tls, .seconds(Int64(idleSeconds)))
+        (self.tls, idleTimeout) = (tls, .seconds(idleSeconds))
         self.allowsMissingCloseNotify = allowsMissingCloseNotify
         sessionLimit = min(1_000, limits.connectionCount)
         sessionsPerAddress = min(100, limits.connectionsPerAddress)
     }
 
     /// For the login, and for opening a data connection.
-    var connectTimeout: TimeAmount { min(.seconds(30), idleTimeout) }
+    var connectTimeout: Duration { min(.seconds(30), idleTimeout) }
     /// For a transfer that makes no progress.
-    var stallTimeout: TimeAmount { min(.seconds(60), idleTimeout) }
+    var stallTimeout: Duration { min(.seconds(60), idleTimeout) }
 }
 
 /// Serves the object store by FTP with explicit TLS (RFC 4217). A graceful shutdown interrupts transfers, which clients
 /// can resume on another node.
 package final class FTPSServer: Service {
+    /// Refused connections take a moment to close.
+    private static let spareConnections = 64
+
     private let settings: FTPSSettings
     private let backend: Backend
     private let uploads = RecentUploads()
@@ -54,32 +56,26 @@ package final class FTPSServer: Service {
     package init(_ settings: FTPSSettings, backend: Backend) { (self.settings, self.backend) = (settings, backend) }
 
     package func run() async throws {
-        let listener: NIOAsyncChannel<Link, Never> = try await ServerBootstrap(
-            group: MultiThreadedEventLoopGroup.singleton
-        )
-        .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-        // Firewalls forget a control connection that is idle during a long transfer.
-        .childChannelOption(.socketOption(.so_keepalive), value: 1)
-        .serverChannelInitializer { channel in
-            channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(AcceptErrors()) }
+        let listener = try Listener(host: settings.host, port: settings.port)
+        let (accepted, arrivals) = AsyncStream.makeStream(of: Link.self)
+        listener.start(limit: settings.sessionLimit + Self.spareConnections) { stream in
+            // Firewalls forget a control connection that is idle during a long transfer.
+            stream.enableKeepAlive()
+            if case .terminated = arrivals.yield(Link(stream, .control)) { stream.abort() }
         }
-        .bind(host: settings.host, port: settings.port) { channel in
-            channel.eventLoop.makeCompletedFuture { try Link(channel, .control) }
-        }
-        try await withThrowingDiscardingTaskGroup { group in
-            try await withGracefulShutdownHandler {
-                try await listener.executeThenClose { accepted in
-                    for try await control in accepted { group.addTask { await self.serve(control) } }
-                }
-            } onGracefulShutdown: {
-                listener.channel.close(promise: nil)
+        await withDiscardingTaskGroup { group in
+            await withStopHandler {
+                for await control in accepted { group.addTask { await self.serve(control) } }
+            } onStop: {
+                arrivals.finish()
             }
+            await listener.close()
         }
     }
 
     private func serve(_ control: Link) async {
-        defer { control.channel.close(promise: nil) }
-        let client = ProtocolClient(of: backend, address: control.channel.remoteAddress)
+        defer { control.close() }
+        let client = ProtocolClient(of: backend, address: control.remoteAddress)
         let network = client.call(headers: HeaderList()).peer.network
         defer { count(-1, from: network) }
         guard count(1, from: network) else {
@@ -87,9 +83,13 @@ package final class FTPSServer: Service {
             try? await control.send(refusal.bytes, within: .seconds(1))
             return
         }
-        await withTaskCancellationOrGracefulShutdownHandler {
-            await FTPSession(control, settings, backend, uploads).run()
-        } onCancelOrGracefulShutdown: {
+        await withTaskCancellationHandler {
+            await withStopHandler {
+                await FTPSession(control, settings, backend, uploads).run()
+            } onStop: {
+                control.interrupt(.shutdown)
+            }
+        } onCancel: {
             control.interrupt(.shutdown)
         }
     }
@@ -104,11 +104,4 @@ package final class FTPSServer: Service {
             return sessions.all <= settings.sessionLimit && own <= settings.sessionsPerAddress
         }
     }
-}
-
-/// A connection that fails while it is accepted must not end the listener, and with it the node.
-private final class AcceptErrors: ChannelInboundHandler {
-    typealias InboundIn = any Channel
-
-    func errorCaught(context: ChannelHandlerContext, error: any Error) {}
 }

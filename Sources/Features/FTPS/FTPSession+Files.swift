@@ -1,4 +1,4 @@
-import NIOCore
+import Networking
 import Shares
 
 /// The commands that need a login.
@@ -81,7 +81,7 @@ extension FTPSession {
     private func listen(_ command: FTPCommand) async -> Reply {
         guard command.argument.uppercased() != "ALL" else { return Reply(200, "OK") }
         // An IPv4 client of a dual-stack socket has an address like ::ffff:192.0.2.1.
-        let own = control.channel.localAddress?.ipAddress?.split(separator: ":").last.map(String.init)
+        let own = control.localAddress?.ip.split(separator: ":").last.map(String.init)
         let octets = (settings.publicAddress ?? own ?? "").split(separator: ".")
         guard command.verb == "EPSV" || octets.count == 4 else { return Reply(425, "Use EPSV with IPv6") }
         let port = PassivePort(for: control, settings)

@@ -1,6 +1,5 @@
 import Glibc
 import HTTPAPI
-import NIOCore
 import Shares
 
 /// The commands that use a data connection.
@@ -77,14 +76,14 @@ extension FTPSession {
         let listing = Listing(command.verb, facts: facts, prefix: String(decoding: named, as: UTF8.self))
         let (link, limit) = (try await connect("Sending the list"), settings.stallTimeout)
         func write(_ entries: [ShareEntry]) async throws {
-            var buffer = ByteBuffer()
+            var buffer: [UInt8] = []
             for entry in entries where pattern.map({ fnmatch($0, entry.name, 0) == 0 }) ?? true {
                 listing.append(entry, to: &buffer)
-                if buffer.readableBytes >= 256 << 10 {
-                    try await link.send(exchange(&buffer, with: ByteBuffer()), within: limit)
+                if buffer.count >= 256 << 10 {
+                    try await link.send(exchange(&buffer, with: []), within: limit)
                 }
             }
-            if buffer.readableBytes > 0 { try await link.send(buffer, within: limit) }
+            if !buffer.isEmpty { try await link.send(buffer, within: limit) }
         }
         if entry.isFolder { try await share.list(entry, write) } else { try await write([entry]) }
         if entry.isFolder, !share.showsFiles(of: entry) {
@@ -99,24 +98,28 @@ extension FTPSession {
 /// The content of an upload. It throws unless its connection ends regularly.
 private final class DataReader: ByteSource {
     private let link: Link
-    private let stallTimeout: TimeAmount
-    private var pieces: ArraySlice<ByteBuffer> = []
+    private let stallTimeout: Duration
+    private var pieces: ArraySlice<[UInt8]> = []
+    /// The unread part of the current piece.
+    private var rest: ArraySlice<UInt8> = []
     private var hasEnded = false
 
-    init(_ link: Link, stallTimeout: TimeAmount) { (self.link, self.stallTimeout) = (link, stallTimeout) }
+    init(_ link: Link, stallTimeout: Duration) { (self.link, self.stallTimeout) = (link, stallTimeout) }
 
     func read(_ count: Int, into take: (UnsafeRawBufferPointer) -> Void) async throws {
         var wanted = count
         while wanted > 0, !hasEnded {
-            guard var piece = pieces.popFirst() else {
-                pieces = try await link.receive(until: .now() + stallTimeout)[...]
+            if !rest.isEmpty {
+                let part = rest.prefix(wanted)
+                part.withUnsafeBytes(take)
+                wanted -= part.count
+                rest.removeFirst(part.count)
+            } else if let piece = pieces.popFirst() {
+                rest = piece[...]
+            } else {
+                pieces = try await link.receive(until: .now + stallTimeout)[...]
                 hasEnded = pieces.isEmpty
-                continue
             }
-            let taken = min(wanted, piece.readableBytes)
-            piece.readSlice(length: taken)?.withUnsafeReadableBytes { take($0) }
-            wanted -= taken
-            if piece.readableBytes > 0 { pieces.insert(piece, at: pieces.startIndex) }
         }
     }
 }

@@ -1,5 +1,5 @@
 import HTTPAPI
-import NIOCore
+import Networking
 import Shares
 
 /// One control connection: its login, its settings and the commands that concern no file.
@@ -38,11 +38,11 @@ final class FTPSession {
             passive = nil
             uploads.forget(self)
         }
-        let loginDeadline = NIODeadline.now() + settings.connectTimeout
+        let loginDeadline = ContinuousClock.now + settings.connectTimeout
         do {
             try await send(Reply(220, "Thalweg is ready. Start with AUTH TLS"))
             while let line = try await control.receive(
-                until: login == nil ? loginDeadline : .now() + settings.idleTimeout
+                until: login == nil ? loginDeadline : .now + settings.idleTimeout
             ).first {
                 guard let reply = try await reply(to: FTPCommand(line)) else { continue }
                 try await send(reply)
@@ -73,7 +73,7 @@ final class FTPSession {
 
     /// A login counts as one request, and so does each operation on the files.
     private func checkRate() throws(ShareError) {
-        do { try ProtocolClient(of: backend, address: control.channel.remoteAddress).checkRate() } catch {
+        do { try ProtocolClient(of: backend, address: control.remoteAddress).checkRate() } catch {
             throw ShareError(error)
         }
     }
@@ -83,7 +83,7 @@ final class FTPSession {
         defer { if command.verb != "RNFR" { renaming = nil } }
         do {
             switch command.verb {
-            case "AUTH": return try await startTLS(command.argument)
+            case "AUTH": return await startTLS(command.argument)
             case "USER", "PASS": return try await logIn(command)
             default:
                 if let reply = setting(command) { return reply }
@@ -97,10 +97,10 @@ final class FTPSession {
         }
     }
 
-    private func startTLS(_ mechanism: String) async throws -> Reply? {
+    private func startTLS(_ mechanism: String) async -> Reply? {
         guard !isSecure else { return Reply(503, "The connection has TLS already") }
         guard ["TLS", "TLS-C", "SSL"].contains(mechanism.uppercased()) else { return Reply(504, "Use AUTH TLS") }
-        isSecure = try await control.startTLS(settings.tls, after: Reply(234, "Start the TLS handshake").bytes)
+        isSecure = await control.startTLS(settings.tls.context, after: Reply(234, "Start the TLS handshake").bytes)
         return isSecure ? nil : Reply(421, "Commands must not follow AUTH TLS in clear text")
     }
 
@@ -114,7 +114,7 @@ final class FTPSession {
         guard let name = exchange(&user, with: nil) else { return Reply(503, "Send USER first") }
         do {
             try checkRate()
-            let address = control.channel.remoteAddress
+            let address = control.remoteAddress
             let session = try await ShareSession.logIn(
                 to: backend,
                 protocolName: "FTPS",

@@ -1,6 +1,5 @@
 import HTTPAPI
 import Identifiers
-import NIOCore
 import Shares
 
 /// Writes the lines of LIST, NLST and MLSD. All times are UTC.
@@ -20,14 +19,14 @@ struct Listing {
     /// - Parameter prefix: what NLST puts before each name.
     init(_ verb: String, facts: [Fact], prefix: String) { (self.verb, self.facts, self.prefix) = (verb, facts, prefix) }
 
-    func append(_ entry: ShareEntry, to buffer: inout ByteBuffer) {
+    func append(_ entry: ShareEntry, to buffer: inout [UInt8]) {
         switch verb {
-        case "MLSD": buffer.writeString(Self.facts(facts, of: entry) + " ")
-        case "LIST": buffer.writeString(columns(of: entry))
-        default: buffer.writeString(prefix)
+        case "MLSD": buffer += (Self.facts(facts, of: entry) + " ").utf8
+        case "LIST": buffer += columns(of: entry).utf8
+        default: buffer += prefix.utf8
         }
-        buffer.writeString(entry.name)
-        buffer.writeString("\r\n")
+        buffer += entry.name.utf8
+        buffer += "\r\n".utf8
     }
 
     /// `type=file;size=2;modify=20260131120000;`
