@@ -1,18 +1,20 @@
 import Glibc
 package import Identifiers
 package import Logs
+import Networking
 package import RaftCore
 import Synchronization
 
 /// The transport between the nodes of a cluster: mutual TLS 1.3, three streams in each direction, and bounded queues.
 ///
-/// One libuv loop does all the work; every method may be called from any thread. Raft messages may be lost, as the
+/// One loop does all the work; every method may be called from any thread. Raft messages may be lost, as the
 /// protocol allows. A failed request says whether it may have been executed.
 package final class ClusterTransport: Sendable {
     /// The TCP port it listens on.
     package let port: UInt16
     private let configuration: TransportConfiguration
-    private let loop: EventLoop
+    private let loop: TransportLoop
+    private let listener: Listener
     private let handler: any TransportHandler
     private let logger: Logger
     private let gauges = GaugeTable()
@@ -47,9 +49,11 @@ package final class ClusterTransport: Sendable {
             node: configuration.node,
             clusterID: configuration.clusterID
         )
-        let loop = try EventLoop()
+        let listener = try Self.listen(as: configuration)
+        let loop = try TransportLoop()
         let core = TransportCore(
             loop: loop,
+            listener: listener,
             configuration: configuration,
             handler: handler,
             logger: logger,
@@ -58,26 +62,36 @@ package final class ClusterTransport: Sendable {
             wallClock: wallClock
         )
         loop.attach(core)
-        do {
-            self.port = try core.listen()
-        } catch {
-            core.abort()
-            loop.run()
-            throw error
-        }
+        loop.post { $0.startAccepting() }
+        self.listener = listener
+        self.port = UInt16(listener.port)
         self.configuration = configuration
         self.loop = loop
         self.handler = handler
         self.logger = logger
         self.certificate = Mutex(context)
-        // A peer that closes must not end the process; libuv leaves that to its user.
-        signal(SIGPIPE, SIG_IGN)
         Self.logExpiry(context, logger)
     }
 
     deinit {
+        self.listener.stop()
         self.loop.post { $0.abort() }
-        if !self.loop.isStarted { self.loop.run() }
+        // A loop frees its resources by running to its end.
+        self.start()
+    }
+
+    private static func listen(as configuration: TransportConfiguration) throws(TransportError) -> Listener {
+        let (host, port) = (configuration.listenHost, configuration.listenPort)
+        do {
+            return try Listener(host: host, port: Int(port), backlog: 128)
+        } catch {
+            guard error.code != 0 else { throw TransportError(.invalid, "'\(host)' is not an address of this host") }
+            let (address, reason) = (PeerAddress(host: host, port: port), NetworkError.text(of: error.code))
+            throw TransportError(
+                .invalid,
+                "Cannot listen on \(address): \(reason.lowercased()). Choose another address"
+            )
+        }
     }
 
     private static func logExpiry(_ context: TLSContext, _ logger: Logger) {
@@ -89,7 +103,7 @@ package final class ClusterTransport: Sendable {
     }
 
     /// Starts accepting and dialling. Call it once.
-    package func start() { self.loop.start() }
+    package func start() { self.loop.events.start() }
 
     /// Sets the peers to dial. Incoming connections are accepted from any node with a certificate of the cluster.
     package func setPeers(_ peers: [NodeID: PeerAddress]) {
@@ -274,7 +288,7 @@ package final class ClusterTransport: Sendable {
     /// Says goodbye to the peers, so that they do not suspect a crash, and closes everything. Takes about a second at
     /// most.
     package func stop() async {
-        self.loop.start()
+        self.loop.events.start()
         await withCheckedContinuation { continuation in
             let isPosted = self.loop.post { core in core.stop { continuation.resume() } }
             if !isPosted { continuation.resume() }

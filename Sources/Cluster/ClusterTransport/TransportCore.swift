@@ -1,13 +1,12 @@
-import CLibuv
-import Glibc
 import Identifiers
 import Logs
+import Networking
 import RaftCore
 import Synchronization
 
 /// The state of a node's transport. Used only on the loop's thread, and before the loop starts.
 final class TransportCore {
-    let loop: EventLoop
+    let loop: TransportLoop
     let configuration: TransportConfiguration
     /// As of the start. `currentIdentity` has the feature level that is now required of peers.
     let identity: Identity
@@ -17,27 +16,25 @@ final class TransportCore {
     let gauges: GaugeTable
     let wallClock: @Sendable () -> Int64
     var context: TLSContext
-    /// What the loop reads into, and where small pieces are gathered. Used within one call only.
-    let readSpace = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 16)
+    /// Where small pieces are gathered. Used within one call only.
     let recordSpace = UnsafeMutableRawBufferPointer.allocate(byteCount: Outbox.recordBytes, alignment: 16)
 
     private(set) var peers: [NodeID: Peer] = [:]
-    /// All connections whose handle is open.
+    /// All connections that are not closed.
     var connections: [UInt64: Connection] = [:]
     private var lastSerial: UInt64 = 0
     /// Accepted connections whose peer is not known yet, oldest first.
     private var strangers: [Connection] = []
-    private var touched: [Connection] = []
     private var arrived: [RaftMessage] = []
-    private var listener: UnsafeMutablePointer<uv_tcp_t>?
+    private let listener: Listener
     private(set) var isStopping = false
     /// The peer's reason for isolating this node; nil unless it is isolated.
     var exclusion: String?
     private var whenStopped: [@Sendable () -> Void] = []
-    private let stopTimer: LoopTimer
+    private let stopTimer: TransportTimer
     private var refusals = RefusalLog()
     let requests: RequestTable
-    let fetchTimer: LoopTimer
+    let fetchTimer: TransportTimer
     var fetches: [UInt64: BulkFetching] = [:]
     var sendingCount = 0
 
@@ -46,7 +43,8 @@ final class TransportCore {
     var currentIdentity: Identity { self.configuration.identity }
 
     init(
-        loop: EventLoop,
+        loop: TransportLoop,
+        listener: Listener,
         configuration: TransportConfiguration,
         handler: any TransportHandler,
         logger: Logger,
@@ -55,6 +53,7 @@ final class TransportCore {
         wallClock: @escaping @Sendable () -> Int64
     ) {
         self.loop = loop
+        self.listener = listener
         self.configuration = configuration
         self.identity = configuration.identity
         self.handler = handler
@@ -62,15 +61,12 @@ final class TransportCore {
         self.context = context
         self.gauges = gauges
         self.wallClock = wallClock
-        self.stopTimer = LoopTimer(loop)
+        self.stopTimer = TransportTimer(loop)
         self.requests = RequestTable(loop)
-        self.fetchTimer = LoopTimer(loop)
+        self.fetchTimer = TransportTimer(loop)
     }
 
-    deinit {
-        self.readSpace.deallocate()
-        self.recordSpace.deallocate()
-    }
+    deinit { self.recordSpace.deallocate() }
 
     /// Whether connections may be made.
     var mayConnect: Bool { !self.isStopping && self.exclusion == nil }
@@ -82,64 +78,20 @@ final class TransportCore {
 
     // MARK: Listening
 
-    /// Binds and listens; returns the port.
-    func listen() throws(TransportError) -> UInt16 {
-        let address = PeerAddress(host: self.configuration.listenHost, port: self.configuration.listenPort)
-        var storage = try Self.address(address)
-        let listener = UnsafeMutablePointer<uv_tcp_t>.allocate(capacity: 1)
-        uv_tcp_init(self.loop.handle, listener)
-        listener.pointee.data = Unmanaged.passUnretained(self).toOpaque()
-        self.listener = listener
-        let bound = withUnsafePointer(to: &storage) { pointer in
-            uv_tcp_bind(listener, UnsafeRawPointer(pointer).assumingMemoryBound(to: sockaddr.self), 0)
-        }
-        let stream = UnsafeMutableRawPointer(listener).assumingMemoryBound(to: uv_stream_t.self)
-        let code =
-            bound != 0
-            ? bound
-            : uv_listen(stream, 128) { server, status in
-                guard status == 0, let server, let data = server.pointee.data else { return }
-                Unmanaged<TransportCore>.fromOpaque(data).takeUnretainedValue().accept(server)
-            }
-        guard code == 0 else {
-            throw TransportError(
-                .invalid,
-                "Cannot listen on \(address): \(EventLoop.text(of: code)). Choose another address"
-            )
-        }
-        var size = Int32(MemoryLayout<sockaddr_storage>.size)
-        var actual = sockaddr_storage()
-        return withUnsafeMutablePointer(to: &actual) { pointer in
-            let raw = UnsafeMutableRawPointer(pointer)
-            uv_tcp_getsockname(listener, raw.assumingMemoryBound(to: sockaddr.self), &size)
-            // The port is at the same offset in both address families.
-            return UInt16(bigEndian: raw.assumingMemoryBound(to: sockaddr_in.self).pointee.sin_port)
-        }
+    func startAccepting() {
+        let core = LoopBound(self, on: self.loop.events)
+        self.listener.start(limit: .max, on: [core.loop]) { core.value.accept($0) }
     }
 
-    private static func address(_ address: PeerAddress) throws(TransportError) -> sockaddr_storage {
-        if let numeric = PeerLane.numeric(address) { return numeric }
-        var hints = addrinfo()
-        hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
-        var list: UnsafeMutablePointer<addrinfo>?
-        let code = getaddrinfo(address.host, String(address.port), &hints, &list)
-        defer { if list != nil { freeaddrinfo(list) } }
-        guard code == 0, let first = NameLookup.addresses(list).first else {
-            throw TransportError(.invalid, "'\(address.host)' is not an address of this host")
-        }
-        return first
-    }
-
-    private func accept(_ server: UnsafeMutablePointer<uv_stream_t>) {
+    private func accept(_ socket: ByteStream) {
+        guard self.mayConnect else { return socket.abort() }
         let connection = Connection(self, role: .accepted)
-        guard uv_accept(server, connection.streamHandle) == 0 else { return connection.close(.local) }
-        if !self.mayConnect { return connection.close(.local) }
+        connection.accept(socket)
         self.strangers.append(connection)
         if self.strangers.count > self.limits.unauthenticatedConnections {
             let limit = self.limits.unauthenticatedConnections
             self.strangers[0].refuse(Refusal(.tooMany, "More than \(limit) connections have not said hello"))
         }
-        connection.secure()
     }
 
     // MARK: Peers
@@ -239,7 +191,7 @@ final class TransportCore {
         }
     }
 
-    /// The connection's handle is being closed.
+    /// The connection is being closed.
     func closed(_ connection: Connection) {
         let rest = connection.outbox.removeAll()
         let messages = rest.count { $0.gauge != nil }
@@ -267,7 +219,7 @@ final class TransportCore {
             return
         }
         let who = connection.peer.map { "node \($0)" } ?? connection.remoteAddress
-        let times = self.refusals.note(refusal.code, of: who, at: uv_now(self.loop.handle))
+        let times = self.refusals.note(refusal.code, of: who, at: self.loop.milliseconds)
         guard times > 0 else { return }
         metadata["reason"] = "\(refusal.text)"
         metadata["refusal.code"] = "\(refusal.code)"
@@ -293,7 +245,7 @@ final class TransportCore {
             pong.wallClock = self.wallClock()
             connection.enqueue(.pong(pong))
         case (.pong(let pong), _):
-            let now = uv_hrtime()
+            let now = TransportLoop.nanoseconds
             guard pong.sent <= now else { return }
             self.answered(pong, on: connection, from: self.peer(node))
             guard stream == .consensus else { return }
@@ -369,13 +321,7 @@ final class TransportCore {
     func touch(_ connection: Connection) {
         guard !connection.isTouched else { return }
         connection.isTouched = true
-        self.touched.append(connection)
-    }
-
-    func flushTouched() {
-        let touched = self.touched
-        self.touched.removeAll(keepingCapacity: true)
-        for connection in touched { connection.flush() }
+        self.loop.events.later { connection.flush() }
     }
 
     // MARK: Stopping
@@ -408,12 +354,7 @@ final class TransportCore {
 
     private func beginStopping() {
         self.isStopping = true
-        if let listener = self.listener {
-            self.listener = nil
-            uv_close(UnsafeMutableRawPointer(listener).assumingMemoryBound(to: uv_handle_t.self)) { handle in
-                UnsafeMutableRawPointer(handle)?.deallocate()
-            }
-        }
+        self.listener.stop()
         for peer in self.peers.values { for lane in peer.lanes { lane.close() } }
         self.failAllRequests()
         self.failAllFetches()

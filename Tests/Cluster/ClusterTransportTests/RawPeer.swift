@@ -1,8 +1,9 @@
 import Foundation
 import Glibc
 import Identifiers
+import Networking
+import Protobuf
 import RaftCore
-import SwiftProtobuf
 import Testing
 
 @testable import ClusterTransport
@@ -19,7 +20,7 @@ func blocking<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) a
 /// `@unchecked Sendable`: a test waits for each call before it makes the next.
 final class RawPeer: @unchecked Sendable {
     private let socket: Int32
-    private var tls: PeerTLSEngine?
+    private var tls: TLSEngine?
     private var reader = FrameReader(limit: 8 << 20)
 
     /// Connects to the node; TLS comes with `secure`.
@@ -64,7 +65,7 @@ final class RawPeer: @unchecked Sendable {
 
     private func handshake(_ folder: String, _ node: UInt64, _ authority: TestAuthority) throws {
         let context = try TLSContext(folder: folder, node: NodeID(node), clusterID: authority.clusterID)
-        let tls = try PeerTLSEngine(context, isServer: false)
+        let tls = TLSEngine(context.mutual, isServer: false)
         self.tls = tls
         while try !tls.handshake() {
             self.flush()
@@ -77,31 +78,26 @@ final class RawPeer: @unchecked Sendable {
 
     /// Sends bytes through TLS.
     func send(_ bytes: [UInt8]) {
-        var rest = bytes[...]
-        while !rest.isEmpty, let tls = self.tls {
-            let count = rest.withUnsafeBytes { tls.write($0) }
-            guard count > 0 else { return }
-            rest = rest.dropFirst(count)
-            self.flush()
-        }
+        try? self.tls?.write(bytes[...])
+        self.flush()
     }
 
-    func send(_ body: WireEnvelope.OneOf_Body, attachments: [[UInt8]] = []) throws {
+    func send(_ body: WireEnvelope.Body, attachments: [[UInt8]] = []) throws {
         self.send(try OutgoingFrame(body, attachments: attachments).bytes)
     }
 
     /// The next frame; nil at the end of the stream.
-    func receive() async throws -> WireEnvelope.OneOf_Body? {
+    func receive() async throws -> WireEnvelope.Body? {
         try await blocking { try self.nextFrame() }
     }
 
-    private func nextFrame() throws -> WireEnvelope.OneOf_Body? {
+    private func nextFrame() throws -> WireEnvelope.Body? {
         guard let tls = self.tls else { return nil }
         while true {
             if let frame = try self.reader.next() {
-                return try WireEnvelope(serializedBytes: frame.header).body
+                return try WireEnvelope(serialized: frame.header).body
             }
-            var result = PeerTLSEngine.ReadResult.starved
+            var result = TLSEngine.ReadResult.starved
             _ = self.reader.fill { space in
                 result = (try? tls.read(into: space)) ?? .ended
                 if case .bytes(let count) = result { return count }
@@ -124,7 +120,7 @@ final class RawPeer: @unchecked Sendable {
         of authority: TestAuthority,
         stream: StreamKind,
         process: UInt64 = 0
-    ) async throws -> WireEnvelope.OneOf_Body? {
+    ) async throws -> WireEnvelope.Body? {
         try self.sendHello(as: node, of: authority, stream: stream, process: process)
         return try await self.receive()
     }
@@ -141,13 +137,5 @@ final class RawPeer: @unchecked Sendable {
         try self.send(.hello(identity.hello(for: stream)))
     }
 
-    private func flush() {
-        guard let tls = self.tls else { return }
-        while tls.outputBytes > 0 {
-            let bytes = [UInt8](unsafeUninitializedCapacity: tls.outputBytes) { space, count in
-                count = tls.takeOutput(into: UnsafeMutableRawBufferPointer(space))
-            }
-            self.write(bytes)
-        }
-    }
+    private func flush() { if let bytes = self.tls?.takeOutput(), !bytes.isEmpty { self.write(bytes) } }
 }

@@ -238,6 +238,8 @@ package final class ByteStream {
         while !self.isConnecting, self.wantsInput, case .bytes(let count) = self.receive(), count > 0 {
             self.deliver(count)
         }
+        // This error means that the peer had closed in order, and the reset only answers what was sent after that.
+        if code == EPIPE, self.wantsInput { self.reachEnd() }
         self.fail(.system(code == 0 ? ECONNRESET : code))
     }
 
@@ -256,8 +258,7 @@ package final class ByteStream {
         if self.hasHeldInput { self.decrypt() }
         guard self.wantsInput else { return false }
         switch self.receive() {
-        case .bytes(0) where self.tls?.isSecured == false: self.fail(.endedDuringHandshake)
-        case .bytes(0): self.endInput(isClean: self.tls == nil)
+        case .bytes(0): self.reachEnd()
         case .bytes(let count):
             self.deliver(count)
             return count == self.loop.readSpace.count
@@ -296,6 +297,14 @@ package final class ByteStream {
         // TLS answers some messages by itself. A peer that provokes answers and never reads them must not fill memory.
         if tls.outputBytes > Self.highWatermark { return self.fail(.system(ENOBUFS)) }
         self.reportWritability()
+    }
+
+    private func reachEnd() {
+        if self.tls?.isSecured == false {
+            self.fail(.endedDuringHandshake)
+        } else {
+            self.endInput(isClean: self.tls == nil)
+        }
     }
 
     private func endInput(isClean: Bool) {

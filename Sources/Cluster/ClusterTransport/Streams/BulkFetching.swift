@@ -1,4 +1,3 @@
-import CLibuv
 import Checksum
 import Dispatch
 import Identifiers
@@ -66,7 +65,7 @@ final class BulkFetching {
         self.window = UInt64(connection.core.limits.bulkWindowBytes)
         self.onPiece = onPiece
         self.finish = finish
-        self.progress = BulkProgress(time: uv_now(connection.core.loop.handle))
+        self.progress = BulkProgress(time: connection.core.loop.milliseconds)
     }
 
     /// Whether the peer has kept this node waiting for so many milliseconds.
@@ -85,7 +84,7 @@ final class BulkFetching {
         }
         self.expectedOffset = end
         self.fileSize = piece.fileSize
-        self.progress.received(at: uv_now(self.connection.core.loop.handle))
+        self.progress.received(at: self.connection.core.loop.milliseconds)
         let (loop, id, onPiece) = (self.connection.core.loop, self.id, self.onPiece)
         let part = BulkPiece(offset: piece.offset, bytes: bytes, fileSize: piece.fileSize)
         let checksum = piece.checksum
@@ -120,7 +119,7 @@ final class BulkFetching {
 
     private func consumed(_ part: BulkPiece, _ problem: TransportError?) {
         let core = self.connection.core
-        self.progress.consumed(at: uv_now(core.loop.handle))
+        self.progress.consumed(at: core.loop.milliseconds)
         if let problem { return core.endFetch(self.id, .failure(problem)) }
         if part.offset + UInt64(part.bytes.count) == part.fileSize {
             return core.endFetch(self.id, .success(part.fileSize), notifiesPeer: false)
@@ -175,13 +174,12 @@ extension TransportCore {
     private func watchFetches() {
         guard !self.fetchTimer.isActive else { return }
         self.fetchTimer.start(after: 1_000, repeating: 1_000) { [unowned self] in
-            let now = uv_now(self.loop.handle)
+            let now = self.loop.milliseconds
             for (id, fetch) in self.fetches where fetch.isStalled(at: now, after: Self.stallMilliseconds) {
                 let text = "Node \(fetch.node) has sent no bytes for \(Self.stallMilliseconds / 1_000) s"
                 self.endFetch(id, .failure(TransportError(.transfer, text)))
             }
             if self.fetches.isEmpty { self.fetchTimer.stop() }
-            self.flushTouched()
         }
     }
 

@@ -1,7 +1,8 @@
-import CLibuv
+import Glibc
 import Identifiers
+import Networking
+import Protobuf
 import RaftCore
-import SwiftProtobuf
 
 /// Why a connection ended.
 enum ConnectionEnd: Hashable, Sendable {
@@ -18,8 +19,8 @@ enum ConnectionEnd: Hashable, Sendable {
 }
 
 /// One TLS connection to a peer, dialled or accepted, for one stream. Used only on the loop's thread; the loop keeps it
-/// until its handle is closed.
-final class Connection {
+/// until it is closed.
+final class Connection: ByteStreamDelegate {
     enum Phase: Hashable {
         /// TCP is being set up. Next: handshaking, closed.
         case connecting
@@ -61,18 +62,15 @@ final class Connection {
     /// Files that are being sent to the peer.
     var sendings: [UInt64: BulkSending] = [:]
 
-    let tcp: UnsafeMutablePointer<uv_tcp_t>
-    let writing: UnsafeMutablePointer<uv_write_t>
+    private(set) var socket: ByteStream?
+    /// Whether `flush` waits for the socket.
     var isWriting = false
-    var hasShutDown = false
-    /// Encrypted bytes on their way to the socket.
-    var output = UnsafeMutableRawBufferPointer(start: nil, count: 0)
     var outbox = Outbox()
-    var tls: PeerTLSEngine?
+    /// What arrived behind the hello of a connection that is held.
+    private var heldBytes: [UInt8] = []
     private var reader: FrameReader
-    private let timer: LoopTimer
+    private let timer: TransportTimer
     private var lastReceived: UInt64
-    private var end: ConnectionEnd?
     var isTouched = false
     /// The IP address at the other end, for the log.
     private(set) var remoteAddress = "unknown"
@@ -84,22 +82,11 @@ final class Connection {
         self.serial = core.nextSerial()
         self.role = role
         self.phase = .connecting
-        self.tcp = .allocate(capacity: 1)
-        self.writing = .allocate(capacity: 1)
         self.reader = FrameReader(limit: Self.helloBytes)
-        self.timer = LoopTimer(core.loop)
-        self.lastReceived = uv_now(core.loop.handle)
-        uv_tcp_init(core.loop.handle, self.tcp)
-        // Released when the handle is closed.
-        self.tcp.pointee.data = Unmanaged.passRetained(self).toOpaque()
+        self.timer = TransportTimer(core.loop)
+        self.lastReceived = core.loop.milliseconds
         if case .dialed(_, let stream) = role { self.stream = stream }
         core.connections[self.serial] = self
-    }
-
-    deinit {
-        self.output.deallocate()
-        self.writing.deallocate()
-        self.tcp.deallocate()
     }
 
     /// The frame limit before authentication. A hello and a refusal are short.
@@ -108,128 +95,47 @@ final class Connection {
     var peer: NodeID? { self.certificate?.node }
     var isReady: Bool { self.phase == .ready }
 
-    var streamHandle: UnsafeMutablePointer<uv_stream_t> {
-        UnsafeMutableRawPointer(self.tcp).assumingMemoryBound(to: uv_stream_t.self)
-    }
-
-    static func of(_ data: UnsafeMutableRawPointer?) -> Connection? {
-        data.map { Unmanaged<Connection>.fromOpaque($0).takeUnretainedValue() }
-    }
-
     // MARK: Opening
 
     /// Starts to connect.
-    func dial(_ address: UnsafePointer<sockaddr>) {
-        let request = UnsafeMutablePointer<uv_connect_t>.allocate(capacity: 1)
-        request.pointee.data = Unmanaged.passRetained(self).toOpaque()
-        let code = uv_tcp_connect(request, self.tcp, address) { request, status in
-            guard let request, let data = request.pointee.data else { return }
-            request.deallocate()
-            Unmanaged<Connection>.fromOpaque(data).takeRetainedValue().connected(status)
+    func dial(_ address: NetworkAddress) {
+        do {
+            self.socket = try ByteStream.dial(address, on: self.core.loop.events)
+        } catch {
+            return self.close(.failed(error.description))
         }
-        if code != 0 {
-            Unmanaged.passUnretained(self).release()
-            request.deallocate()
-            self.connected(code)
-            return
-        }
+        self.socket?.delegate = self
         self.timer.start(after: self.core.limits.connectMilliseconds) { [unowned self] in
             self.close(.failed("No TCP connection was made within \(self.core.limits.connectMilliseconds) ms"))
         }
     }
 
-    private func connected(_ status: Int32) {
-        guard self.phase == .connecting else { return }
-        if status == UV_ECONNREFUSED.rawValue { return self.close(.portRefused) }
-        if status != 0 { return self.close(.failed("Cannot connect: \(EventLoop.text(of: status))")) }
-        self.secure()
+    func accept(_ socket: ByteStream) {
+        self.socket = socket
+        socket.delegate = self
+        self.connected()
     }
 
-    /// Starts the TLS handshake on an established connection.
-    func secure() {
-        guard self.phase == .connecting else { return }
+    /// Starts the TLS handshake.
+    func connected() {
+        guard self.phase == .connecting, let socket else { return }
         self.phase = .handshaking
-        uv_tcp_nodelay(self.tcp, 1)
-        self.remoteAddress = Self.remoteAddress(of: self.tcp)
-        do {
-            self.tls = try PeerTLSEngine(self.core.context, isServer: self.role == .accepted)
-        } catch {
-            return self.close(.failed(error.text))
-        }
+        self.remoteAddress = socket.remoteAddress.ip
+        socket.startTLS(TLSEngine(self.core.context.mutual, isServer: self.role == .accepted))
+        socket.isReading = true
         let limit = self.core.limits.handshakeMilliseconds
         self.timer.start(after: limit) { [unowned self] in
             self.refuse(Refusal(.tooSlow, "The TLS handshake did not finish within \(limit) ms"))
         }
-        guard self.startReading() else { return }
-        self.proceed()
     }
 
-    private func startReading() -> Bool {
-        let code = uv_read_start(
-            self.streamHandle,
-            { handle, _, buffer in
-                guard let core = Connection.of(handle?.pointee.data)?.core else { return }
-                buffer?.pointee = uv_buf_init(
-                    core.readSpace.assumingMemoryBound(to: CChar.self).baseAddress,
-                    UInt32(core.readSpace.count)
-                )
-            },
-            { stream, count, _ in
-                guard let connection = Connection.of(stream?.pointee.data) else { return }
-                connection.received(count)
-            }
-        )
-        if code != 0 { self.close(.failed("Cannot read: \(EventLoop.text(of: code))")) }
-        return code == 0
-    }
-
-    private static func remoteAddress(of tcp: UnsafeMutablePointer<uv_tcp_t>) -> String {
-        var storage = sockaddr_storage()
-        var size = Int32(MemoryLayout<sockaddr_storage>.size)
-        return withUnsafeMutablePointer(to: &storage) { pointer in
-            let address = UnsafeMutableRawPointer(pointer).assumingMemoryBound(to: sockaddr.self)
-            guard uv_tcp_getpeername(tcp, address, &size) == 0 else { return "unknown" }
-            return withUnsafeTemporaryAllocation(of: CChar.self, capacity: 64) { text in
-                guard uv_ip_name(address, text.baseAddress, text.count) == 0 else { return "unknown" }
-                return text.baseAddress.map { String(cString: $0) } ?? "unknown"
-            }
-        }
-    }
-
-    // MARK: Reading
-
-    private func received(_ count: Int) {
-        guard count != 0, self.phase != .closed else { return }
-        if count < 0 {
-            let code = Int32(truncatingIfNeeded: count)
-            return self.close(
-                .failed(code == UV_EOF.rawValue ? "The peer closed the connection" : EventLoop.text(of: code))
-            )
-        }
-        self.lastReceived = uv_now(self.core.loop.handle)
-        guard self.phase != .closing, let tls = self.tls else { return }
-        tls.receive(UnsafeRawBufferPointer(rebasing: self.core.readSpace[..<count]))
-        self.proceed()
-    }
-
-    /// Processes the received bytes as far as possible.
-    private func proceed() {
-        guard let tls = self.tls else { return }
-        do {
-            if self.phase == .handshaking {
-                guard try tls.handshake() else { return self.flush() }
-                try self.handshakeEnded(tls)
-            }
-            try self.readFrames(tls)
-        } catch {
-            self.refuse(error)
-        }
-        self.core.deliver()
+    func secured() {
+        do { try self.handshakeEnded() } catch { self.refuse(error) }
         self.flush()
     }
 
-    private func handshakeEnded(_ tls: PeerTLSEngine) throws(Refusal) {
-        let name = try tls.peerName()
+    private func handshakeEnded() throws(Refusal) {
+        let name = try CertificateName.ofPeer(in: self.socket?.tls)
         guard name.clusterID == self.core.identity.clusterID else {
             throw Refusal(
                 .wrongCluster,
@@ -250,39 +156,41 @@ final class Connection {
         }
     }
 
-    private func readFrames(_ tls: PeerTLSEngine) throws(Refusal) {
+    // MARK: Reading
+
+    func received(_ bytes: UnsafeRawBufferPointer) {
+        guard self.phase != .closing, self.phase != .closed else { return }
+        self.lastReceived = self.core.loop.milliseconds
+        do { try self.readFrames(from: bytes) } catch { self.refuse(error) }
+        self.core.deliver()
+        self.flush()
+    }
+
+    func inputEnded(isClean: Bool) { self.close(.failed("The peer closed the connection")) }
+
+    private func readFrames(from bytes: UnsafeRawBufferPointer) throws(Refusal) {
+        var rest = bytes[...]
         while true {
             // What was read before a connection was held is still there.
             while self.phase == .waitingForHello || self.phase == .ready, let frame = try self.reader.next() {
                 try self.handle(frame)
             }
-            guard self.phase == .waitingForHello || self.phase == .ready else { return }
-            var result = Result<PeerTLSEngine.ReadResult, Refusal>.success(.starved)
-            _ = self.reader.fill { space in
-                do throws(Refusal) {
-                    let read = try tls.read(into: space)
-                    result = .success(read)
-                    if case .bytes(let count) = read { return count }
-                } catch {
-                    result = .failure(error)
-                }
-                return 0
+            if self.phase == .held { self.heldBytes += rest }
+            guard self.phase == .waitingForHello || self.phase == .ready, !rest.isEmpty else { return }
+            let count = self.reader.fill { space in
+                let part = UnsafeRawBufferPointer(rebasing: rest.prefix(space.count))
+                space.copyMemory(from: part)
+                return part.count
             }
-            switch try result.get() {
-            case .starved:
-                return
-            case .ended:
-                return self.close(.failed("The peer closed the connection"))
-            case .bytes(let count):
-                self.receivedBytes &+= UInt64(count)
-            }
+            rest = rest.dropFirst(count)
+            self.receivedBytes &+= UInt64(count)
         }
     }
 
     private func handle(_ frame: IncomingFrame) throws(Refusal) {
         let envelope: WireEnvelope
         do {
-            envelope = try WireEnvelope(serializedBytes: frame.header)
+            envelope = try WireEnvelope(serialized: frame.header)
         } catch {
             throw Refusal(.malformed, "The peer sent a malformed header of \(frame.header.count) bytes")
         }
@@ -323,7 +231,7 @@ final class Connection {
         guard self.phase == .waitingForHello else { return }
         self.phase = .held
         self.timer.stop()
-        uv_read_stop(self.streamHandle)
+        self.socket?.isReading = false
     }
 
     /// Admits the sender of the hello.
@@ -332,13 +240,15 @@ final class Connection {
         let wasHeld = self.phase == .held
         if self.role == .accepted { self.enqueue(.hello(self.core.currentIdentity.hello(for: stream))) }
         self.becomeReady()
-        if wasHeld, self.startReading() { self.proceed() }
+        guard wasHeld else { return }
+        self.socket?.isReading = true
+        exchange(&self.heldBytes, with: []).withUnsafeBytes { self.received($0) }
     }
 
     private func becomeReady() {
         guard let stream = self.stream else { return }
         self.phase = .ready
-        self.readySince = uv_now(self.core.loop.handle)
+        self.readySince = self.core.loop.milliseconds
         self.reader.limit = self.core.limits.frameBytes(of: stream)
         let interval = self.core.limits.pingMilliseconds
         self.timer.start(after: 1, repeating: interval) { [unowned self] in self.tick() }
@@ -346,7 +256,7 @@ final class Connection {
     }
 
     private func tick() {
-        let silence = uv_now(self.core.loop.handle) &- self.lastReceived
+        let silence = self.core.loop.milliseconds &- self.lastReceived
         if silence > self.core.limits.idleMilliseconds {
             return self.close(.failed("The peer has been silent for \(silence) ms"))
         }
@@ -358,7 +268,7 @@ final class Connection {
 
     func enqueuePing() {
         var ping = WirePing()
-        ping.sent = uv_hrtime()
+        ping.sent = TransportLoop.nanoseconds
         ping.wallClock = self.core.wallClock()
         self.enqueue(.ping(ping))
     }
@@ -366,7 +276,7 @@ final class Connection {
     // MARK: Writing
 
     /// Queues a short frame of the transport itself.
-    func enqueue(_ body: WireEnvelope.OneOf_Body) {
+    func enqueue(_ body: WireEnvelope.Body) {
         guard let frame = try? OutgoingFrame(body) else { return }
         self.enqueue(frame)
     }
@@ -395,11 +305,10 @@ final class Connection {
     /// Closes once everything that waits was sent, or after a second.
     func closeAfterFlush(_ end: ConnectionEnd) {
         guard self.phase != .closing, self.phase != .closed else { return }
-        guard self.phase != .connecting else { return self.close(end) }
+        guard self.socket?.tls?.isSecured == true else { return self.close(end) }
         // Keep reading, to see the peer's end of the stream.
-        if self.phase == .held, !self.startReading() { return }
+        self.socket?.isReading = true
         self.phase = .closing
-        self.end = end
         self.core.leftUse(self, end: end)
         self.timer.start(after: self.core.limits.goodbyeMilliseconds) { [unowned self] in self.close(end) }
         self.flush()
@@ -413,10 +322,17 @@ final class Connection {
         self.timer.close()
         if wasInUse { self.core.leftUse(self, end: end) }
         self.core.closed(self)
-        let handle = UnsafeMutableRawPointer(self.tcp).assumingMemoryBound(to: uv_handle_t.self)
-        uv_close(handle) { handle in
-            guard let data = handle?.pointee.data else { return }
-            Unmanaged<Connection>.fromOpaque(data).release()
+        self.socket?.abort()
+    }
+
+    /// The socket has closed, by `close` or by itself.
+    func closed() {
+        switch self.socket?.failure {
+        case .tls(let failure): self.close(.refused(Refusal(failure, isServer: self.role == .accepted)))
+        case .system(ECONNREFUSED): self.close(.portRefused)
+        case .system(let code):
+            self.close(.failed((self.phase == .connecting ? "Cannot connect: " : "") + NetworkError.text(of: code)))
+        case .endedDuringHandshake, nil: self.close(.failed("The peer closed the connection"))
         }
     }
 }

@@ -1,19 +1,23 @@
-import CLibuv
 import Logs
+import Networking
 import RaftCore
 
 /// One stream to a peer: the connection that this node dials, and the one that the peer dials. Both sides dial, so each
 /// notices at once when the other's process exits. Used only on the loop's thread.
 final class PeerLane {
+    /// Name lookups block, and may take long.
+    private static let lookups = BlockingPool(threads: 4, name: "lookup")
+    private static let addressLimit = 8
+
     let stream: StreamKind
     unowned let peer: Peer
     private unowned let core: TransportCore
     private(set) var outgoing: Connection?
     var incoming: Connection?
     private var backoff: Backoff
-    private let timer: LoopTimer
+    private let timer: TransportTimer
     /// The addresses still to be tried for the current attempt.
-    private var addresses: [sockaddr_storage] = []
+    private var addresses: [NetworkAddress] = []
     /// Whether each address tried so far refused.
     private var allRefused = true
     /// Counts attempts, so that a late name resolution is ignored.
@@ -24,7 +28,7 @@ final class PeerLane {
         self.core = core
         self.peer = peer
         self.stream = stream
-        self.timer = LoopTimer(core.loop)
+        self.timer = TransportTimer(core.loop)
         self.backoff = Backoff(
             first: core.limits.firstBackoffMilliseconds,
             longest: core.limits.longestBackoffMilliseconds
@@ -68,42 +72,31 @@ final class PeerLane {
         guard let address = self.peer.address, self.core.mayConnect else { return }
         self.attempt += 1
         self.allRefused = true
-        if let numeric = Self.numeric(address) {
-            self.addresses = [numeric]
-            return self.dialNext()
+        if let numeric = NetworkAddress(ip: address.host, port: Int(address.port)) {
+            return self.resolved(.success([numeric]), in: self.attempt)
         }
-        let attempt = self.attempt
-        NameLookup.start(address, on: self.core.loop) { [weak self] result in
-            guard let self, self.attempt == attempt else { return }
-            switch result {
-            case .success(let addresses):
-                self.addresses = addresses
-                self.dialNext()
-            case .failure(let error):
-                self.failed(.failed(error.text))
-            }
+        Self.lookups.submit { [loop = self.core.loop, node = self.peer.node, stream, attempt] in
+            let result = Result { try NetworkAddress.resolve(address.host, port: Int(address.port)) }
+            loop.post { $0.peers[node]?[stream].resolved(result, in: attempt) }
         }
     }
 
-    /// The address, unless its host is a name.
-    static func numeric(_ address: PeerAddress) -> sockaddr_storage? {
-        var storage = sockaddr_storage()
-        let isFound = withUnsafeMutablePointer(to: &storage) { pointer in
-            let raw = UnsafeMutableRawPointer(pointer)
-            return uv_ip4_addr(address.host, Int32(address.port), raw.assumingMemoryBound(to: sockaddr_in.self)) == 0
-                || uv_ip6_addr(address.host, Int32(address.port), raw.assumingMemoryBound(to: sockaddr_in6.self)) == 0
+    private func resolved(_ result: Result<[NetworkAddress], any Error>, in attempt: Int) {
+        guard self.attempt == attempt else { return }
+        switch result {
+        case .success(let addresses):
+            self.addresses = Array(addresses.prefix(Self.addressLimit))
+            self.dialNext()
+        case .failure(let error):
+            self.failed(.failed("\(error)"))
         }
-        return isFound ? storage : nil
     }
 
     private func dialNext() {
         guard !self.addresses.isEmpty else { return self.failed(.failed("No address is known for the peer")) }
-        var address = self.addresses.removeFirst()
         let connection = Connection(self.core, role: .dialed(self.peer.node, self.stream))
         self.outgoing = connection
-        withUnsafePointer(to: &address) { pointer in
-            connection.dial(UnsafeRawPointer(pointer).assumingMemoryBound(to: sockaddr.self))
-        }
+        connection.dial(self.addresses.removeFirst())
     }
 
     /// Handles the end of the connection that this node dialled.
@@ -113,7 +106,7 @@ final class PeerLane {
         if end != .portRefused { self.allRefused = false }
         if connection.readySince == 0, !self.addresses.isEmpty, self.core.mayConnect { return self.dialNext() }
         // Reconnect at once after a connection that lasted, and with back-off otherwise.
-        if connection.readySince != 0, uv_now(self.core.loop.handle) &- connection.readySince >= 100 {
+        if connection.readySince != 0, self.core.loop.milliseconds &- connection.readySince >= 100 {
             self.backoff.reset()
         }
         self.failed(end)
@@ -143,71 +136,5 @@ final class PeerLane {
         self.isDialing = false
         self.timer.stop()
         self.dial()
-    }
-}
-
-/// Asks the system for a name's addresses, on a thread of libuv's.
-final class NameLookup {
-    private let done: (Result<[sockaddr_storage], TransportError>) -> Void
-    private let address: PeerAddress
-
-    private init(_ address: PeerAddress, _ done: @escaping (Result<[sockaddr_storage], TransportError>) -> Void) {
-        self.address = address
-        self.done = done
-    }
-
-    static func start(
-        _ address: PeerAddress,
-        on loop: EventLoop,
-        _ done: @escaping (Result<[sockaddr_storage], TransportError>) -> Void
-    ) {
-        let request = UnsafeMutablePointer<uv_getaddrinfo_t>.allocate(capacity: 1)
-        request.pointee.data = Unmanaged.passRetained(NameLookup(address, done)).toOpaque()
-        var hints = addrinfo()
-        hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
-        let code = uv_getaddrinfo(
-            loop.handle,
-            request,
-            { request, status, list in
-                guard let request, let data = request.pointee.data else { return }
-                request.deallocate()
-                Unmanaged<NameLookup>.fromOpaque(data).takeRetainedValue().finish(status, list)
-                uv_freeaddrinfo(list)
-            },
-            address.host,
-            String(address.port),
-            &hints
-        )
-        if code != 0 {
-            let lookup = Unmanaged<NameLookup>.fromOpaque(request.pointee.data).takeRetainedValue()
-            request.deallocate()
-            lookup.finish(code, nil)
-        }
-    }
-
-    private func finish(_ status: Int32, _ list: UnsafeMutablePointer<addrinfo>?) {
-        guard status == 0 else {
-            let text = "Cannot resolve '\(self.address.host)': \(EventLoop.text(of: status))"
-            return self.done(.failure(TransportError(.notSent, text)))
-        }
-        self.done(.success(Self.addresses(list)))
-    }
-
-    /// Up to eight addresses of the list.
-    static func addresses(_ list: UnsafeMutablePointer<addrinfo>?) -> [sockaddr_storage] {
-        var addresses: [sockaddr_storage] = []
-        var next = list
-        while let entry = next, addresses.count < 8 {
-            if let address = entry.pointee.ai_addr {
-                var storage = sockaddr_storage()
-                let count = min(Int(entry.pointee.ai_addrlen), MemoryLayout<sockaddr_storage>.size)
-                withUnsafeMutableBytes(of: &storage) {
-                    $0.copyMemory(from: UnsafeRawBufferPointer(start: address, count: count))
-                }
-                addresses.append(storage)
-            }
-            next = entry.pointee.ai_next
-        }
-        return addresses
     }
 }

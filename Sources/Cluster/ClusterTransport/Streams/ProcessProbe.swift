@@ -1,4 +1,3 @@
-import CLibuv
 import Identifiers
 import Logs
 import RaftCore
@@ -8,13 +7,13 @@ import RaftCore
 final class ProcessProbe {
     /// In nanoseconds of the monotonic clock. Only pings sent since then prove that the older process is alive.
     let started: UInt64
-    let timer: LoopTimer
+    let timer: TransportTimer
     /// Connections of younger processes, in the order of their hellos.
     var held: [Connection] = []
 
-    init(_ loop: EventLoop) {
-        self.started = uv_hrtime()
-        self.timer = LoopTimer(loop)
+    init(_ loop: TransportLoop) {
+        self.started = TransportLoop.nanoseconds
+        self.timer = TransportTimer(loop)
     }
 }
 
@@ -38,7 +37,6 @@ extension TransportCore {
         }
         probe.timer.start(after: self.limits.probeMilliseconds) { [unowned self, unowned peer] in
             self.silenceEnds(probe, of: peer)
-            self.flushTouched()
         }
     }
 

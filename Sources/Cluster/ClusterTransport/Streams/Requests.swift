@@ -1,4 +1,3 @@
-import CLibuv
 import Identifiers
 import RaftCore
 
@@ -28,9 +27,9 @@ final class RequestTable {
     private static let sweepMilliseconds: UInt64 = 10
 
     private(set) var pending: [UInt64: PendingRequest] = [:]
-    private let timer: LoopTimer
+    private let timer: TransportTimer
 
-    init(_ loop: EventLoop) { self.timer = LoopTimer(loop) }
+    init(_ loop: TransportLoop) { self.timer = TransportTimer(loop) }
 
     /// The timer keeps running until it finds no request, since starting it for each one would wake the loop each time.
     func add(_ request: PendingRequest, id: UInt64, onSweep: @escaping () -> Void) {
@@ -78,7 +77,7 @@ extension TransportCore {
         case .success(let found): connection = found
         case .failure(let refusal): return finish(.failure(refusal))
         }
-        let deadline = uv_now(self.loop.handle) &+ max(1, timeoutMilliseconds)
+        let deadline = self.loop.milliseconds &+ max(1, timeoutMilliseconds)
         let request = PendingRequest(node: node, connection: connection, deadline: deadline, finish: finish)
         self.peers[node]?.outstandingRequests += 1
         self.requests.add(request, id: id) { [unowned self] in self.sweepRequests() }
@@ -113,11 +112,10 @@ extension TransportCore {
     }
 
     private func sweepRequests() {
-        let now = uv_now(self.loop.handle)
+        let now = self.loop.milliseconds
         for (id, request) in self.requests.pending where request.deadline <= now {
             self.cancelRequest(id, because: "Node \(request.node) did not respond in time")
         }
-        self.flushTouched()
     }
 
     /// Fails the requests whose connection has ended.
@@ -161,7 +159,7 @@ extension TransportCore {
                 request.finish(.success(attachments[0]))
             case .refused:
                 request.finish(.failure(TransportError(.refused, "Node \(node) did not take the request")))
-            case .given, .UNRECOGNIZED:
+            default:
                 request.finish(.failure(TransportError(.unknown, "The response of node \(node) is incomplete")))
             }
         default:
