@@ -161,7 +161,7 @@ let targets: [Target] = [
     .library("Base/Logs"),
     .library("Base/MailTransport", uses: ["Hashing", "ProcessKit"]),
     .library("Base/Networking", .hot, uses: ["CLibuv", "COpenSSL"]),
-    .library("Base/OutboundHTTP", uses: ["CCurl", "COpenSSL", "Hashing", "HTTPMessages", "Networking"]),
+    .library("Base/OutboundHTTP", uses: ["CCurl", "COpenSSL", "Hashing", "HTTPMessages", "Networking", "Waiting"]),
     .library("Base/ProcessKit", uses: ["COpenSSL", "Encodings", "JSON"]),
     .library("Base/Protobuf", .hot, uses: ["JSON"]),
     .library("Base/Randomness", .hot),

@@ -12,7 +12,8 @@ package struct RequestHead: Sendable {
     package var version: Version
     package var headers: HeaderList
 
-    package init(method: RequestMethod, target: String, version: Version = .http11, headers: HeaderList = HeaderList()) {
+    package init(method: RequestMethod, target: String, version: Version = .http11, headers: HeaderList = HeaderList())
+    {
         self.method = method
         self.target = target
         self.version = version

@@ -2,10 +2,10 @@ import Authentication
 import ClusterCertificates
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import IdentityFeature
 import JSON
-import HTTPMessages
 import StateMachine
 
 /// What a node needs to check itself.

@@ -1,5 +1,5 @@
-import CommandParsing
 package import CommandLineClient
+import CommandParsing
 import FeatureKit
 package import HTTPAPI
 

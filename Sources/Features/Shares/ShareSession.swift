@@ -65,7 +65,8 @@ package struct ShareSession: Sendable {
             case .writes: .resource
             case .deletes: RouteAudit.resource.action("DELETE")
             }
-        let route = Route(.RAW(value: protocolName), verb, "", needs: Share.need, audit: audit) { _ in .init(status: 0)
+        let route = Route(RequestMethod(rawValue: protocolName), verb, "", needs: Share.need, audit: audit) { _ in
+            .init(status: 0)
         }
         await call.backend.gate?.auditor(for: route)(call, status)
         return try result.get()

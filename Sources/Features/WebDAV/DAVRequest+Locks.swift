@@ -1,7 +1,7 @@
 import Authentication
 import HTTPAPI
-import Identifiers
 import HTTPMessages
+import Identifiers
 import Objects
 import Shares
 

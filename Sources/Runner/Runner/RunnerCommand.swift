@@ -1,5 +1,5 @@
-package import CommandParsing
 import BuiltInJobs
+package import CommandParsing
 import JobSchema
 import TimeZones
 

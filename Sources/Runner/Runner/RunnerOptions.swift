@@ -1,6 +1,6 @@
-import CommandParsing
 import BuiltInJobs
 import CommandLineClient
+import CommandParsing
 package import FEEL
 import Glibc
 import JSON

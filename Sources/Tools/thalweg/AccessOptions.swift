@@ -1,5 +1,5 @@
-import CommandParsing
 import ClusterCertificates
+import CommandParsing
 import Glibc
 import HTTPAPI
 import IdentityFeature

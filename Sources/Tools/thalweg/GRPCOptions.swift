@@ -1,5 +1,5 @@
-import CommandParsing
 import CommandLineClient
+import CommandParsing
 import GRPCGateway
 import HTTPAPI
 import Logs

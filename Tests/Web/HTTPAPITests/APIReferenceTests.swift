@@ -1,7 +1,7 @@
 import FeatureKit
 import Foundation
-import InstalledFeatures
 import HTTPMessages
+import InstalledFeatures
 import StateMachine
 import Testing
 

@@ -1,5 +1,5 @@
-import JSON
 import HTTPMessages
+import JSON
 import Testing
 
 @testable import HTTPAPI

@@ -1,8 +1,8 @@
 import FeatureKit
 import Foundation
+import HTTPMessages
 import InstalledFeatures
 import JSON
-import HTTPMessages
 import ProcessKit
 import Testing
 

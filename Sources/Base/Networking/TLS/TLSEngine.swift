@@ -1,6 +1,6 @@
 import COpenSSL
 
-/// One side of a TLS connection, from bytes to bytes. It never touches a socket, and holds no bytes once they are taken.
+/// One side of a TLS connection, from bytes to bytes. It knows no socket, and holds no bytes once they are taken.
 package final class TLSEngine {
     package enum ReadResult: Hashable {
         case bytes(Int)

@@ -1,7 +1,7 @@
 import CCurl
-import Dispatch
 import HTTPMessages
 import Synchronization
+import Waiting
 
 /// Sends HTTP requests, directly or through a proxy, over connections that no other client uses.
 ///
@@ -73,12 +73,12 @@ package final class OutboundClient: Sendable {
         let body = try start(request, timeout: nil, inbox)
         // Its release ends the request.
         defer { withExtendedLifetime(body) {} }
-        let arrival = DispatchSemaphore(value: 0)
+        let arrival = MonotonicSemaphore(value: 0)
         var bytes: [UInt8] = []
         while true {
             inbox.notify(of: .piece) { arrival.signal() }
             let seconds = (deadline - .now) / .seconds(1)
-            guard seconds > 0, arrival.wait(timeout: .now() + seconds) == .success else {
+            guard seconds > 0, arrival.wait(seconds: seconds) else {
                 throw OutboundFailure(.timedOut, isUnsent: false)
             }
             guard let piece = try inbox.takePiece() else { return (try inbox.head().status, bytes) }

@@ -1,5 +1,5 @@
-import CommandParsing
 import BPMNModel
+import CommandParsing
 
 /// A length of time as a user types it: `500ms`, `30s`, `5m`, `1h`, `2d`, sums like `1h30m`, or ISO 8601 (`PT30S`).
 ///

@@ -1,5 +1,5 @@
-import CommandParsing
 import ClusterCertificates
+import CommandParsing
 
 package enum TimeArgument {
     package static func argument(_ text: String) throws -> String {

@@ -1,10 +1,10 @@
 import Alarms
 import Gateway
 package import HTTPAPI
+import HTTPMessages
 import Health
 import Identifiers
 import JSON
-import HTTPMessages
 import StateMachine
 
 /// Alarms, their history and silences. They are read from the local node, which needs no quorum.

@@ -1,9 +1,9 @@
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Health
 import Identifiers
 import JSON
-import HTTPMessages
 import StateMachine
 
 /// The members, as the failure detector of this node sees them.

@@ -1,6 +1,6 @@
 import Alarms
-import CommandParsing
 import ClusterTransport
+import CommandParsing
 import Gateway
 import Health
 import Identifiers

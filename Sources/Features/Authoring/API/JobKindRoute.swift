@@ -1,8 +1,8 @@
 import BuiltInJobs
 import HTTPAPI
+import HTTPMessages
 import JSON
 import JobSchema
-import HTTPMessages
 
 /// The built-in jobs and their arguments, from which the modeler makes its fields.
 enum JobKindRoute {

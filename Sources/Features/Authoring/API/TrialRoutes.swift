@@ -3,9 +3,9 @@ import DMN
 import FEEL
 import Forms
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
-import HTTPMessages
 import ProcessEngine
 import TimeZones
 

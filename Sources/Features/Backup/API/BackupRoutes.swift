@@ -1,8 +1,8 @@
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
-import HTTPMessages
 import StateMachine
 
 /// Taking a backup and watching it. A request carries no parameters: only the server's options say where it writes.

@@ -1,6 +1,6 @@
-import CommandParsing
 import ClusterAdminCommands
 import CommandLineClient
+import CommandParsing
 import Foundation
 import Node
 

@@ -1,7 +1,7 @@
-import CommandParsing
 import ClusterAdminCommands
 import ClusterCertificates
 import CommandLineClient
+import CommandParsing
 import Foundation
 import Gateway
 import HTTPAPI

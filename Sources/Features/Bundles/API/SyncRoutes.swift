@@ -1,9 +1,9 @@
 import Bundles
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
-import HTTPMessages
 import ProcessEngine
 
 /// The syncs that deployed bundles have.

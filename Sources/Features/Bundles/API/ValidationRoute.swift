@@ -3,8 +3,8 @@ import BPMNParsing
 import BuiltInJobs
 import Bundles
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import PluginManifest
 import PluginStore
 import ProcessEngine

@@ -1,9 +1,9 @@
-import CommandParsing
 import BPMNModel
 import BPMNParsing
 import BuiltInJobs
 import Bundles
 import CommandLineClient
+import CommandParsing
 import JSON
 import ProcessesCommands
 import ResourceFiles

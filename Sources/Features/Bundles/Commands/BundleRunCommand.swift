@@ -1,6 +1,6 @@
-import CommandParsing
 import Bundles
 import CommandLineClient
+import CommandParsing
 import JSON
 import ProcessesCommands
 

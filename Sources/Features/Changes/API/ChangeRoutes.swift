@@ -1,9 +1,9 @@
 import BundlesFeature
 import Changes
 import HTTPAPI
+import HTTPMessages
 import JSON
 import ModelEditing
-import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

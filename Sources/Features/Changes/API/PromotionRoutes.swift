@@ -1,8 +1,8 @@
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import JSON
 import ModelEditing
-import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

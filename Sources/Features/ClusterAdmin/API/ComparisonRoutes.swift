@@ -1,9 +1,9 @@
 import Comparison
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
-import HTTPMessages
 
 /// Compares the members' states row by row. The comparison runs in the background, and the client polls it.
 enum ComparisonRoutes {

@@ -1,8 +1,8 @@
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
-import HTTPMessages
 import ProcessEngine
 
 /// The placement of groups on nodes. A change responds when it is decided, not when it is complete.

@@ -1,8 +1,8 @@
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
-import HTTPMessages
 import ProcessEngine
 
 /// Work that is no longer executed because it crashed the server, hit an internal error, or would never finish.

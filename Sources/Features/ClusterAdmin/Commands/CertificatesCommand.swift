@@ -1,6 +1,6 @@
-import CommandParsing
 import ClusterCertificates
 import CommandLineClient
+import CommandParsing
 
 /// `certs`: the certificates by which the nodes of a cluster know each other. Works on files; asks no server.
 struct CertificatesCommand: AsyncParsableCommand {

@@ -1,6 +1,6 @@
-import CommandParsing
 import ClusterCertificates
 import CommandLineClient
+import CommandParsing
 import Foundation
 import Gateway
 import Node

@@ -1,5 +1,5 @@
-import CommandParsing
 import ClusterCertificates
+import CommandParsing
 import Gateway
 import Node
 

@@ -2,8 +2,8 @@ import ConnectorKit
 import Connectors
 import Gateway
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import ProcessEngine
 import Runners
 

@@ -1,8 +1,8 @@
 package import Authentication
 package import Connectors
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import ProcessEngine
 import ProcessesFeature
 import Runners

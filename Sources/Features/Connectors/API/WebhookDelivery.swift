@@ -2,10 +2,10 @@ import ConnectorKit
 import FEEL
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
 import JobKit
-import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

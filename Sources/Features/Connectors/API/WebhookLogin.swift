@@ -3,11 +3,11 @@ import ConnectorKit
 import Encodings
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Hashing
 import Identifiers
 import JSON
 import JobKit
-import HTTPMessages
 import OutboundHTTP
 
 /// Checks the caller of a webhook, and keeps the credentials out of what is stored.

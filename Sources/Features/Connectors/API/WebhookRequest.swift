@@ -1,7 +1,7 @@
 import HTTPAPI
+import HTTPMessages
 import JSON
 import JobKit
-import HTTPMessages
 import ObjectsFeature
 
 /// A request to a webhook, as its expressions see it. Several events may look at it, but its body is parsed once, and

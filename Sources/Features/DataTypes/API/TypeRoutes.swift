@@ -1,7 +1,7 @@
 import HTTPAPI
+import HTTPMessages
 import JSON
 import JSONSchema
-import HTTPMessages
 import Objects
 import ProcessEngine
 import ProcessesFeature

@@ -2,9 +2,9 @@ import EventReading
 import EventStream
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
-import HTTPMessages
 import StateMachine
 
 /// Reads the durable event stream by cursor (docs/reference/event-types.md).

@@ -1,7 +1,7 @@
 import Gateway
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import StateMachine
 
 /// Other clusters, which administrators reach through this node (`docs/internals/http.md`).

@@ -1,6 +1,6 @@
 import HTTPAPI
-import Identity
 import HTTPMessages
+import Identity
 import StateMachine
 
 /// How the audit log describes a route.

@@ -1,7 +1,7 @@
 import HTTPAPI
+import HTTPMessages
 import Identity
 import JSON
-import HTTPMessages
 import StateMachine
 
 /// Grants of permissions.

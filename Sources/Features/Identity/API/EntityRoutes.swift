@@ -1,8 +1,8 @@
 import Authentication
 import HTTPAPI
+import HTTPMessages
 import Identity
 import JSON
-import HTTPMessages
 import StateMachine
 
 /// Users, groups, roles, tenants and mapping rules, and who is a member of which.

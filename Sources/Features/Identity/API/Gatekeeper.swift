@@ -2,10 +2,10 @@ package import Authentication
 import Encodings
 package import Gateway
 package import HTTPAPI
+import HTTPMessages
 import Identifiers
 import Identity
 package import Logs
-import HTTPMessages
 import StateMachine
 import Synchronization
 

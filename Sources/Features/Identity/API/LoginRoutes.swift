@@ -1,10 +1,10 @@
 import Authentication
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import Identity
 import JSON
-import HTTPMessages
 import StateMachine
 
 /// The first administrator, API tokens, and sessions of browsers.

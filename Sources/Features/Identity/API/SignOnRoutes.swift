@@ -1,9 +1,9 @@
 import Authentication
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identity
 import JSON
-import HTTPMessages
 import StateMachine
 
 /// Single sign-on. The provider sends the browser back to the console, which forwards the code. So both requests come

@@ -1,5 +1,5 @@
-import CommandParsing
 import CommandLineClient
+import CommandParsing
 import JSON
 
 /// Users, roles, groups, tenants or mapping rules: their commands differ only in these words.

@@ -1,6 +1,6 @@
-import CommandParsing
 package import Authentication
 import CommandLineClient
+import CommandParsing
 import Glibc
 
 /// Login with LDAP or Active Directory. All nodes of a cluster are given the same.

@@ -1,6 +1,6 @@
-import CommandParsing
 package import Authentication
 import CommandLineClient
+import CommandParsing
 import Gateway
 import Glibc
 import Identity

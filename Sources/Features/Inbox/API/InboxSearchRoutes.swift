@@ -1,8 +1,8 @@
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Inbox
 import JSON
-import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

@@ -1,9 +1,9 @@
 import Forms
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
-import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

@@ -1,11 +1,11 @@
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import Identity
 import IdentityFeature
 import Inbox
 import JSON
-import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

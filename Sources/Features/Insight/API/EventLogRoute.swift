@@ -1,8 +1,8 @@
 import HTTPAPI
+import HTTPMessages
 import JSON
 import LakeFeature
 import LakeTables
-import HTTPMessages
 import Parquet
 import StateMachine
 

@@ -1,8 +1,8 @@
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import Insight
 import JSON
-import HTTPMessages
 import ProcessEngine
 import StateMachine
 

@@ -1,7 +1,7 @@
 import HTTPAPI
+import HTTPMessages
 import Insight
 import JSON
-import HTTPMessages
 import ProcessEngine
 import ProcessKit
 import StateMachine

@@ -1,7 +1,7 @@
 import HTTPAPI
+import HTTPMessages
 import JSON
 import JobLimitsCommands
-import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

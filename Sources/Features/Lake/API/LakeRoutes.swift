@@ -1,9 +1,9 @@
 import Gateway
 package import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
 package import LakeTables
-import HTTPMessages
 import StateMachine
 
 /// Watching and operating the lake. Any node forwards a request to the writer.

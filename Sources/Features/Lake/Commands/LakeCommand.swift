@@ -1,5 +1,5 @@
-import CommandParsing
 package import CommandLineClient
+import CommandParsing
 import JSON
 
 package var lakeCommands: Subcommands { [.data: [LakeCommand.self]] }

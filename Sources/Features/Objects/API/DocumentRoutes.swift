@@ -1,12 +1,12 @@
 import Authentication
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Hashing
 import Identifiers
 import Identity
 import IdentityFeature
 import JSON
-import HTTPMessages
 import Objects
 import StateMachine
 

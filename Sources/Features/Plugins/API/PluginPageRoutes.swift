@@ -1,8 +1,8 @@
 import CPluginKit
 import Encodings
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import PluginHost
 import PluginManifest
 import PluginStore

@@ -1,7 +1,7 @@
 import Gateway
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import ObjectsFeature
 import PluginHost
 import PluginManifest

@@ -1,6 +1,6 @@
-package import CommandParsing
 import BuiltInJobs
 import CommandLineClient
+package import CommandParsing
 import JSON
 import JobSchema
 import PluginHost

@@ -1,5 +1,5 @@
-package import CommandParsing
 import CommandLineClient
+package import CommandParsing
 import JSON
 import JobKit
 

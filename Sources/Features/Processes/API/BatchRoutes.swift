@@ -1,7 +1,7 @@
 import Gateway
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import ProcessEngine
 
 /// Operations on many process instances. The node that received the request searches for them and writes their keys to

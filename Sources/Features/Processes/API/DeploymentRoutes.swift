@@ -1,6 +1,6 @@
 package import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 package import ProcessEngine
 import ProcessesCommands
 import TextFiles

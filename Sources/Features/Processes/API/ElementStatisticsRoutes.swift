@@ -1,7 +1,7 @@
 import Gateway
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import ProcessEngine
 
 /// Counts element instances by element, in one process instance or in all instances of a definition.

@@ -1,9 +1,9 @@
 import BPMNModel
 import Gateway
 package import HTTPAPI
+import HTTPMessages
 import JSON
 package import JSONSchema
-import HTTPMessages
 package import ProcessEngine
 
 /// Forms, by key or by what uses them.

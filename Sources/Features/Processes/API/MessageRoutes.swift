@@ -1,6 +1,6 @@
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import ProcessEngine
 
 enum MessageRoutes {

@@ -1,7 +1,7 @@
 import Gateway
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import ProcessEngine
 
 /// Migrations by rule. They are batch operations, whose routes show their items and pause, resume and cancel them.

@@ -1,8 +1,8 @@
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
-import HTTPMessages
 import ProcessEngine
 
 /// Retrying failed runs with another version of their bundle.

@@ -1,6 +1,6 @@
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import ProcessEngine
 
 /// Summaries for dashboards. They are computed on request, from the rows that the caller may see.

@@ -1,7 +1,7 @@
 import Gateway
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import ProcessEngine
 
 /// What element instances wait for: jobs, user tasks, messages, signals, timers and conditions. The wait state of a

@@ -1,5 +1,5 @@
-import CommandParsing
 import CommandLineClient
+import CommandParsing
 
 struct DeleteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

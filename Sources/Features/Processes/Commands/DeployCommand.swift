@@ -1,5 +1,5 @@
-package import CommandParsing
 package import CommandLineClient
+package import CommandParsing
 import DMN
 import JSON
 import JSONSchema

@@ -1,6 +1,6 @@
-import CommandParsing
 import BPMNParsing
 import CommandLineClient
+import CommandParsing
 import JSON
 
 struct ImportCommand: ParsableCommand {

@@ -1,9 +1,9 @@
-package import CommandParsing
 import BPMNModel
 import BPMNParsing
 import BuiltInJobs
 import Bundles
 import CommandLineClient
+package import CommandParsing
 import DMN
 import JSON
 import ResourceFiles

@@ -1,5 +1,5 @@
-import CommandParsing
 import CommandLineClient
+import CommandParsing
 import JSON
 
 struct InstancesCommand: AsyncParsableCommand {

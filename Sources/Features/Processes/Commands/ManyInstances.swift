@@ -1,5 +1,5 @@
-import CommandParsing
 import CommandLineClient
+import CommandParsing
 import JSON
 
 /// Options that select process instances by a filter instead of by key.

@@ -1,5 +1,5 @@
-import CommandParsing
 import CommandLineClient
+import CommandParsing
 import JSON
 
 /// `migrations`: shows and controls the migrations that `migrate --rule` has started.

@@ -1,5 +1,5 @@
-import CommandParsing
 import CommandLineClient
+import CommandParsing
 
 struct SuspendCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,5 +1,5 @@
-import CommandParsing
 import CommandLineClient
+import CommandParsing
 import JSON
 
 /// `tasks`: user tasks. The default subcommand lists them.

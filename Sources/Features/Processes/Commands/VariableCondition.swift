@@ -1,5 +1,5 @@
-import CommandParsing
 import CommandLineClient
+import CommandParsing
 import JSON
 
 /// A variable filter for instances: `name=value`.

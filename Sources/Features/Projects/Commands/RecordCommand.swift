@@ -1,7 +1,7 @@
-import CommandParsing
 import BPMNModel
 import BPMNParsing
 import CommandLineClient
+import CommandParsing
 import JSON
 import ProcessKit
 

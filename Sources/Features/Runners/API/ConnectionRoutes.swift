@@ -2,9 +2,9 @@ import Authentication
 import Encodings
 import Gateway
 package import HTTPAPI
+import HTTPMessages
 import Identifiers
 package import JSON
-import HTTPMessages
 import PluginManifest
 import PluginStore
 import ProcessEngine

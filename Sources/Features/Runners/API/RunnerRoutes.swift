@@ -2,10 +2,10 @@ import Alarms
 import AlarmsFeature
 import Gateway
 package import HTTPAPI
+import HTTPMessages
 import Health
 import Identifiers
 import JSON
-import HTTPMessages
 import Outcomes
 package import ProcessEngine
 import Runners

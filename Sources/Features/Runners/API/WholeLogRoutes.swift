@@ -2,9 +2,9 @@ import Compression
 import Foundation
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
-import HTTPMessages
 import ProcessEngine
 import Runners
 

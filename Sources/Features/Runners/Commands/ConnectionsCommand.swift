@@ -1,6 +1,6 @@
-import CommandParsing
 import BuiltInJobs
 import CommandLineClient
+import CommandParsing
 import JSON
 import JobKit
 import ProcessKit

@@ -1,7 +1,7 @@
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
-import HTTPMessages
 import Schedules
 import StateMachine
 

@@ -1,8 +1,8 @@
 import Authentication
 import Encodings
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import Schedules
 import StateMachine
 

@@ -1,9 +1,9 @@
 import EventReading
 import EventStream
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
-import HTTPMessages
 import StateMachine
 import Subscriptions
 

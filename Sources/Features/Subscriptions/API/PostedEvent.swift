@@ -1,6 +1,6 @@
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import Subscriptions
 
 /// A CloudEvent in a request, as the HTTP binding of CloudEvents 1.0.2 describes it.

@@ -1,8 +1,8 @@
 import Authentication
 import Gateway
 import HTTPAPI
-import JSON
 import HTTPMessages
+import JSON
 import StateMachine
 import Subscriptions
 

@@ -3,9 +3,9 @@ import EventStream
 import Foundation
 import Gateway
 import HTTPAPI
+import HTTPMessages
 import Identifiers
 import JSON
-import HTTPMessages
 import StateMachine
 import Subscriptions
 

@@ -1,5 +1,5 @@
-import CommandParsing
 package import CommandLineClient
+import CommandParsing
 import JSON
 
 package var subscriptionCommands: Subcommands { [.data: [SubscriptionsCommand.self, EmitCommand.self]] }

@@ -1,7 +1,7 @@
 import Foundation
+import HTTPMessages
 import JSON
 import JobKit
-import HTTPMessages
 
 /// How one page of a response leads to the next.
 struct Paging {

@@ -1,6 +1,6 @@
 import Gateway
-import JSON
 import HTTPMessages
+import JSON
 import StateMachine
 
 /// Information about the node, and about the caller's permissions.
