@@ -61,7 +61,8 @@ struct HelpPage {
                 .joined(separator: "/")
             let values =
                 declaration.allValues.isEmpty ? nil : "values: " + declaration.allValues.joined(separator: ", ")
-            let notes = [values, declaration.defaultText.map { "default: " + $0 }].compactMap { $0 }
+            let usual = declaration.defaultText.flatMap { $0.isEmpty ? nil : "default: " + $0 }
+            let notes = [values, usual].compactMap { $0 }
             let parts = [parameter.abstract, notes.isEmpty ? "" : "(\(notes.joined(separator: "; ")))"]
             let label = parameter.spelling(name: names.isEmpty ? nil : names)
             return entry(label, parts.filter { !$0.isEmpty }.joined(separator: " "))

@@ -29,7 +29,7 @@ package final class HTTP2Stream {
     var authority: String?
     var headerBytes = 0
     /// Whether the end of the response has been passed to this stream, or the server has reset it.
-    private(set) var isAnswered = false
+    private var isAnswered = false
     private var isResetByServer = false
     private var writes: ArraySlice<Write> = []
     private var unsentCount = 0

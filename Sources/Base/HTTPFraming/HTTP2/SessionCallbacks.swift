@@ -92,7 +92,7 @@ extension HTTP2Session {
         case NGHTTP2_PING, NGHTTP2_SETTINGS:
             if !isFlagged { self.count(.controlFrame) }
         case NGHTTP2_RST_STREAM:
-            if self.streams[header.stream_id]?.isAnswered == false { self.count(.cancellation) }
+            if self.streams[header.stream_id] != nil { self.count(.cancellation) }
         case NGHTTP2_DATA where !isFlagged:
             if header.length == frame.pointee.data.padlen {
                 self.count(.emptyFrame)
