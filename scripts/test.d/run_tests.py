@@ -68,7 +68,7 @@ def plan(arguments: argparse.Namespace, seed: int) -> tuple[list[list[Job]], lis
         return [jobs() for name, jobs in parts.items() if arguments.long in ("all", name)], []
     minutes = arguments.seed_minutes or 0
     jobs = suites.everything(seed, minutes, skips_slow=arguments.skip_slow)
-    left_out = [Skip("parts", name, LONG) for name in ("bench", *suites.DRILL_PARTS, "fuzzing")]
+    left_out = [Skip("parts", name, LONG) for name in ("bench", "sanitizer", *suites.DRILL_PARTS, "fuzzing")]
     for job in suites.everything(seed, minutes, skips_slow=False):
         if job not in jobs:
             left_out.append(Skip(job.stage, job.name, "optional: left out by --skip-slow"))

@@ -21,6 +21,9 @@ BROWSER = "Web/ConsoleTests/browser"
 
 # Swift test targets that use sockets, clocks or servers. All others only compute.
 IN_PROCESS = "(BuiltInJobs|ClusterTransport|CommandLineClient|HTTPAPI|Networking|Node|NodeService|OutboundHTTP|ProcessKit)Tests"
+NETWORK_TESTS = (
+    "ClusterTransportTests GRPCMessagesTests HTTPFramingTests NetworkingTests OutboundHTTPTests ProtobufTests"
+)
 AS_PROCESSES = "DrillsTests|EndToEndTests"
 # About half of the computation runs in a second process. JSONTests has an exit test, after which Swift Testing spins on
 # one core while any ended child is not waited for, so no target that starts programs belongs here.
@@ -160,6 +163,20 @@ def selection(targets: Sequence[str], filters: Sequence[str]) -> list[Job]:
     return [tools(), *builds, replace(tests, needs=[TOOLS, *(job.name for job in builds)])]
 
 
+def sanitized() -> list[Job]:
+    """The tests of the modules that hand pointers to the network's C libraries, under the address sanitizer."""
+    folder = ".build-sanitized"
+    bundle = build("thalwegPackageTests", "--scratch-path", folder, "--sanitize", "address")
+    tests = swift("sanitizer", "address sanitizer", Lane.SERVERS, CORES, products=f"{folder}/debug")
+    # The test library and the shared loops keep memory until the process ends.
+    options = {**tests.environment, "ASAN_OPTIONS": "detect_leaks=0"}
+    return [
+        tools(),
+        replace(bundle, environment={"THALWEG_TEST_TARGETS": NETWORK_TESTS}),
+        replace(tests, environment=options),
+    ]
+
+
 def release() -> Job:
     command = ["swift", "build", "--configuration", "release", "--static-swift-stdlib", "--product", "thalweg"]
     return Job("release build", RELEASE, [GIVEN_RELEASE, "--version"] if GIVEN_RELEASE else command, Lane.BUILD)
@@ -216,6 +233,7 @@ def long_parts(seed: int, minutes: float) -> dict[str, Callable[[], list[Job]]]:
         "console": lambda: for_python + on_release(browser()) + console_pages(),
         "past-releases": lambda: for_python + on_release(python_files("past releases", "Tests/Upgrades")),
         "bench": partial(selection, ["ThalwegBenchTests"], []),
+        "sanitizer": sanitized,
         "simulation": lambda: [build("thalweg-simulate"), *simulations(seed, minutes)],
         **{part: partial(drills, part) for part in DRILL_PARTS},
         "fuzzing": lambda: [Job("fuzzing", "fuzzing", ["scripts/fuzz", "--minutes", "0.5"], Lane.BUILD)],

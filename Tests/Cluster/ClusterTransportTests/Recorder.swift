@@ -168,21 +168,10 @@ final class Recorder: TransportHandler {
     func serve(_ request: BulkRequest) -> BulkAnswer { self.onBulk(request) }
 
     /// A logger whose lines are events.
-    var logger: Logger { Logger(label: "test") { _ in RecordingLog(recorder: self) } }
-}
-
-private struct RecordingLog: LogHandler {
-    let recorder: Recorder
-    var metadata: Logger.Metadata = [:]
-    var logLevel = Logger.Level.trace
-
-    subscript(metadataKey key: String) -> Logger.Metadata.Value? {
-        get { self.metadata[key] }
-        set { self.metadata[key] = newValue }
-    }
-
-    func log(event: LogEvent) {
-        let values = (event.metadata ?? [:]).map { "\($0.key)=\($0.value)" }.sorted().joined(separator: " ")
-        self.recorder.note(.logged("\(event.level) \(event.message) \(values)"))
+    var logger: Logger {
+        Logger(level: .trace) { entry in
+            let values = entry.metadata.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: " ")
+            self.note(.logged("\(entry.level) \(entry.message) \(values)"))
+        }
     }
 }

@@ -289,7 +289,7 @@ import Testing
             try await raw.secure(folder, 2, of: authority)
             _ = try await raw.greet(as: 2, of: authority, stream: .consensus)
             raw.send(bytes)
-            var last: WireEnvelope.OneOf_Body?
+            var last: WireEnvelope.Body?
             while let frame = try await raw.receive() { last = frame }
             guard case .refusal(let refusal) = last else {
                 Issue.record("Expected a refusal, but got \(String(describing: last))")

@@ -73,7 +73,7 @@ import Testing
         #expect(refusal { $0.directoryID = "" } == .malformed)
         #expect(refusal { $0.directoryID = String(repeating: "x", count: 200) } == .malformed)
         #expect(refusal { $0.stream = .unspecified } == .malformed)
-        #expect(refusal { $0.stream = .UNRECOGNIZED(8) } == .malformed)
+        #expect(refusal { $0.stream = .init(rawValue: 8) } == .malformed)
     }
 
     @Test func `a node that has our own identifier is a duplicate`() {
