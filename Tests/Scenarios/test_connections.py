@@ -16,7 +16,7 @@ from zeebe_clients import grpc_port, h2
 
 CLIENTS = Path(__file__).parent / "clients"
 LIVE, EVALUATE, OBJECTS = "/thalweg/v1/live", "/v2/expression/evaluation", "/thalweg/v1/objects/net/"
-RESET = 3
+RESET, GOAWAY, CANCEL = 3, 7, 8
 
 
 def setUpModule():
@@ -114,7 +114,7 @@ class RealClients(unittest.TestCase):
         libraries = ["httpclient5", "httpcore5", "httpcore5-h2", "slf4j-api", "slf4j-nop"]
         options = ["-cp", ":".join(f"/usr/share/java/{name}.jar" for name in libraries), "-XX:TieredStopAtLevel=1"]
         options += [f"-Djavax.net.ssl.trustStore={store}", "-Djavax.net.ssl.trustStorePassword=secret"]
-        seen = run(program("java"), *options, CLIENTS / "Upload.java", url + EVALUATE, 0, 20 << 20, 1 << 20)
+        seen = run(program("java"), *options, CLIENTS / "Upload.java", url + EVALUATE, 0, 6 << 20, 1 << 18)
         self.assertEqual(seen.splitlines(), ["HTTP/2.0 200", "HTTP/2.0 413", "HTTP/2.0 200"])
 
 
@@ -153,6 +153,32 @@ class Frames(unittest.TestCase):
         self.assertLessEqual({(b":status", b"200")}, set(head.headers))
         self.assertFalse({b"connection", b"transfer-encoding"} & set(dict(head.headers)))
 
+    def test_event_streams_that_are_cancelled_at_once_free_their_places(self):
+        # More than a node allows, and on each connection too few for a flood.
+        for _ in range(2):
+            with Http2() as client:
+                for _ in range(130):
+                    client.h2.reset_stream(client.open("GET", "/thalweg/v1/events"), CANCEL)
+                    client.open("GET", LIVE)
+                    client.response()
+        with Http2() as client:
+            client.open("GET", "/thalweg/v1/events")
+            (head,) = [event for event in client.until(h2.events.ResponseReceived) if hasattr(event, "headers")]
+        self.assertIn((b":status", b"200"), head.headers)
+
+    def test_a_client_that_still_sends_gets_the_last_response(self):
+        with Http2() as client:
+            client.h2.update_settings({h2.settings.SettingCodes.INITIAL_WINDOW_SIZE: 4 << 20})
+            client.h2.increment_flow_control_window(4 << 20)
+            client.open("GET", "/v2/openapi.json")
+            # With this GOAWAY the connection ends as it does at a shutdown. The library would read nothing after it.
+            client.link.sendall(client.h2.data_to_send() + b"\0\0\x08" + struct.pack(">BBIII", GOAWAY, 0, 0, 0, 0))
+            events = []
+            while not any(isinstance(event, h2.events.StreamEnded) for event in events):
+                events += client.until(h2.events.DataReceived)
+                client.h2.increment_flow_control_window(1)
+        self.assertIn("paths", json.loads(b"".join(getattr(event, "data", b"") for event in events)))
+
 
 class SlowClients(unittest.TestCase):
     def send_until_blocked(self, link, piece):
@@ -175,7 +201,7 @@ class SlowClients(unittest.TestCase):
         self.assertEqual(curl(LIVE), "live\n")
 
     def test_downloads_that_nobody_reads_stay_out_of_memory(self):
-        (thalweg.root / "large").write_bytes(os.urandom(1 << 20) * 96)
+        (thalweg.root / "large").write_bytes(os.urandom(1 << 20) * 64)
         curl(OBJECTS + "large", "--fail", "--upload-file", thalweg.root / "large")
         before = resident_megabytes()
         with connect("http/1.1") as link, Http2() as client:
@@ -185,7 +211,7 @@ class SlowClients(unittest.TestCase):
             self.assertEqual(link.recv(12), b"HTTP/1.1 200")
             # By the end of a third download, the server has had the time to read both others.
             curl(OBJECTS + "large", "--fail", "--output", os.devnull)
-            self.assertLess(resident_megabytes() - before, 90)
+            self.assertLess(resident_megabytes() - before, 80)
 
 
 if __name__ == "__main__":

@@ -107,7 +107,8 @@ final class OutboundConnection {
         // A new socket in the middle of a request is libcurl's attempt to send it again.
         guard transfer?.forbidsRepeating() == false else { return -1 }
         let descriptor = driver.openSocket(family: family, type: type, protocol: number)
-        if descriptor < 0 { socketError = errno } else { descriptors.append(descriptor) }
+        socketError = descriptor < 0 ? errno : nil
+        if descriptor >= 0 { descriptors.append(descriptor) }
         return descriptor
     }
 

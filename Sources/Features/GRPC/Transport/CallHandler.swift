@@ -60,7 +60,11 @@ final class CallHandler: StreamHandler {
         let handler = LoopBound(self, on: self.loop)
         self.call.stream.start {
             await handler.value.run()
-            handler.value.finish()
+            if handler.loop.isCurrent {
+                handler.value.finish()
+            } else {
+                handler.loop.execute { handler.value.finish() }
+            }
         }
     }
 

@@ -145,11 +145,12 @@ final class HTTP1Connection: ServedConnection {
         self.phase = .closing
         self.stream.write([]) { _ in
             guard self.phase == .closing else { return }
-            guard self.isRequestOpen, !self.isInputEnded else { return self.stream.close() }
+            guard self.isRequestOpen || self.parser.hasInput, !self.isInputEnded else { return self.stream.close() }
             self.phase = .lingering
             self.stream.endOutput()
             self.stream.isReading = true
-            self.lingerTimer = self.stream.loop.after(self.connections.limits.bodyTimeout, self.stream.close)
+            let patience = self.isRequestOpen ? self.connections.limits.bodyTimeout : .seconds(1)
+            self.lingerTimer = self.stream.loop.after(patience, self.stream.close)
         }
     }
 }

@@ -8,8 +8,6 @@ final class HTTP2Connection: ServedConnection, HTTP2SessionDelegate {
     private static let writeBytes = 64 << 10
     private static let pingInterval = Duration.seconds(10)
     private static let missedPingLimit = 2
-    /// How long a client that has broken the protocol may take to read why.
-    private static let farewell = Duration.seconds(1)
 
     private let stream: ByteStream
     private let client: ClientPresence
@@ -96,13 +94,16 @@ final class HTTP2Connection: ServedConnection, HTTP2SessionDelegate {
         }
         self.stream.isReading = !self.session.isCongested
         guard self.session.isFinished, !exchange(&self.isClosing, with: true) else { return }
-        self.stream.write(self.session.output(upTo: Self.writeBytes)) { _ in
-            if !self.session.hasFailed { self.stream.close() }
-        }
-        guard self.session.hasFailed else { return }
-        // Closing with unread input would reset the connection, and the client would not learn why it ended.
-        self.stream.endOutput()
-        self.stream.loop.after(Self.farewell, self.stream.close)
+        self.stream.write(self.session.output(upTo: Self.writeBytes))
+        // Input after the close would reset the connection, and the client would lose the last frames.
+        self.stream.endOutput { _ in self.closeSoon() }
+        if self.session.hasFailed { self.closeSoon() }
+    }
+
+    /// Gives the client time to read the last frames, and to close the connection itself.
+    private func closeSoon() {
+        let isUrgent = self.isStopping || self.session.hasFailed
+        self.stream.loop.after(.seconds(isUrgent ? 1 : 10), self.stream.close)
     }
 
     private func schedulePing() {

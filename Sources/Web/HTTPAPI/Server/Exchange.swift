@@ -115,11 +115,11 @@ final class Exchange {
         self.closePipe(.shuttingDown)
     }
 
-    /// The carrier is closed. The exchange ends as soon as its route has.
+    /// The carrier is closed. The exchange ends as soon as its route or feed has.
     func abandon() {
         self.isAbandoned = true
         self.closePipe(.cutOff)
-        if self.phase != .working { self.end(isAnswered: false) }
+        if !self.isWorking { self.end(isAnswered: false) }
     }
 
     private func sendContinue() {
