@@ -382,7 +382,10 @@ let targets: [Target] = [
         ]
     ),
     .library("Runner/Templates", uses: ["FEEL", "JobKit", "JobSchema", "JSON"]),
-    .library("Runner/WebAccess", uses: ["Compression", "HTTPMessages", "JobKit", "JSON", "OutboundHTTP", "ProcessKit"]),
+    .library(
+        "Runner/WebAccess",
+        uses: ["Compression", "HTTPMessages", "JobKit", "JSON", "OutboundHTTP", "ProcessKit"]
+    ),
     .tests(
         "Runner/BuiltInJobsTests",
         uses: [

@@ -33,7 +33,7 @@ def setUpModule():
 def run(*command, **variables):
     environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
     words = [str(word) for word in command]
-    result = subprocess.run(words, capture_output=True, text=True, env=environment | variables, timeout=300)
+    result = subprocess.run(words, capture_output=True, text=True, env=environment | variables, timeout=300, check=False)
     assert result.returncode == 0, result
     return result.stdout
 

@@ -201,10 +201,10 @@ struct Certificate: Sendable {
     /// The certificate and its key.
     let text: String
 
-    private init(_ name: String) {
+    init(_ name: String, for names: String = "DNS:localhost") {
         let command =
             "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=\(name) "
-            + "-addext subjectAltName=DNS:localhost -out - -keyout -"
+            + "-addext subjectAltName=\(names) -out - -keyout -"
         text = (try? CommandResult.require(command.split(separator: " ").map(String.init)))?.output ?? ""
     }
 

@@ -37,6 +37,30 @@ import Testing
         #expect(secure.requests.count == 1)
     }
 
+    @Test(arguments: [
+        ("IP:127.0.0.1", "localhost", true), ("IP:127.0.0.1", "127.0.0.1", true), ("IP:127.0.0.2", "localhost", false),
+        ("DNS:other.example", "localhost", false), ("DNS:other.example", "127.0.0.1", false),
+    ])
+    func `a certificate must list the name, or the address that it leads to`(
+        _ names: String,
+        _ host: String,
+        _ isAccepted: Bool
+    ) async throws {
+        // An address as the common name counts for nothing.
+        let certificate = Certificate("127.0.0.1", for: names)
+        let server = try RawServer(security: .init(certificate: certificate))
+        defer { server.stop() }
+        let request = Self.request("https://\(host):\(server.port)", ClientSecurity(authorities: certificate.text))
+
+        if isAccepted {
+            try await client.text(request)
+        } else {
+            #expect(await client.failure(request) == .unsent(.tls(.wrongName)))
+        }
+
+        #expect(server.requests.count == (isAccepted ? 1 : 0))
+    }
+
     @Test func `the system's authorities are looked up in their folder, unless others replace them`() throws {
         let own = Certificate.server.text
         let beside = try ClientSecurity(authorities: own).parts().map(\.text)

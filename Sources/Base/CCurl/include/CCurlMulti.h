@@ -37,8 +37,9 @@ struct ccurl_link_events {
     void (*close_socket)(void *context, int descriptor);
     /* Adjusts an `SSL_CTX`. */
     void (*prepare_tls)(void *context, void *tls);
-    /* The connection is ready, and the first byte of the request is about to be sent. */
-    bool (*will_send)(void *context);
+    /* The connection is ready, and the first byte of the request is about to be sent to this address. With TLS,
+     * the caller must check here that the certificate names the server. */
+    bool (*will_send)(void *context, const char *peer);
     /* Returns the number of bytes of the body that it gave, 0 at the end, `CCURL_WAIT` or `CCURL_ABORT`. */
     ptrdiff_t (*supply)(void *context, void *bytes, size_t count);
     bool (*receive_line)(void *context, const void *bytes, size_t count);

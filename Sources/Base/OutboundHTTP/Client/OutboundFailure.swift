@@ -81,7 +81,7 @@ extension OutboundFailure.Reason {
             case CCURL_ENDED_LATE:
                 let isInHandshake = destination.proxy == nil ? result.was_connected : hasTunnel
                 self = isInHandshake && destination.security != nil ? .tls(.timedOut) : .connectTimeout
-            case CCURL_ENDED_UNVERIFIED: self = .tls(text.contains("subject name") ? .wrongName : .untrusted)
+            case CCURL_ENDED_UNVERIFIED: self = .tls(.untrusted)
             case CCURL_ENDED_BAD_AUTHORITIES: self = .tls(.unreadableAuthorities)
             case CCURL_ENDED_IN_HANDSHAKE:
                 self = .tls(text.contains("wrong version number") ? .notSpoken : .other(text))

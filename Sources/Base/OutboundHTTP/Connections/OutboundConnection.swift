@@ -26,7 +26,7 @@ final class OutboundConnection {
             open_socket: { OutboundConnection.at($0)?.openSocket(family: $1, type: $2, protocol: $3) ?? -1 },
             close_socket: { OutboundConnection.at($0)?.closeSocket($1) },
             prepare_tls: { OutboundConnection.at($0)?.tls.attach(to: OpaquePointer($1)) },
-            will_send: { OutboundConnection.at($0)?.transfer?.willSend() ?? false },
+            will_send: { OutboundConnection.at($0)?.willSend(to: $1.map { String(cString: $0) } ?? "") ?? false },
             supply: { OutboundConnection.at($0)?.transfer?.supply(.init(start: $1, count: $2)) ?? CCURL_ABORT },
             receive_line: { OutboundConnection.at($0)?.receiver()?.receiveLine(.init(start: $1, count: $2)) ?? false },
             receive: { OutboundConnection.at($0)?.receiver()?.receive(.init(start: $1, count: $2)) ?? true }
@@ -95,6 +95,18 @@ final class OutboundConnection {
             let mayBeCut = transfer.endsWithConnection && destination.security != nil && !tls.hasClosedCleanly
             transfer.didEnd(mayBeCut ? .closed : nil)
         }
+    }
+
+    private func willSend(to peer: String) -> Bool {
+        transfer?.willSend(isServerGenuine: isServerGenuine(at: peer)) ?? false
+    }
+
+    /// A certificate may list the server's address in place of its name, as those of `thalweg certs` often do. But
+    /// anybody can get one for a public address from the system's authorities, and a forged name could lead there.
+    private func isServerGenuine(at peer: String) -> Bool {
+        guard let security = destination.security, !tls.certifies(destination.host) else { return true }
+        guard destination.proxy == nil, Network(peer) != nil else { return false }
+        return tls.certifies(peer) && (!security.trustsSystem || !Network.permits(text: peer, allowing: []))
     }
 
     private func receiver() -> Transfer? {

@@ -76,8 +76,12 @@ final class Transfer: @unchecked Sendable {
         return isSent
     }
 
-    func willSend() -> Bool {
+    func willSend(isServerGenuine: Bool) -> Bool {
         guard !forbidsRepeating() else { return false }
+        guard isServerGenuine else {
+            verdict = .failure(failure(.tls(.wrongName)))
+            return false
+        }
         isSent = true
         noteProgress()
         if let limit = pool.settings.readTimeout { watchSilence(limit, after: limit) }
