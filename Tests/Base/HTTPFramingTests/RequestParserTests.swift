@@ -87,7 +87,7 @@ import Testing
     private static let ambiguous = [
         get(["Content-Length: 1", "Content-Length: 1"]), get(["Content-Length: 1, 1"]), get(["Content-Length: +1"]),
         get(["Content-Length: 18446744073709551638"]), get(["Content-Length:"]), get(["Content-Length : 1"]),
-        get(["Content-Length: 4", "Transfer-Encoding: chunked"]), get(["Transfer-Encoding: chunked, gzip"]),
+        get(["Content-Length: 4", "Transfer-Encoding: chunked"]),
         get([": 1"]), get(["X A: 1"]), get(["X: 1", " 2"]), get(["X: 1\nY: 2"]), get(["X: 1\rY: 2"]), get(["X: \0"]),
         get(["Host: b"]), "GET / HTTP/1.1\r\n\r\n", "GET / HTTP/1.1\r\nHost: a\r\n\n", "GET / HTTP/3.0\r\n",
         "GET /a\tb HTTP/1.1\r\n", "GET a HTTP/1.0\r\n\r\n", "GET / HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n",
@@ -100,7 +100,9 @@ import Testing
     }
 
     @Test func `a transfer coding other than chunked is not implemented`() {
-        #expect(Self.read(Self.get(["Transfer-Encoding: gzip, chunked"])).refusal == .unknownTransferCoding)
+        for codings in ["gzip, chunked", "chunked, gzip", "xchunked"] {
+            #expect(Self.read(Self.get(["Transfer-Encoding: \(codings)"])).refusal == .unknownTransferCoding)
+        }
     }
 
     @Test func `the target and trailers count towards the limits of a head`() {

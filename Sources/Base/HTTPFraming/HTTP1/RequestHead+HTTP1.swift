@@ -34,10 +34,7 @@ extension RequestHead {
             guard lengths.count == 1, let length = Int(digits: text.utf8, radix: 10) else { throw .invalid }
             return length
         }
-        let last = self.headers.members(of: "Transfer-Encoding").last ?? ""
-        guard lengths.isEmpty, self.version == .http11, HeaderList.isSame(String(last), "chunked") else {
-            throw .invalid
-        }
+        guard lengths.isEmpty, self.version == .http11 else { throw .invalid }
         guard codings.count == 1, HeaderList.isSame(codings[0], "chunked") else { throw .unknownTransferCoding }
         return nil
     }

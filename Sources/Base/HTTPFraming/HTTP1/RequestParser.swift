@@ -53,6 +53,11 @@ package struct RequestParser {
     /// Whether `next` has more to read than the empty line that some clients send after a request.
     package var hasInput: Bool { self.input.unread.count > 2 || !self.input.unread.allSatisfy(LineBuffer.isLineEnd) }
 
+    package var unreadCount: Int { self.input.unread.count }
+
+    /// Whether the input would be cut off if it ended here, once `next` has no more.
+    package var isWithinRequest: Bool { if case .requestLine = self.state { self.hasInput } else { true } }
+
     package mutating func append(_ bytes: some Collection<UInt8>) {
         if case .failed = self.state { return }
         self.input.append(bytes)

@@ -2,8 +2,8 @@ import HTTPFraming
 import HTTPMessages
 import Networking
 
-/// Serves the requests of an HTTP/1 connection, one at a time. A pipelined request waits in the parser, and nothing
-/// more is read until its turn has come.
+/// Serves the requests of an HTTP/1 connection, one at a time. Pipelined requests wait in the parser, and reading
+/// pauses when too many do.
 final class HTTP1Connection: ServedConnection {
     private enum Phase {
         case serving
@@ -13,6 +13,8 @@ final class HTTP1Connection: ServedConnection {
         case lingering
         case closed
     }
+
+    private static let pipelinedBytes = 64 << 10
 
     private let stream: ByteStream
     private let client: ClientPresence
@@ -95,7 +97,7 @@ final class HTTP1Connection: ServedConnection {
         }
         // Reading goes on during a request, which is how a client that has left is noticed.
         let isFull =
-            self.exchange?.isFull == true || !self.isRequestOpen && self.parser.hasInput && self.exchange != nil
+            self.exchange?.isFull == true || self.exchange != nil && self.parser.unreadCount > Self.pipelinedBytes
         self.stream.isReading = self.phase != .serving || !isFull && self.stream.isWritable
     }
 
@@ -126,7 +128,7 @@ final class HTTP1Connection: ServedConnection {
 
     private func awaitInput() {
         guard self.isInputEnded else { return self.exchange?.awaitBody() ?? () }
-        if self.exchange?.cutOffRequest() != true { self.closeWhenWritten() }
+        if self.parser.isWithinRequest { self.refuse(.invalid) } else { self.closeWhenWritten() }
     }
 
     /// Responds to a malformed request, unless its route is running and will.
