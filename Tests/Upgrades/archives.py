@@ -8,10 +8,11 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import workload
-from feature_data import stages
+from feature_data import directory, stages
 from servers import Api, Installation, Json, binary_under_test, includes, installation, wait_for
 
 FIXTURES = Path(__file__).resolve().parent / "fixtures"
+BACKUP_KEY = "fedcba9876543210" * 4
 
 
 @contextmanager
@@ -28,8 +29,18 @@ def unpacked(name: str) -> Iterator[tuple[Installation, Json]]:
             yield site, json.loads((site.root / "expected.json").read_text())
 
 
-def start(site: Installation, expected: Json, *options: str) -> list[Api]:
-    apis = site.start([*workload.server_options(expected["release"]), *options])
+def options(site: Installation, release: str) -> list[str]:
+    return workload.server_options(release) + (directory.options(site) if workload.has_level_3(release) else [])
+
+
+def backup_key_options(site: Installation) -> list[str]:
+    (site.root / "backup.key").touch(mode=0o600)
+    (site.root / "backup.key").write_text(BACKUP_KEY + "\n")
+    return ["--backup-key-file", "backup.key"]
+
+
+def start(site: Installation, expected: Json, *more: str) -> list[Api]:
+    apis = site.start([*options(site, expected["release"]), *more])
     for api in apis:
         api.authorization = expected["authorization"]
     return apis
@@ -97,7 +108,7 @@ class FixtureCase(unittest.TestCase):
             self.check_answers(api, expected)
         self.check_replicas_agree(site, apis[0])
         if notes:
-            stages.finish(self, site, apis[-1], notes, is_restored)
+            stages.finish(self, site, apis[-1], expected["release"], notes, is_restored)
         workload.finish_untimed(apis[-1], expected["waiting"])
         if notes:
             stages.check_streams(self, site, apis[0], notes)

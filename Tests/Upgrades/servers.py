@@ -23,7 +23,7 @@ Json = Any
 Value = TypeVar("Value")
 
 # In the order of their publication. Everything else that a release supports follows from its place here.
-RELEASES = ("5354b82", "098963cf", "0.2.0")
+RELEASES = ("5354b82", "098963cf", "0.2.0", "0.3.0")
 # The first two releases are named by their commits. The last one here is the default of scripts/build-release.
 COMMITS = {"0.2.0": "d1dcdc2c", "0.3.0": "f740dc98"}
 # The exit code with which that script says that a release cannot be had.
@@ -184,6 +184,8 @@ class Installation:
         self.nodes = range(1, nodes + 1)
         # HTTP ports by node. The others take any free port.
         self.http_ports: dict[int, int] = {}
+        # Options of `serve` that differ between nodes.
+        self.node_options: dict[int, list[str]] = {}
         # The longest there is, so that a fixture's history does not expire.
         self.history_retention = "36500d"
         # The servers' standard input.
@@ -224,7 +226,7 @@ class Installation:
     def launch(self, node: int, options: Sequence[str] = (), prefix: Sequence[str] = ()) -> subprocess.Popen[bytes]:
         port = str(self.http_ports.get(node, 0))
         command = [*prefix, str(self.binary), "serve", "--data", f"node{node}", "--port", port, *options]
-        command += ["--history-retention", self.history_retention]
+        command += ["--history-retention", self.history_retention, *self.node_options.get(node, [])]
         with (self.root / f"log{node}").open("w") as log:
             self.processes[node] = subprocess.Popen(
                 command, cwd=self.root, env=self.environment, stdin=self.standard_input, stdout=log, stderr=log
@@ -241,6 +243,11 @@ class Installation:
         for api in apis:
             api.call("GET", "/thalweg/v1/ready")
         return apis
+
+    def start_node(self, node: int, options: Sequence[str] = ()) -> Api:
+        """Returns when the node listens. Without the others it may never be ready."""
+        self.launch(node, options)
+        return Api(wait_for(f"node {node}", partial(self._url, node)))
 
     def _url(self, node: int) -> str | None:
         if self.processes[node].poll() is not None:

@@ -2,11 +2,12 @@
 
 import shutil
 
-from archives import FIXTURES, FixtureCase, unpacked
+from archives import FIXTURES, FixtureCase, backup_key_options, unpacked
 from servers import RELEASES, long
 from workload import has_features
 
-# A fixture with feature data takes about 12 s of CPU for each node. These two have groups, a log to replay and a backup.
+# A fixture with feature data takes about 12 s of CPU for each node. These two have groups, a log to replay and a backup,
+# which is encrypted from 0.3.0 on.
 ALWAYS = {("folder", "groups-killed"), ("backup", "single-stopped")}
 
 
@@ -21,7 +22,12 @@ class FixtureTests(FixtureCase):
     def restore_backup(self, name):
         with unpacked(name) as (site, expected):
             shutil.rmtree(site.root / "node1")
-            site.run("restore", "--from", "backups", "--data", "node1")
+            restore = ["restore", "--from", "backups", "--data", "node1"]
+            if expected.get("isBackupEncrypted"):
+                with self.assertRaisesRegex(AssertionError, "encrypted"):
+                    site.run(*restore)
+                restore += backup_key_options(site)
+            site.run(*restore)
             site.nodes = range(1, 2)
             self.check_everything(site, expected, is_restored=True)
 

@@ -54,6 +54,11 @@ def has_features(release: str) -> bool:
     return release not in RELEASES[:2]
 
 
+def has_level_3(release: str) -> bool:
+    """Whether the release has job limits, projects, drafts, directory users, standby nodes and encrypted backups."""
+    return release not in RELEASES[:3]
+
+
 def server_options(release: str) -> list[str]:
     options = [] if is_first(release) else ["--auth", "--secrets-key-file", "secrets.key"]
     if has_features(release):

@@ -15,6 +15,8 @@ import time
 from contextlib import closing
 from pathlib import Path
 
+import archives
+import standby
 import workload
 from feature_data import stages
 from servers import RELEASES, Api, Installation, Json, installation, wait_for
@@ -29,14 +31,12 @@ def has_caught_up(apis: list[Api]) -> bool:
     return len({tuple(group["appliedIndex"] for group in status["groups"]) for status in statuses}) == 1
 
 
-def settled_answers(api: Api, release: str) -> dict[str, object]:
+def settled_answers(api: Api, release: str, has_features: bool) -> dict[str, object]:
     """Messages between groups and audit entries arrive a moment after the response."""
 
     def read() -> dict[str, object]:
         answers = workload.read_answers(api, release)
-        return (
-            stages.lasting(answers | workload.read_feature_answers(api)) if workload.has_features(release) else answers
-        )
+        return stages.lasting(answers | workload.read_feature_answers(api)) if has_features else answers
 
     readings = [read()]
 
@@ -70,11 +70,15 @@ def write(release: str, binary: Path, shape: str, ending: str, target: Path) -> 
     is_killed = ending != "stopped"
     # The first release had no backups other than copies of a stopped folder.
     has_backup = not is_killed and not workload.is_first(release)
+    # The other shapes keep a plain one.
+    is_encrypted = has_backup and shape == "single" and workload.has_level_3(release)
     with installation(binary, nodes) as site:
-        options = workload.server_options(release) + (["--groups", str(groups)] if groups > 1 else [])
+        options = archives.options(site, release) + (["--groups", str(groups)] if groups > 1 else [])
         if has_backup:
             (site.root / "backups").mkdir()
             options += ["--backup-dir", "backups", "--backup-every", "never", "--backup-log-every", "1s"]
+        if is_encrypted:
+            options += archives.backup_key_options(site)
         if nodes > 1:
             site.found_cluster()
         apis = site.start(options)
@@ -83,14 +87,14 @@ def write(release: str, binary: Path, shape: str, ending: str, target: Path) -> 
         for other in apis:
             other.authorization = api.authorization
         waiting = workload.start_instances(api, release, "first")
-        notes = stages.record(site, api) if workload.has_features(release) else None
+        notes = stages.record(site, api, release) if workload.has_features(release) else None
         # A restart saves the state, and lets ended instances move to the history.
         site.stop()
         authorization, apis = api.authorization, site.start(options)
         api = apis[0]
         for other in apis:
             other.authorization = authorization
-        answers = settled_answers(api, release)
+        answers = settled_answers(api, release, bool(notes))
         wait_for("the history", lambda: has_archived(site.root))
         if has_backup:
             site.environment["THALWEG_TOKEN"] = api.token
@@ -100,7 +104,7 @@ def write(release: str, binary: Path, shape: str, ending: str, target: Path) -> 
         if notes:
             stages.record_more(api, notes)
         if not is_killed:
-            answers = settled_answers(api, release)
+            answers = settled_answers(api, release, bool(notes))
         if has_backup:
             wait_for_archived_log(api)
         wait_for("the followers", lambda: has_caught_up(apis))
@@ -112,7 +116,23 @@ def write(release: str, binary: Path, shape: str, ending: str, target: Path) -> 
             site.stop()
 
         expected = {"release": release, "nodes": nodes, "authorization": authorization, "waiting": waiting}
-        pack(site, expected | {"answers": answers, "features": notes}, target)
+        pack(site, expected | {"answers": answers, "features": notes, "isBackupEncrypted": is_encrypted}, target)
+
+
+def write_standby(release: str, binary: Path, target: Path) -> None:
+    """The standby node joins between the two batches of instances, and both nodes are killed."""
+    with installation(binary, nodes=2) as site:
+        options = archives.options(site, release)
+        api = standby.found(site, options)
+        workload.set_up(api, release)
+        waiting = workload.start_instances(api, release, "first")
+        apis = [api, standby.join(site, api, options)]
+        answers = settled_answers(api, release, has_features=False)
+        waiting += workload.start_instances(api, release, "second")
+        wait_for("the standby node", lambda: has_caught_up(apis))
+        site.kill()
+        expected = {"release": release, "nodes": 2, "authorization": api.authorization, "waiting": waiting}
+        pack(site, expected | {"answers": answers}, target)
 
 
 def pack(site: Installation, expected: Json, target: Path) -> None:
@@ -154,6 +174,9 @@ def main() -> None:
             if not target.exists() and not (groups > 1 and workload.is_first(arguments.release)):
                 write(arguments.release, arguments.binary.resolve(), shape, ending, target)
                 print(f"{target.name}: {target.stat().st_size // 1024} KiB", flush=True)
+    target = FIXTURES / arguments.release / "standby.tar.xz"
+    if not target.exists() and workload.has_level_3(arguments.release):
+        write_standby(arguments.release, arguments.binary.resolve(), target)
 
 
 if __name__ == "__main__":

@@ -8,10 +8,10 @@ from unittest import TestCase
 import workload
 from servers import Api, Installation, Json
 
-from feature_data import accounts, cases, copies, jobs, partner, streams
+from feature_data import accounts, cases, copies, directory, inbox, jobs, limits, partner, project, streams
 
 
-def record(site: Installation, api: Api) -> Json:
+def record(site: Installation, api: Api, release: str) -> Json:
     workload.wait_for_level(api)
     cases.set_up(api)
     notes = {"accounts": accounts.record(api)}
@@ -22,6 +22,11 @@ def record(site: Installation, api: Api) -> Json:
         notes["syncs"] = copies.begin(site, api)
     copies.settle(site, api, notes["syncs"])
     notes["jobs"] = jobs.record(site, api)
+    if workload.has_level_3(release):
+        project.record(site, api)
+        notes["limits"] = limits.record(api)
+        notes["inbox"] = inbox.record(api, notes["accounts"]["grace"])
+        notes["directory"] = directory.record(site, api)
     with partner.serving() as receiver:
         notes["streams"] = streams.record(api, receiver)
     return notes
@@ -42,13 +47,18 @@ def lasting(answers: dict[str, Json]) -> dict[str, Json]:
     return answers
 
 
-def finish(test: TestCase, site: Installation, api: Api, notes: Json, is_restored: bool) -> None:
+def finish(test: TestCase, site: Installation, api: Api, release: str, notes: Json, is_restored: bool) -> None:
     if is_restored:
         # A restored cluster has a new id, and must take the lake over.
         api.call("POST", f"{workload.OWN}/lake/resume", {})
     cases.finish(test, api, notes["cases"], notes["accounts"]["grace"])
     cases.finish_migration(test, api, notes["migration"])
     accounts.finish(test, api, notes["accounts"])
+    if workload.has_level_3(release):
+        limits.finish(test, api, notes["limits"])
+        project.finish(test, site, api)
+        inbox.finish(test, api, notes["inbox"], notes["accounts"]["grace"])
+        directory.finish(test, site, api, notes["directory"])
     jobs.check_runner_list(test, api)
     with partner.serving() as receiver, jobs.runner(site, api):
         streams.finish_webhook(test, api, receiver)
