@@ -125,14 +125,14 @@ import Tiers
 
     /// The seed to try first for each mistake. Any change of what nodes write moves the faults of all seeds.
     static let planted: [(defect: Defect, seed: UInt64)] = [
-        (.answersBeforeCommit, 1), (.appliedIndexApart, 1), (.cacheTrustedAtOpen, 3), (.dispatchesBeforeCommit, 67),
-        (.givenUpPagesTrusted, 3), (.noSync, 2), (.unboundedInstances, 3), (.sessionsLostInSnapshot, 6),
+        (.answersBeforeCommit, 1), (.appliedIndexApart, 1), (.cacheTrustedAtOpen, 3), (.dispatchesBeforeCommit, 7),
+        (.givenUpPagesTrusted, 3), (.noSync, 1), (.unboundedInstances, 3), (.sessionsLostInSnapshot, 6),
         (.wallClockTime, 7), (.keysDroppedEarly, 2), (.deploymentsForgotten, 2), (.activationsRepeatedBlindly, 66),
-        (.awaitedResultsDropped, 22), (.deadlinesWaitForDisk, 13), (.batchesWithoutEnd, 3),
+        (.awaitedResultsDropped, 22), (.deadlinesWaitForDisk, 16), (.batchesWithoutEnd, 3),
         (.crashMarksForgottenEarly, 8), (.promotionInOneGroup, 34), (.logCutUnderSnapshot, 47),
-        (.leaderDigestIsTruth, 35), (.damagedStateServes, 35), (.repairedStateNotCompared, 51),
-        (.voidsWithoutMajority, 14), (.checkVotesCountedTwice, 35),
-        (.pageSumsSkipped, 83), (.gapInEventStream, 10),
+        (.leaderDigestIsTruth, 38), (.damagedStateServes, 13), (.repairedStateNotCompared, 65),
+        (.voidsWithoutMajority, 66), (.checkVotesCountedTwice, 55),
+        (.pageSumsSkipped, 83), (.gapInEventStream, 11),
         (.addedGroupsNotSearched, 2), (.cursorsOfOneGroup, 2), (.lastOccurrenceDropped, 2),
     ]
 
