@@ -87,7 +87,8 @@ def creations(binary: Path, count: int, cleanup: ExitStack) -> Iterator[Figure]:
 def http_jobs(binary: Path, count: int, cleanup: ExitStack) -> Iterator[Figure]:
     thalweg = start(binary, cleanup)
     command = [str(binary), "runner", "--url", thalweg.api.url, "--allow-host", "127.0.0.1"]
-    runner = subprocess.Popen(command, cwd=thalweg.root, env=thalweg.environment, stderr=subprocess.DEVNULL)
+    log = cleanup.enter_context((thalweg.root / "runner.log").open("w"))
+    runner = subprocess.Popen(command, cwd=thalweg.root, env=thalweg.environment, stdout=log, stderr=log)
     cleanup.callback(runner.kill)
     step = {"each": "=for n in 1..count return n", "steps": [{"http": {"url": f"{thalweg.api.url}/thalweg/v1/live"}}]}
     bundle = json.dumps({"name": "calls", "inputs": {"count": {"type": "integer"}}, "steps": [step]})
