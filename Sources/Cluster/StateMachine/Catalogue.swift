@@ -61,7 +61,7 @@ package final class Catalogue: Sendable {
         var table: [Kind?] = Array(repeating: nil, count: 1 + (kinds.map(number).max() ?? 0))
         for kind in kinds {
             let place = number(kind)
-            precondition(table[place] == nil, "Expected one thing with the number \(place), but got another: \(kind)")
+            precondition(table[place] == nil, "The number \(place) is taken. Give \(kind) an unused one")
             table[place] = kind
         }
         return table

@@ -145,7 +145,7 @@ struct SearchCondition {
         joins: inout JoinedTables
     ) throws -> SQLText {
         guard table.columns.indices.contains(field), table.view.fields[field].type == .json else {
-            throw SearchError.invalid("Expected a field with a list, but got another one")
+            throw SearchError.invalid("This condition needs a field that holds a list")
         }
         try self.count(values)
         joins.formUnion(table.columns[field].joins)

@@ -87,7 +87,7 @@ enum StringList {
         }
 
         private func failure() -> StateStoreError {
-            StateStoreError(.invalidRow, "Expected a stored list of strings, but got another text at byte \(position)")
+            StateStoreError(.invalidRow, "A stored list of strings is malformed at byte \(position)")
         }
     }
 }

@@ -2,7 +2,7 @@ import ProcessEngine
 import StateStore
 import Testing
 
-/// Events in ad-hoc sub-processes, and what they undo (camunda8.md, sections 2.12, 2.15 and 2.16).
+/// Events in ad-hoc sub-processes, and what they undo.
 @Suite struct AdHocEventTests {
     private static func wanted(_ ids: String...) -> [String: String] {
         ["wanted": "[" + ids.map { "\"\($0)\"" }.joined(separator: ",") + "]"]

@@ -4,7 +4,7 @@ import ProcessEngine
 import StateStore
 import Testing
 
-/// Sub-processes whose elements are activated by their ids (camunda8.md, section 2.16).
+/// Sub-processes whose elements are activated by their ids.
 @Suite struct AdHocTests {
     private static func limits(steps: Int) -> EngineLimits {
         var limits = EngineLimits()

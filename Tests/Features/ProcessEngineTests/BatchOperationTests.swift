@@ -4,7 +4,7 @@ import Records
 import StateStore
 import Testing
 
-/// Operations on many instances (camunda8.md, section 2.17).
+/// Operations on many instances.
 @Suite struct BatchOperationTests {
     @Test func `every instance is cancelled, and one that has ended before its turn is said to have failed`() throws {
         try scenario("two-tasks") { engine in

@@ -3,7 +3,7 @@ import ProcessEngine
 import StateStore
 import Testing
 
-/// Undoing what has completed (camunda8.md, section 2.15).
+/// Undoing what has completed.
 @Suite struct CompensationTests {
     private static func limits(steps: Int) -> EngineLimits {
         var limits = EngineLimits()

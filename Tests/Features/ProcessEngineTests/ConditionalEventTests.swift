@@ -3,7 +3,7 @@ import Records
 import StateStore
 import Testing
 
-/// camunda8.md, section 2.19.
+/// Events that wait until a condition holds.
 @Suite struct ConditionalEventTests {
     @Test func `a catch event waits until its condition holds, and for what is missing without an incident`() throws {
         try scenario("conditions") { engine in

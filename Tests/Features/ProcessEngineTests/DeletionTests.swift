@@ -3,7 +3,7 @@ import ProcessEngine
 import StateStore
 import Testing
 
-/// Deletion of what was deployed (camunda8.md, section 2.17).
+/// Deletion of what was deployed.
 @Suite struct DeletionTests {
     @Test func `the version before becomes the latest again, and numbers are not given twice`() throws {
         try scenario("service-task") { engine in

@@ -2,7 +2,7 @@ import ProcessEngine
 import StateStore
 import Testing
 
-/// camunda8.md, section 2.8.
+/// Escalations, which notify the enclosing scopes.
 @Suite struct EscalationTests {
     @Test func `who throws an escalation goes on when the event that catches it does not interrupt`() throws {
         try scenario("escalations") { engine in

@@ -4,7 +4,7 @@ import Records
 import StateStore
 import Testing
 
-/// camunda8.md, section 2.12.
+/// Sub-processes that an event starts.
 @Suite struct EventSubProcessTests {
     private static let model = "event-sub-processes"
 
@@ -217,7 +217,7 @@ import Testing
     }
 }
 
-/// Errors that event sub-processes catch (camunda8.md, section 2.9).
+/// Errors that event sub-processes catch.
 @Suite struct ErrorEventSubProcessTests {
     @Test func `the event for a code comes before one for all of the same scope`() throws {
         try scenario("error-handlers") { engine in

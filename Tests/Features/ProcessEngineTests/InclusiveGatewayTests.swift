@@ -2,7 +2,7 @@ import ProcessEngine
 import StateStore
 import Testing
 
-/// camunda8.md, section 2.11.
+/// Gateways that take every flow whose condition holds, and join the tokens that can still arrive.
 @Suite struct InclusiveGatewayTests {
     @Test func `all flows whose condition holds are taken, and joined once`() throws {
         try scenario("inclusive") { engine in

@@ -3,7 +3,7 @@ import ProcessEngine
 import StateStore
 import Testing
 
-/// Deletion of ended instances (camunda8.md, section 2.17).
+/// Deletion of ended instances.
 @Suite struct InstanceDeletionTests {
     @Test func `only what has ended is deleted, and that once`() throws {
         try scenario("two-tasks") { engine in

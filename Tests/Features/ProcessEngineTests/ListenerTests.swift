@@ -2,7 +2,7 @@ import ProcessEngine
 import StateStore
 import Testing
 
-/// Execution listeners (camunda8.md, sections 2.1 and 2.18).
+/// Execution listeners.
 @Suite struct ListenerTests {
     @Test func `the start event of an event sub-process maps what it brings before its listeners are asked`() throws {
         try scenario("listened-handler") { engine in

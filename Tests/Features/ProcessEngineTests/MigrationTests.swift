@@ -2,7 +2,7 @@ import ProcessEngine
 import StateStore
 import Testing
 
-/// Migration of running instances to other definitions (camunda8.md, section 2.17).
+/// Migration of running instances to other definitions.
 @Suite struct MigrationTests {
     // MARK: What is active
 

@@ -2,7 +2,7 @@ import ProcessEngine
 import StateStore
 import Testing
 
-/// Modification of running instances (camunda8.md, section 2.17).
+/// Modification of running instances.
 @Suite struct ModificationTests {
     private static let wait = ["wait": "\"PT1H\""]
 

@@ -4,7 +4,7 @@ import ProcessEngine
 import StateStore
 import Testing
 
-/// Activities that are done more than once (camunda8.md, section 2.13).
+/// Activities that are done more than once.
 @Suite struct MultiInstanceTests {
     private static func limits(steps: Int = 500, rows: Int = 1_000) -> EngineLimits {
         var limits = EngineLimits()

@@ -2,8 +2,7 @@ import ProcessEngine
 import StateStore
 import Testing
 
-/// Changes of running instances in which something is done more than once, chosen or can be undone (camunda8.md,
-/// section 2.17).
+/// Changes of running instances in which something is done more than once, chosen or can be undone.
 @Suite struct RepeatedChangeTests {
     @Test func `what is inside of a loop is moved there, not activated`() throws {
         try scenario("repeated-scope") { engine in

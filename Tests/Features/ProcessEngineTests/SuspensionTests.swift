@@ -3,7 +3,7 @@ import ProcessEngine
 import StateStore
 import Testing
 
-/// Suspension and resumption of instances (camunda8.md, section 2.17).
+/// Suspension and resumption of instances.
 @Suite struct SuspensionTests {
     @Test func `workers get no jobs of a suspended instance, and answers to others are refused`() throws {
         try scenario("parallel", "two-tasks") { engine in

@@ -2,7 +2,7 @@ import ProcessEngine
 import StateStore
 import Testing
 
-/// Listeners of user tasks (camunda8.md, section 2.18).
+/// Listeners of user tasks.
 @Suite struct TaskListenerTests {
     /// A task that is there, with nobody being asked.
     private static func open(_ engine: EngineHarness, _ variables: [String: String] = [:]) throws -> Key {

@@ -268,7 +268,7 @@ final class ModelledDisk: DiskBackend {
     }
 
     func open() throws(ServerDiskFailure) {
-        if self.isDamaged { throw .damaged("Expected a sound checksum, but got another one") }
+        if self.isDamaged { throw .damaged("The checksum is wrong") }
         // Whatever is found at open counts as durable from now on.
         self.durableApplied = self.state.index
         guard !self.defects.contains(.cacheTrustedAtOpen) else { return }

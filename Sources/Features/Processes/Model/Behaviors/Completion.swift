@@ -14,7 +14,7 @@ extension Lifecycle {
     }
 
     /// Completes an element with a result. With output mappings the result stays local and only mapped values
-    /// propagate. Without them all of it propagates (camunda8.md, section 2.3).
+    /// propagate. Without them all of it propagates.
     func complete(_ active: ActiveElement, result: VariableDocument) throws {
         try undoLog.noteResult(result, of: active)
         if let name = active.element.resultVariable {

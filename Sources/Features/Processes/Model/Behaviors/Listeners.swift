@@ -1,7 +1,6 @@
 import BPMNModel
 
-/// Runs execution listeners: jobs that run in sequence before an element starts its own work, or before it is left
-/// (camunda8.md, section 2.1).
+/// Runs execution listeners: jobs that run in sequence before an element starts its own work, or before it is left.
 struct ExecutionListeners: EnginePart, EmitsEvents, UsesIncidents, UsesJobs, UsesLifecycle, UsesVariables {
     let core: Core<Self>
 

@@ -1,7 +1,7 @@
 import BPMNModel
 import Records
 
-/// How elements and flows of one process correspond to those of another (camunda8.md, section 2.17).
+/// How elements and flows of one process correspond to those of another.
 struct MigrationPlan {
     let source: CompiledProcess
     let target: CompiledProcess

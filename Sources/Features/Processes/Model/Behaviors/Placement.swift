@@ -118,7 +118,7 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesLife
     }
 
     /// Activates an element inside its scopes; missing scopes are created, without their start events and input
-    /// mappings (camunda8.md, section 2.17).
+    /// mappings.
     ///
     /// - Parameters:
     ///   - elements: receives the new element instances.

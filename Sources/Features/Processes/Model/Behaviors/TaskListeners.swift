@@ -1,8 +1,8 @@
 import BPMNModel
 import Records
 
-/// Changes of user tasks. A change applies immediately, or after its listeners have accepted it in sequence
-/// (camunda8.md, section 2.18). While they run, the task accepts no further command.
+/// Changes of user tasks. A change applies immediately, or after its listeners have accepted it in sequence. While they
+/// run, the task accepts no further command.
 extension UserTasks {
     /// Starts a change of a user task.
     ///

@@ -7,7 +7,7 @@ package enum ElementSelection: Hashable, Sendable {
     case element(String)
 }
 
-/// The scope in which a move activates its target (camunda8.md, section 2.17).
+/// The scope in which a move activates its target.
 package enum AncestorSelection: Hashable, Sendable {
     /// The only one there is, or else a new one.
     case onlyOne

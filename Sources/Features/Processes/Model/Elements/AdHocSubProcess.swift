@@ -3,9 +3,9 @@ import FEEL
 import JSON
 import Records
 
-/// A sub-process whose elements are activated by id: by an expression, later by clients (camunda8.md, section 2.16), or
-/// by a job worker, which gets a new job whenever an inner instance completes. Each activated element runs in an inner
-/// instance, with its successors and its own variables.
+/// A sub-process whose elements are activated by id: by an expression, later by clients, or by a job worker, which gets
+/// a new job whenever an inner instance completes. Each activated element runs in an inner instance, with its
+/// successors and its own variables.
 struct AdHocBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         guard let definition = active.element.adHoc else {

@@ -1,6 +1,6 @@
 import BPMNModel
 
-/// Event sub-processes (camunda8.md, section 2.12). Their start event has happened when they are activated.
+/// Event sub-processes. Their start event has happened when they are activated.
 struct EventSubProcessBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         var active = active

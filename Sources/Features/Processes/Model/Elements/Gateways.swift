@@ -59,8 +59,7 @@ struct Joins: EnginePart, EmitsEvents, QueuesSteps, UsesAdHocSubProcesses, UsesE
         return true
     }
 
-    /// A token reached a join. It fires once each incoming flow has a token, and surplus tokens keep waiting
-    /// (camunda8.md, section 2.11).
+    /// A token reached a join. It fires once each incoming flow has a token, and surplus tokens keep waiting.
     func arrive(at index: Int, flow: Int32, scope: ElementInstanceRecord, instance: InstanceContext) throws {
         let element = instance.element(index)
         let waiting = try state.takenFlows(scope: scope.key, gateway: Int32(index)).map(\.flow)

@@ -2,9 +2,9 @@ import BPMNModel
 import FEEL
 import Records
 
-/// A looping activity: an element instance that has the boundary events and contains one inner instance for each item
-/// (camunda8.md, section 2.13), or for each round of a standard loop (BPMN 2.0.2, clause 13.3.6). Inner instances are
-/// created one per step, so that a long loop yields to other work.
+/// A looping activity: an element instance that has the boundary events and contains one inner instance for each item,
+/// or for each round of a standard loop (BPMN 2.0.2, clause 13.3.6). Inner instances are created one per step, so that
+/// a long loop yields to other work.
 struct LoopBehavior: ElementBehavior, Resumable {
     static let number: UInt8 = 35
 

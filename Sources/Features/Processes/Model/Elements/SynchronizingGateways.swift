@@ -39,8 +39,8 @@ extension Joins {
     }
 
     /// Fires or resets a gateway that no more tokens can reach: each incoming flow has a token, or no active element in
-    /// the scope leads to one that has none (camunda8.md, section 2.11). It consumes one token per flow, and a second
-    /// token on a flow waits for the next firing.
+    /// the scope leads to one that has none. It consumes one token per flow, and a second token on a flow waits for the
+    /// next firing.
     ///
     /// - Returns: whether there was such a gateway.
     func passSynchronizingGateway(in scope: ActiveElement) throws -> Bool {

@@ -7,8 +7,8 @@ struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, Us
     let core: Core<Self>
 
     /// Runs the input mappings: variables local to the element, in order, later sources see earlier targets. A nested
-    /// target makes a variable that holds only what the mappings define (camunda8.md, section 2.3), but it hides
-    /// nothing else of an outer variable with this name from the sources that follow.
+    /// target makes a variable that holds only what the mappings define, but it hides nothing else of an outer variable
+    /// with this name from the sources that follow.
     func applyInputMappings(_ active: ActiveElement, chain: [Key]) throws {
         let mappings = active.element.inputMappings
         guard !mappings.isEmpty else { return }
@@ -57,7 +57,7 @@ struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, Us
         try variables.writeAtExit(document, of: active, chain: targets)
     }
 
-    /// The output element of a loop instance may be one of its local variables (camunda8.md, section 2.13).
+    /// The output element of a loop instance may be one of its local variables.
     private static func targets(of active: ActiveElement, in chain: [Key]) -> ArraySlice<Key> {
         active.isLoopInstance ? chain[...] : chain.dropFirst()
     }

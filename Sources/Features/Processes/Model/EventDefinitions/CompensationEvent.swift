@@ -1,7 +1,7 @@
 import BPMNModel
 
-/// Compensates the completed activities of the scope and of its completed embedded sub-processes (camunda8.md, section
-/// 2.15). The handlers run inside the throw event, started one per step, and it continues when all have ended.
+/// Compensates the completed activities of the scope and of its completed embedded sub-processes. The handlers run
+/// inside the throw event, started one per step, and it continues when all have ended.
 struct CompensationEvent: ResumableEvent {
     static let number: UInt8 = 36
 

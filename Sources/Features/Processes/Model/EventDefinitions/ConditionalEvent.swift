@@ -2,8 +2,7 @@ import BPMNModel
 import FEEL
 import Records
 
-/// Waits until a condition holds (camunda8.md, section 2.19). It is evaluated when the wait starts, and whenever a
-/// variable that it reads changes.
+/// Waits until a condition holds. It is evaluated when the wait starts, and whenever a variable that it reads changes.
 struct ConditionalEvent: AwaitedEvent, ResumableEvent {
     typealias Subscription = ConditionSubscriptionRecord
     static let number: UInt8 = 30

@@ -1,7 +1,6 @@
 import BPMNModel
 
-/// Notifies the enclosing scopes (camunda8.md, section 2.8). The thrower continues unless an interrupting event catches
-/// the escalation.
+/// Notifies the enclosing scopes. The thrower continues unless an interrupting event catches the escalation.
 struct EscalationEvent: EventBehavior {
     let definition: EscalationDefinition
 

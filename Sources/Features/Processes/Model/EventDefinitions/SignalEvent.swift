@@ -3,8 +3,7 @@ import FEEL
 import Identifiers
 import Records
 
-/// Waits for a signal, starts instances by one, or broadcasts one to all current subscriptions (camunda8.md, section
-/// 2.7). Nothing is buffered.
+/// Waits for a signal, starts instances by one, or broadcasts one to all current subscriptions. Nothing is buffered.
 struct SignalEvent: AwaitedEvent, ResumableEvent {
     typealias Subscription = SignalSubscriptionRecord
     static let number: UInt8 = 2

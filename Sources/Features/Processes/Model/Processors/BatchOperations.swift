@@ -1,8 +1,8 @@
 import Identifiers
 import Records
 
-/// Runs operations on many instances, across groups (camunda8.md, section 2.17). Each item is a separate command, so
-/// other work can run in between, and a failure does not affect the rest.
+/// Runs operations on many instances, across groups. Each item is a separate command, so other work can run in between,
+/// and a failure does not affect the rest.
 struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentResolution, UsesInstanceAuthorization,
     UsesInstances, UsesJobs, UsesMigrations, UsesModifications, UsesRuleMigrations, UsesSuspensions, UsesTransfers
 {

@@ -2,8 +2,8 @@ import Identifiers
 import Records
 
 extension Instances {
-    /// Makes members delete an ended instance from history (camunda8.md, section 2.17). It may have left the state
-    /// already; the caller has found it in history.
+    /// Makes members delete an ended instance from history. It may have left the state already; the caller has found it
+    /// in history.
     func deleteInstance(_ key: Key) throws -> Answer {
         guard key.group == group, key.counter <= transaction.keyCounter else {
             throw Rejection(.notFound, "No process instance with key \(key) exists")

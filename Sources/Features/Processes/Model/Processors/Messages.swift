@@ -9,7 +9,7 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
     let core: Core<Self>
 
     /// Publishes a message: correlates it once per process to open subscriptions, starts instances, and buffers it for
-    /// its time to live (camunda8.md, section 2.6).
+    /// its time to live.
     func publish(_ command: Command.PublishMessage) throws -> Answer {
         try variables.checkNames(command.variables)
         if let id = command.messageID, !id.isEmpty {

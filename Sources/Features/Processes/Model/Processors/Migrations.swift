@@ -8,7 +8,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
     let core: Core<Self>
 
     /// Migrates an instance to another definition. Active elements keep their variables, jobs and incidents, and only
-    /// new events are evaluated (camunda8.md, section 2.17).
+    /// new events are evaluated.
     func migrate(_ command: Command.MigrateInstance) throws -> Answer {
         let instance = try modifications.changeable(command.key)
         let tenantID = instance.record.tenantID

@@ -5,7 +5,7 @@ import Records
 struct Modifications: EnginePart, UsesLifecycle, UsesPlacements, UsesSuspensions, UsesVariables {
     let core: Core<Self>
 
-    /// Modifies an instance: activations first, then terminations (camunda8.md, section 2.17).
+    /// Modifies an instance: activations first, then terminations.
     func modify(_ command: Command.ModifyInstance) throws -> Answer {
         guard !command.activations.isEmpty || !command.moves.isEmpty || !command.terminations.isEmpty else {
             throw Rejection(.invalidArgument, "The modification needs at least one instruction")

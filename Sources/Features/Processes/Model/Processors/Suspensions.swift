@@ -11,8 +11,8 @@ struct Suspensions: EnginePart, EmitsEvents, QueuesSteps, UsesConditions, UsesMe
 {
     let core: Core<Self>
 
-    /// Suspends an instance: nothing is activated, workers get no jobs, and its input is held (camunda8.md, section
-    /// 2.17). Called instances continue and signals are missed, unless the options say otherwise.
+    /// Suspends an instance: nothing is activated, workers get no jobs, and its input is held. Called instances
+    /// continue and signals are missed, unless the options say otherwise.
     ///
     /// - Throws: also for a terminating instance, because the cancellation of its caller would wait for ever.
     func suspend(_ key: Key, includesCalled: Bool = false, keepsSignals: Bool = false) throws -> Answer {

@@ -6,7 +6,7 @@ package struct EngineOptionsRecord: Hashable, Sendable {
     package static let key = Key(1)
 
     private var key = Self.key
-    /// Whether two running root instances of one process are refused the same business id (camunda8.md, section 2.19).
+    /// Whether two running root instances of one process are refused the same business id.
     package var hasUniqueBusinessIDs = false
 
     package init(hasUniqueBusinessIDs: Bool = false) { self.hasUniqueBusinessIDs = hasUniqueBusinessIDs }

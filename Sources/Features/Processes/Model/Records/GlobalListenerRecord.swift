@@ -1,7 +1,7 @@
 import BPMNModel
 package import Records
 
-/// A task listener of every user task in the cluster (camunda8.md, section 2.18).
+/// A task listener of every user task in the cluster.
 package struct GlobalListenerRecord: Hashable, Sendable {
     /// What `eventTypes` may contain.
     package static let eventNames = ["all"] + Listener.Event.allCases.filter(\.isOfTask).map(\.rawValue)

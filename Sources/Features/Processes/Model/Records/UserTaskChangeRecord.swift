@@ -2,8 +2,8 @@ import BPMNModel
 package import Identifiers
 package import Records
 
-/// A pending change of a user task, applied once its listeners have accepted it (camunda8.md, section 2.18). Until then
-/// the task's own row is unchanged.
+/// A pending change of a user task, applied once its listeners have accepted it. Until then the task's own row is
+/// unchanged.
 package struct UserTaskChangeRecord: Hashable, Sendable {
     package var elementInstanceKey = Key(0)
     /// The role of its listeners.
