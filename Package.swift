@@ -151,6 +151,7 @@ let targets: [Target] = [
     .library("Base/Encodings", .hot),
     .library("Base/Encryption", uses: ["COpenSSL"]),
     .library("Base/FEEL", .hot, uses: ["Encodings", "Randomness"]),
+    .library("Base/FEELChecking", uses: ["FEEL", "JSON", "Suggestions"]),
     .library(
         "Base/FileStores",
         uses: ["Encodings", "Hashing", "HTTPMessages", "OutboundHTTP", "ProcessKit", "XMLReading"]
@@ -180,6 +181,7 @@ let targets: [Target] = [
     .library("Base/XMLReading", uses: ["CExpat"]),
     .tests("Base/CommandParsingTests", uses: ["CommandParsing", "JSON", "Randomness"]),
     .tests("Base/DMNTests", uses: ["DMN", "FEEL", "JSON", "Randomness", "TimeZones", "XMLReading"]),
+    .tests("Base/FEELCheckingTests", uses: ["FEEL", "FEELChecking", "JSON"]),
     .tests("Base/FEELTests", uses: ["FEEL", "Randomness", "Tiers"]),
     .tests("Base/FormsTests", uses: ["FEEL", "Forms", "JSON", "Randomness"]),
     .tests("Base/HTTPFramingTests", uses: ["HTTPFraming", "HTTPMessages"], exclude: ["judge.py"]),

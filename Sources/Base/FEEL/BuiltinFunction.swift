@@ -1,22 +1,25 @@
 /// A built-in function: its name, the forms in which it takes arguments, and what it does.
-final class BuiltinFunction: Sendable {
+package final class BuiltinFunction: Sendable {
     /// One form of a function's arguments.
-    struct Signature: Sendable {
-        let names: [String]
-        let requiredCount: Int
+    package struct Signature: Sendable {
+        package let names: [String]
+        /// For each parameter the types that it takes, such as `date/dateTime`; empty for all. A list may stand in for
+        /// its elements.
+        package let types: [Substring]
+        package let requiredCount: Int
         /// True when the last parameter may be given several times; an only parameter is then the list of all
         /// arguments.
-        let isVariadic: Bool
+        package let isVariadic: Bool
 
-        /// Reads `name, optional name?` or `list...`.
+        /// Reads `name, optional name?` or `list...`. Each may be followed by its types, as in `name: string`.
         init(_ text: String) {
-            let parts = text.split(separator: ",").map { part in
-                String(part.drop { $0 == " " })
-            }
-            self.isVariadic = text.hasSuffix("...")
+            let declared = text.split(separator: ",").map { $0.drop { $0 == " " } }
+            let parts = declared.map { $0.prefix { $0 != ":" } }
+            self.types = declared.map { $0.drop { $0 != ":" }.dropFirst(2) }
+            self.isVariadic = parts.last?.hasSuffix("...") ?? false
             self.requiredCount = parts.filter { !$0.hasSuffix("?") }.count
             self.names = parts.map { part in
-                String(part.hasSuffix("?") ? part.dropLast() : part.hasSuffix("...") ? part.dropLast(3) : part[...])
+                String(part.hasSuffix("?") ? part.dropLast() : part.hasSuffix("...") ? part.dropLast(3) : part)
             }
         }
 
@@ -85,16 +88,21 @@ final class BuiltinFunction: Sendable {
     /// Executes the function; nil when the arguments are not of its types.
     typealias Body = @Sendable (inout Evaluator, BuiltinArguments) throws(FEELEvaluationError) -> FEELValue?
 
-    let name: String
-    let signatures: [Signature]
+    package let name: String
+    package let signatures: [Signature]
+    /// The types of its result, written like those of a parameter.
+    package let result: Substring
     let source: Source
     let body: Body
 
-    /// Forms are separated by `|`.
+    /// Forms are separated by `|`, and may be followed by ` -> ` and the types of the result. Types are for the checker
+    /// of expressions, whose tests compare them with what the body does.
     init(_ name: String, _ signatures: String, source: Source = .arguments, _ body: @escaping Body) {
         self.name = name
         self.source = source
-        self.signatures = signatures.split(separator: "|", omittingEmptySubsequences: false).map { part in
+        self.result = signatures.drop { $0 != ">" }.dropFirst(2)
+        let forms = signatures.prefix { $0 != "-" }
+        self.signatures = forms.split(separator: "|", omittingEmptySubsequences: false).map { part in
             Signature(String(part.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed()))
         }
         self.body = body
@@ -109,8 +117,18 @@ final class BuiltinFunction: Sendable {
         return nil
     }
 
+    /// The parameter that each argument of an invocation is for; nil if no form takes them.
+    package func parameters(of arguments: CallArguments) -> [(name: String, types: Substring)]? {
+        guard let form = self.form(count: arguments.values.count, names: arguments.names) else { return nil }
+        let signature = self.signatures[form.signature]
+        return arguments.values.indices.map { index in
+            let position = form.positions.isEmpty ? min(index, signature.names.count - 1) : form.positions[index]
+            return (signature.names[position], signature.types[position])
+        }
+    }
+
     /// All functions by name.
-    static let all: [String: BuiltinFunction] = {
+    package static let all: [String: BuiltinFunction] = {
         var functions: [String: BuiltinFunction] = [:]
         let groups = [
             BuiltinFunction.conversions, BuiltinFunction.strings, BuiltinFunction.patterns, BuiltinFunction.lists,

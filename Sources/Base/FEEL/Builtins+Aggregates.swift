@@ -1,11 +1,11 @@
 /// Functions of many numbers or truth values (DMN 1.3, table 75).
 extension BuiltinFunction {
     static let aggregates: [BuiltinFunction] = [
-        BuiltinFunction("sum", "list...") { _, arguments in
+        BuiltinFunction("sum", "list...: number -> number") { _, arguments in
             guard let numbers = BuiltinFunction.numbers(arguments) else { return nil }
             return numbers.isEmpty ? .null : BuiltinFunction.sum(numbers).map(FEELValue.number)
         },
-        BuiltinFunction("product", "list...") { _, arguments in
+        BuiltinFunction("product", "list...: number -> number") { _, arguments in
             guard let numbers = BuiltinFunction.numbers(arguments), !numbers.isEmpty else { return nil }
             var product = Decimal.one
             for number in numbers {
@@ -14,33 +14,33 @@ extension BuiltinFunction {
             }
             return .number(product)
         },
-        BuiltinFunction("mean", "list...") { _, arguments in
+        BuiltinFunction("mean", "list...: number -> number") { _, arguments in
             guard let numbers = BuiltinFunction.numbers(arguments) else { return nil }
             return numbers.isEmpty ? .null : BuiltinFunction.mean(numbers).map(FEELValue.number)
         },
-        BuiltinFunction("median", "list...") { _, arguments in
+        BuiltinFunction("median", "list...: number -> number") { _, arguments in
             guard let numbers = BuiltinFunction.numbers(arguments)?.sorted() else { return nil }
             if numbers.isEmpty { return .null }
             let middle = numbers.count / 2
             if numbers.count % 2 == 1 { return .number(numbers[middle]) }
             return BuiltinFunction.mean([numbers[middle - 1], numbers[middle]]).map(FEELValue.number)
         },
-        BuiltinFunction("stddev", "list...") { _, arguments in
+        BuiltinFunction("stddev", "list...: number -> number") { _, arguments in
             BuiltinFunction.numbers(arguments).flatMap(BuiltinFunction.deviation).map(FEELValue.number)
         },
-        BuiltinFunction("mode", "list...") { _, arguments in
+        BuiltinFunction("mode", "list...: number -> list") { _, arguments in
             BuiltinFunction.numbers(arguments).map { .list(BuiltinFunction.mode($0).map(FEELValue.number)) }
         },
-        BuiltinFunction("all", "list...") { _, arguments in
+        BuiltinFunction("all", "list...: boolean -> boolean") { _, arguments in
             BuiltinFunction.junction(arguments, decisive: false)
         },
-        BuiltinFunction("any", "list...") { _, arguments in
+        BuiltinFunction("any", "list...: boolean -> boolean") { _, arguments in
             BuiltinFunction.junction(arguments, decisive: true)
         },
-        BuiltinFunction("and", "list...") { _, arguments in
+        BuiltinFunction("and", "list...: boolean -> boolean") { _, arguments in
             BuiltinFunction.junction(arguments, decisive: false)
         },
-        BuiltinFunction("or", "list...") { _, arguments in
+        BuiltinFunction("or", "list...: boolean -> boolean") { _, arguments in
             BuiltinFunction.junction(arguments, decisive: true)
         },
     ]

@@ -3,19 +3,21 @@ extension BuiltinFunction {
     private static let pathLengthLimit = 64
 
     static let contexts: [BuiltinFunction] = [
-        BuiltinFunction("get value", "m, key | context, key | context, keys", value),
-        BuiltinFunction("get entries", "m | context") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("get value", "m: context, key | context: context, key | context: context, keys", value),
+        BuiltinFunction("get entries", "m: context | context: context -> list") {
+            evaluator,
+            arguments throws(FEELEvaluationError) in
             guard let context = arguments.context(0) else { return nil }
             let entries = context.entries.map { entry in
                 FEELValue.context(FEELContext([("key", .string(entry.key)), ("value", entry.value)]))
             }
             return try evaluator.produce(entries)
         },
-        BuiltinFunction("context put", "context, keys, value | context, key, value", put),
-        BuiltinFunction("put", "context, key, value", put),
-        BuiltinFunction("context merge", "contexts...", merge),
-        BuiltinFunction("put all", "contexts...", merge),
-        BuiltinFunction("context", "entries", context),
+        BuiltinFunction("context put", "context: context, keys, value | context: context, key, value -> context", put),
+        BuiltinFunction("put", "context: context, key, value -> context", put),
+        BuiltinFunction("context merge", "contexts...: context -> context", merge),
+        BuiltinFunction("put all", "contexts...: context -> context", merge),
+        BuiltinFunction("context", "entries: context -> context", context),
     ]
 
     private static func value(

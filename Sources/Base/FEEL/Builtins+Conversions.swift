@@ -1,7 +1,7 @@
 /// Conversion functions (DMN 1.3, table 72).
 extension BuiltinFunction {
     static let conversions: [BuiltinFunction] = [
-        BuiltinFunction("string", "from") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("string", "from -> string") { evaluator, arguments throws(FEELEvaluationError) in
             if arguments[0].isNull { return .null }
             var text = ""
             try evaluator.write(arguments[0], to: &text, depth: 0)
@@ -9,10 +9,11 @@ extension BuiltinFunction {
         },
         BuiltinFunction(
             "number",
-            "from | from, grouping separator | from, grouping separator, decimal separator",
+            "from: string/number | from: string/number, grouping separator: string"
+                + " | from: string/number, grouping separator: string, decimal separator: string -> number",
             number
         ),
-        BuiltinFunction("boolean", "from") { _, arguments in
+        BuiltinFunction("boolean", "from: string/boolean -> boolean") { _, arguments in
             switch arguments[0] {
             case .boolean: return arguments[0]
             case .string("true"): return .boolean(true)
@@ -20,12 +21,12 @@ extension BuiltinFunction {
             default: return nil
             }
         },
-        BuiltinFunction("to json", "value") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("to json", "value -> string") { evaluator, arguments throws(FEELEvaluationError) in
             var text = ""
             try evaluator.writeJSON(arguments[0], to: &text, depth: 0)
             return try evaluator.produce(text)
         },
-        BuiltinFunction("from json", "value") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("from json", "value: string") { evaluator, arguments throws(FEELEvaluationError) in
             guard let text = arguments.string(0) else { return nil }
             var reader = JSONReader(text)
             return try reader.read(&evaluator)

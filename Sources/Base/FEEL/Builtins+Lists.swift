@@ -1,37 +1,39 @@
 /// List functions (DMN 1.3, table 75) and those of Camunda. Positions count from 1, negative ones from the end.
 extension BuiltinFunction {
     static let lists: [BuiltinFunction] = [
-        BuiltinFunction("list contains", "list, element") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("list contains", "list, element -> boolean") {
+            evaluator,
+            arguments throws(FEELEvaluationError) in
             guard let list = arguments.list(0) else { return nil }
             return .boolean(try evaluator.position(of: arguments[1], in: list) != nil)
         },
-        BuiltinFunction("count", "list...") { _, arguments in arguments.list(0).map { .integer($0.count) } },
-        BuiltinFunction("is empty", "list") { _, arguments in
+        BuiltinFunction("count", "list... -> number") { _, arguments in arguments.list(0).map { .integer($0.count) } },
+        BuiltinFunction("is empty", "list: list -> boolean") { _, arguments in
             guard case .list(let list) = arguments[0] else { return nil }
             return .boolean(list.isEmpty)
         },
-        BuiltinFunction("append", "list, items...", append),
-        BuiltinFunction("concatenate", "lists...", concatenate),
-        BuiltinFunction("union", "lists...") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("append", "list, items... -> list", append),
+        BuiltinFunction("concatenate", "lists... -> list", concatenate),
+        BuiltinFunction("union", "lists... -> list") { evaluator, arguments throws(FEELEvaluationError) in
             guard case .list(let all)? = try concatenate(&evaluator, arguments) else { return nil }
             return try evaluator.produce(try evaluator.distinct(all))
         },
-        BuiltinFunction("distinct values", "list") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("distinct values", "list -> list") { evaluator, arguments throws(FEELEvaluationError) in
             guard let list = arguments.list(0) else { return nil }
             return try evaluator.produce(try evaluator.distinct(list))
         },
-        BuiltinFunction("duplicate values", "list", duplicates),
-        BuiltinFunction("flatten", "list") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("duplicate values", "list -> list", duplicates),
+        BuiltinFunction("flatten", "list -> list") { evaluator, arguments throws(FEELEvaluationError) in
             guard let list = arguments.list(0) else { return nil }
             var result: [FEELValue] = []
             try evaluator.flatten(list, into: &result, depth: 0)
             return try evaluator.produce(result)
         },
-        BuiltinFunction("reverse", "list") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("reverse", "list -> list") { evaluator, arguments throws(FEELEvaluationError) in
             guard let list = arguments.list(0) else { return nil }
             return try evaluator.produce(Array(list.reversed()))
         },
-        BuiltinFunction("index of", "list, match") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("index of", "list, match -> list") { evaluator, arguments throws(FEELEvaluationError) in
             guard let list = arguments.list(0) else { return nil }
             var result: [FEELValue] = []
             for (index, element) in list.enumerated() {
@@ -40,20 +42,22 @@ extension BuiltinFunction {
             }
             return try evaluator.produce(result)
         },
-        BuiltinFunction("sublist", "list, start position, length?", sublist),
-        BuiltinFunction("insert before", "list, position, newItem") {
+        BuiltinFunction("sublist", "list, start position: number, length?: number -> list", sublist),
+        BuiltinFunction("insert before", "list, position: number, newItem -> list") {
             evaluator,
             arguments throws(FEELEvaluationError) in
             guard var list = arguments.list(0), let index = arguments.index(1, count: list.count) else { return nil }
             list.insert(arguments[2], at: index)
             return try evaluator.produce(list)
         },
-        BuiltinFunction("remove", "list, position") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("remove", "list, position: number -> list") {
+            evaluator,
+            arguments throws(FEELEvaluationError) in
             guard var list = arguments.list(0), let index = arguments.index(1, count: list.count) else { return nil }
             list.remove(at: index)
             return try evaluator.produce(list)
         },
-        BuiltinFunction("list replace", "list, position, newItem | list, match, newItem", replace),
+        BuiltinFunction("list replace", "list, position, newItem | list, match, newItem -> list", replace),
     ]
 
     private static func append(

@@ -3,35 +3,51 @@ import Randomness
 /// Numeric functions (DMN 1.3, table 76).
 extension BuiltinFunction {
     static let numbers: [BuiltinFunction] = [
-        BuiltinFunction("decimal", "n, scale | n, scale, mode") { _, arguments in
+        BuiltinFunction("decimal", "n: number, scale: number | n: number, scale: number, mode -> number") {
+            _,
+            arguments in
             if arguments.signature == 0 { return BuiltinFunction.rounded(arguments, .halfEven) }
             return BuiltinFunction.mode(arguments[2]).flatMap { BuiltinFunction.rounded(arguments, $0) }
         },
-        BuiltinFunction("floor", "n | n, scale") { _, arguments in BuiltinFunction.rounded(arguments, .floor) },
-        BuiltinFunction("ceiling", "n | n, scale") { _, arguments in BuiltinFunction.rounded(arguments, .ceiling) },
-        BuiltinFunction("round up", "n, scale") { _, arguments in BuiltinFunction.rounded(arguments, .up) },
-        BuiltinFunction("round down", "n, scale") { _, arguments in BuiltinFunction.rounded(arguments, .down) },
-        BuiltinFunction("round half up", "n, scale") { _, arguments in BuiltinFunction.rounded(arguments, .halfUp) },
-        BuiltinFunction("round half down", "n, scale") { _, arguments in
+        BuiltinFunction("floor", "n: number | n: number, scale: number -> number") { _, arguments in
+            BuiltinFunction.rounded(arguments, .floor)
+        },
+        BuiltinFunction("ceiling", "n: number | n: number, scale: number -> number") { _, arguments in
+            BuiltinFunction.rounded(arguments, .ceiling)
+        },
+        BuiltinFunction("round up", "n: number, scale: number -> number") { _, arguments in
+            BuiltinFunction.rounded(arguments, .up)
+        },
+        BuiltinFunction("round down", "n: number, scale: number -> number") { _, arguments in
+            BuiltinFunction.rounded(arguments, .down)
+        },
+        BuiltinFunction("round half up", "n: number, scale: number -> number") { _, arguments in
+            BuiltinFunction.rounded(arguments, .halfUp)
+        },
+        BuiltinFunction("round half down", "n: number, scale: number -> number") { _, arguments in
             BuiltinFunction.rounded(arguments, .halfDown)
         },
-        BuiltinFunction("abs", "n", absolute),
-        BuiltinFunction("modulo", "dividend, divisor") { _, arguments in
+        BuiltinFunction("abs", "n: number/duration -> number/duration", absolute),
+        BuiltinFunction("modulo", "dividend: number, divisor: number -> number") { _, arguments in
             guard let dividend = arguments.number(0), let divisor = arguments.number(1) else { return nil }
             return dividend.modulo(divisor).map(FEELValue.number)
         },
-        BuiltinFunction("sqrt", "number") { _, arguments in arguments.number(0)?.squareRoot.map(FEELValue.number) },
-        BuiltinFunction("log", "number") { _, arguments in
+        BuiltinFunction("sqrt", "number: number -> number") { _, arguments in
+            arguments.number(0)?.squareRoot.map(FEELValue.number)
+        },
+        BuiltinFunction("log", "number: number -> number") { _, arguments in
             arguments.number(0)?.naturalLogarithm.map(FEELValue.number)
         },
-        BuiltinFunction("exp", "number") { _, arguments in arguments.number(0)?.exponential.map(FEELValue.number) },
-        BuiltinFunction("odd", "number") { _, arguments in
+        BuiltinFunction("exp", "number: number -> number") { _, arguments in
+            arguments.number(0)?.exponential.map(FEELValue.number)
+        },
+        BuiltinFunction("odd", "number: number -> boolean") { _, arguments in
             BuiltinFunction.parity(arguments).map { .boolean($0 == .one) }
         },
-        BuiltinFunction("even", "number") { _, arguments in
+        BuiltinFunction("even", "number: number -> boolean") { _, arguments in
             BuiltinFunction.parity(arguments).map { .boolean($0.isZero) }
         },
-        BuiltinFunction("random number", "", source: .randomness) { evaluator, _ in
+        BuiltinFunction("random number", "-> number", source: .randomness) { evaluator, _ in
             var randomness = evaluator.nextRandomness()
             let digits = randomness.next(below: 10_000_000_000_000_000 as UInt64)
             return Decimal(Int64(digits)).shifted(byPowerOfTen: -16).map(FEELValue.number)

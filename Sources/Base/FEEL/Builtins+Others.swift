@@ -1,17 +1,17 @@
 /// Boolean functions and those that Camunda adds.
 extension BuiltinFunction {
     static let others: [BuiltinFunction] = [
-        BuiltinFunction("not", "negand") { _, arguments in
+        BuiltinFunction("not", "negand: boolean -> boolean") { _, arguments in
             switch arguments[0] {
             case .boolean(let boolean): return .boolean(!boolean)
             default: return nil
             }
         },
-        BuiltinFunction("is", "value1?, value2?") { _, arguments in
+        BuiltinFunction("is", "value1?, value2? -> boolean") { _, arguments in
             arguments.count == 0 ? nil : .boolean(arguments[0] == arguments[1])
         },
-        BuiltinFunction("is defined", "value") { _, arguments in .boolean(!arguments[0].isNull) },
-        BuiltinFunction("is null", "value") { _, arguments in .boolean(arguments[0].isNull) },
+        BuiltinFunction("is defined", "value -> boolean") { _, arguments in .boolean(!arguments[0].isNull) },
+        BuiltinFunction("is null", "value -> boolean") { _, arguments in .boolean(arguments[0].isNull) },
         BuiltinFunction("get or else", "value, default") { _, arguments in
             arguments[0].isNull ? arguments[1] : arguments[0]
         },
@@ -19,7 +19,7 @@ extension BuiltinFunction {
             if case .boolean(true) = arguments[1] { return arguments[0] }
             throw .assertionFailed(arguments.string(2) ?? "The condition is not fulfilled")
         },
-        BuiltinFunction("cycle", "interval | repetitions, interval", cycle),
+        BuiltinFunction("cycle", "interval: duration | repetitions: number, interval: duration -> string", cycle),
         BuiltinFunction("fromAi", "value, description?, type?, schema?, options?") { _, arguments in arguments[0] },
     ]
 

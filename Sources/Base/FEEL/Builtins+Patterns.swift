@@ -1,7 +1,7 @@
 /// String functions with regular expressions (DMN 1.3, table 74).
 extension BuiltinFunction {
     static let patterns: [BuiltinFunction] = [
-        BuiltinFunction("matches", "input, pattern, flags?", source: .environment) {
+        BuiltinFunction("matches", "input: string, pattern: string, flags? -> boolean", source: .environment) {
             evaluator,
             arguments throws(FEELEvaluationError) in
             guard let text = arguments.string(0), let pattern = try evaluator.pattern(arguments, flags: 2) else {
@@ -9,9 +9,18 @@ extension BuiltinFunction {
             }
             return .boolean(try evaluator.match(pattern, Array(text.unicodeScalars), after: nil) != nil)
         },
-        BuiltinFunction("replace", "input, pattern, replacement, flags?", source: .environment, replace),
-        BuiltinFunction("split", "string, delimiter", source: .environment, split),
-        BuiltinFunction("extract", "string, pattern | input, pattern", source: .environment) {
+        BuiltinFunction(
+            "replace",
+            "input: string, pattern: string, replacement: string, flags? -> string",
+            source: .environment,
+            replace
+        ),
+        BuiltinFunction("split", "string: string, delimiter: string -> list", source: .environment, split),
+        BuiltinFunction(
+            "extract",
+            "string: string, pattern: string | input: string, pattern: string -> list",
+            source: .environment
+        ) {
             evaluator,
             arguments throws(FEELEvaluationError) in
             guard let text = arguments.string(0), let pattern = try evaluator.pattern(arguments, flags: 2) else {

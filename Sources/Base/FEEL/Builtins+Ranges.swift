@@ -30,7 +30,7 @@ extension BuiltinFunction {
                 evaluator.compareEnds(first, last).map { start == 0 && $0 == 0 }
             }
         },
-        BuiltinFunction("range", "from", range),
+        BuiltinFunction("range", "from: string -> range", range),
     ]
 
     /// The ascending range that a text such as `[1..10)` denotes. Its end points must be literals.
@@ -52,7 +52,7 @@ extension BuiltinFunction {
     }
 
     private static func relation(_ name: String, _ forms: [String], _ relation: @escaping Relation) -> BuiltinFunction {
-        BuiltinFunction(name, forms.joined(separator: " | ")) { evaluator, arguments in
+        BuiltinFunction(name, forms.joined(separator: " | ") + " -> boolean") { evaluator, arguments in
             guard let first = Interval(arguments[0]), let last = Interval(arguments[1]) else { return nil }
             return relation(first, last, evaluator).map(FEELValue.boolean)
         }

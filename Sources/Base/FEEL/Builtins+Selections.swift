@@ -1,8 +1,8 @@
 /// Functions that take a list apart by a rule.
 extension BuiltinFunction {
     static let selections: [BuiltinFunction] = [
-        BuiltinFunction("sort", "list, precedes?", sort),
-        BuiltinFunction("partition", "list, size") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("sort", "list, precedes?: function -> list", sort),
+        BuiltinFunction("partition", "list, size: number -> list") { evaluator, arguments throws(FEELEvaluationError) in
             guard let list = arguments.list(0), let size = arguments.integer(1), size > 0 else { return nil }
             var parts: [FEELValue] = []
             for start in stride(from: 0, to: list.count, by: size) {

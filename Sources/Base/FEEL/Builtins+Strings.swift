@@ -4,55 +4,67 @@ import Randomness
 /// String functions (DMN 1.3, table 74) and those of Camunda. Positions count characters as code points, from 1.
 extension BuiltinFunction {
     static let strings: [BuiltinFunction] = [
-        BuiltinFunction("substring", "string, start position, length?", substring),
-        BuiltinFunction("string length", "string") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("substring", "string: string, start position: number, length?: number -> string", substring),
+        BuiltinFunction("string length", "string: string -> number") {
+            evaluator,
+            arguments throws(FEELEvaluationError) in
             guard let text = arguments.string(0) else { return nil }
             try evaluator.step(count: text.utf8.count / 64)
             return .integer(text.unicodeScalars.count)
         },
-        BuiltinFunction("upper case", "string") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("upper case", "string: string -> string") { evaluator, arguments throws(FEELEvaluationError) in
             guard let text = arguments.string(0) else { return nil }
             return try evaluator.produce(text.uppercased())
         },
-        BuiltinFunction("lower case", "string") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("lower case", "string: string -> string") { evaluator, arguments throws(FEELEvaluationError) in
             guard let text = arguments.string(0) else { return nil }
             return try evaluator.produce(text.lowercased())
         },
-        BuiltinFunction("substring before", "string, match") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("substring before", "string: string, match: string -> string") {
+            evaluator,
+            arguments throws(FEELEvaluationError) in
             try BuiltinFunction.part(&evaluator, arguments, isBefore: true)
         },
-        BuiltinFunction("substring after", "string, match") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("substring after", "string: string, match: string -> string") {
+            evaluator,
+            arguments throws(FEELEvaluationError) in
             try BuiltinFunction.part(&evaluator, arguments, isBefore: false)
         },
-        BuiltinFunction("contains", "string, match") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("contains", "string: string, match: string -> boolean") {
+            evaluator,
+            arguments throws(FEELEvaluationError) in
             guard let text = arguments.string(0), let match = arguments.string(1) else { return nil }
             let bytes = Array(text.utf8)
             return .boolean(try evaluator.position(of: Array(match.utf8), in: bytes) != nil)
         },
-        BuiltinFunction("starts with", "string, match") { _, arguments in
+        BuiltinFunction("starts with", "string: string, match: string -> boolean") { _, arguments in
             guard let text = arguments.string(0), let match = arguments.string(1) else { return nil }
             return .boolean(text.utf8.starts(with: match.utf8))
         },
-        BuiltinFunction("ends with", "string, match") { _, arguments in
+        BuiltinFunction("ends with", "string: string, match: string -> boolean") { _, arguments in
             guard let text = arguments.string(0), let match = arguments.string(1) else { return nil }
             return .boolean(text.utf8.suffix(match.utf8.count).elementsEqual(match.utf8))
         },
-        BuiltinFunction("string join", "list, delimiter?, prefix?, suffix?", join),
-        BuiltinFunction("trim", "string") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction(
+            "string join",
+            "list: string, delimiter?: string, prefix?: string, suffix?: string -> string",
+            join
+        ),
+        BuiltinFunction("trim", "string: string -> string") { evaluator, arguments throws(FEELEvaluationError) in
             guard let text = arguments.string(0) else { return nil }
             return try evaluator.produce(BuiltinFunction.trimmed(text))
         },
-        BuiltinFunction("is blank", "string") { _, arguments in
+        BuiltinFunction("is blank", "string: string -> boolean") { _, arguments in
             arguments.string(0).map { .boolean($0.unicodeScalars.allSatisfy(\.properties.isWhitespace)) }
         },
-        BuiltinFunction("uuid", "", source: .randomness) { evaluator, _ throws(FEELEvaluationError) in
+        BuiltinFunction("uuid", "-> string", source: .randomness) { evaluator, _ throws(FEELEvaluationError) in
             try evaluator.produce(evaluator.nextUUID())
         },
-        BuiltinFunction("to base64", "value") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("to base64", "value: string -> string") { evaluator, arguments throws(FEELEvaluationError) in
             guard let text = arguments.string(0) else { return nil }
             return try evaluator.produce(Base64.encode(Array(text.utf8)))
         },
-        BuiltinFunction("from base64", "value") { evaluator, arguments throws(FEELEvaluationError) in
+        BuiltinFunction("from base64", "value: string -> string") { evaluator, arguments throws(FEELEvaluationError) in
             guard let text = arguments.string(0), let bytes = Base64.decode(text), Base64.encode(bytes) == text,
                 let decoded = String(validating: bytes, as: UTF8.self)
             else { return nil }

@@ -7,30 +7,38 @@ extension BuiltinFunction {
     ]
 
     static let temporals: [BuiltinFunction] = [
-        BuiltinFunction("date", "from | year, month, day", date),
-        BuiltinFunction("time", "from | hour, minute, second, offset?", time),
-        BuiltinFunction("date and time", "from | date, time", dateTime),
-        BuiltinFunction("duration", "from", duration),
-        BuiltinFunction("years and months duration", "from, to", yearsMonthsDuration),
-        BuiltinFunction("now", "", source: .environment) { evaluator, _ in
+        BuiltinFunction("date", "from: string/date/dateTime | year: number, month: number, day: number -> date", date),
+        BuiltinFunction(
+            "time",
+            "from: string/time/date/dateTime | hour: number, minute: number, second: number, offset? -> time",
+            time
+        ),
+        BuiltinFunction("date and time", "from: string/date/dateTime | date, time -> dateTime", dateTime),
+        BuiltinFunction("duration", "from: string/duration -> duration", duration),
+        BuiltinFunction(
+            "years and months duration",
+            "from: date/dateTime, to: date/dateTime -> duration",
+            yearsMonthsDuration
+        ),
+        BuiltinFunction("now", "-> dateTime", source: .environment) { evaluator, _ in
             FEELDateTime(epochMilliseconds: evaluator.environment.nowEpochMilliseconds).map(FEELValue.dateTime)
         },
-        BuiltinFunction("today", "", source: .environment) { evaluator, _ in
+        BuiltinFunction("today", "-> date", source: .environment) { evaluator, _ in
             FEELDateTime(epochMilliseconds: evaluator.environment.nowEpochMilliseconds).map { .date($0.date) }
         },
-        BuiltinFunction("day of year", "date") { _, arguments in
+        BuiltinFunction("day of year", "date: date/dateTime -> number") { _, arguments in
             BuiltinFunction.day(arguments).map { .integer($0.dayOfYear) }
         },
-        BuiltinFunction("day of week", "date") { _, arguments in
+        BuiltinFunction("day of week", "date: date/dateTime -> string") { _, arguments in
             BuiltinFunction.day(arguments).map { .string(BuiltinFunction.weekdays[$0.weekday - 1]) }
         },
-        BuiltinFunction("month of year", "date") { _, arguments in
+        BuiltinFunction("month of year", "date: date/dateTime -> string") { _, arguments in
             BuiltinFunction.day(arguments).map { .string(BuiltinFunction.months[Int($0.month) - 1]) }
         },
-        BuiltinFunction("week of year", "date") { _, arguments in
+        BuiltinFunction("week of year", "date: date/dateTime -> number") { _, arguments in
             BuiltinFunction.day(arguments).map { .integer($0.weekOfYear) }
         },
-        BuiltinFunction("last day of month", "date") { _, arguments in
+        BuiltinFunction("last day of month", "date: date/dateTime -> date") { _, arguments in
             BuiltinFunction.day(arguments)?.lastDayOfMonth.map(FEELValue.date)
         },
     ]

@@ -31,6 +31,7 @@ struct Compiler {
             .instanceOf:
             self.operation(node)
         case .call, .postfix, .list, .context, .range, .unaryRange, .conditional, .function: self.structure(node)
+        case .located(let node, _): self.compile(node)
         case .iteration(let iteration): self.iteration(iteration)
         case .quantified(let isEvery, let iterators, let condition): self.quantified(isEvery, iterators, condition)
         }

@@ -1,5 +1,5 @@
 /// A parsed expression, ready to be compiled. Chains of one precedence are flat, so that their length costs no stack.
-indirect enum Node: Sendable {
+package indirect enum Node: Sendable {
     case constant(FEELValue)
     /// A temporal literal whose zone must be looked up in the rules of the evaluation.
     case zonedLiteral(FEELValue)
@@ -24,9 +24,12 @@ indirect enum Node: Sendable {
     /// An invocation by name, with the built-in function of that name if there is one.
     case call(String, BuiltinFunction?, CallArguments)
     case function([FEELParameter], body: Node)
+    /// An operand with its bytes in the source: those of its base, and then of each postfix step. Only `FEELSyntax`
+    /// has these nodes.
+    case located(Node, [Range<Int>])
 }
 
-enum ArithmeticOperator: String, Sendable {
+package enum ArithmeticOperator: String, Sendable {
     case add = "+"
     case subtract = "-"
     case multiply = "*"
@@ -34,36 +37,36 @@ enum ArithmeticOperator: String, Sendable {
     case power = "**"
 }
 
-struct ArithmeticStep: Sendable {
-    let operation: ArithmeticOperator
-    let operand: Node
+package struct ArithmeticStep: Sendable {
+    package let operation: ArithmeticOperator
+    package let operand: Node
 }
 
-struct ContextEntry: Sendable {
-    let key: String
-    let value: Node
+package struct ContextEntry: Sendable {
+    package let key: String
+    package let value: Node
 }
 
-struct ConditionalBranch: Sendable {
-    let condition: Node
-    let value: Node
+package struct ConditionalBranch: Sendable {
+    package let condition: Node
+    package let value: Node
 }
 
-struct IterationNode: Sendable {
-    let iterators: [IteratorNode]
-    let body: Node
+package struct IterationNode: Sendable {
+    package let iterators: [IteratorNode]
+    package let body: Node
     /// True when the body reads the results so far.
-    let usesPartial: Bool
+    package let usesPartial: Bool
 }
 
-struct IteratorNode: Sendable {
-    let name: String
-    let source: Node
+package struct IteratorNode: Sendable {
+    package let name: String
+    package let source: Node
     /// The other end of `first .. last`; nil when `source` is a list.
-    let last: Node?
+    package let last: Node?
 }
 
-enum PostfixStep: Sendable {
+package enum PostfixStep: Sendable {
     case property(String)
     case filter(Node)
     /// A filter that is a whole-number literal.
@@ -71,14 +74,14 @@ enum PostfixStep: Sendable {
     case invoke(CallArguments)
 }
 
-struct CallArguments: Sendable {
-    let values: [Node]
+package struct CallArguments: Sendable {
+    package let values: [Node]
     /// The parameters' names of a named invocation, else empty.
-    let names: [String]
+    package let names: [String]
 }
 
-struct TestNode: Sendable {
-    let node: Node
+package struct TestNode: Sendable {
+    package let node: Node
     /// True when it reads the tested value, as `?`.
-    let readsInput: Bool
+    package let readsInput: Bool
 }

@@ -105,11 +105,16 @@ extension Parser {
 
     /// An operand with any number of properties, filters and invocations after it.
     private mutating func postfix() throws(FEELSyntaxError) -> Node {
+        var start = self.token.start
         let base = try self.primary()
         var steps: [PostfixStep] = []
+        var places: [Range<Int>] = []
         while true {
+            if self.locates { places.append(start..<self.tokens[self.position - 1].end) }
+            start = self.token.start
             if self.token.kind == .symbol(.dot) {
                 self.advance()
+                start = self.token.start
                 steps.append(.property(try self.propertyName()))
             } else if self.token.kind == .symbol(.openBracket), !self.isRangeClosedHere() {
                 self.advance()
@@ -117,7 +122,8 @@ extension Parser {
             } else if self.token.kind == .symbol(.openParenthesis) {
                 steps.append(.invoke(try self.arguments()))
             } else {
-                return steps.isEmpty ? base : .postfix(base, steps)
+                let node = steps.isEmpty ? base : .postfix(base, steps)
+                return self.locates ? .located(node, places) : node
             }
         }
     }

@@ -21,6 +21,8 @@ struct Parser {
     var inputUses = 0
     /// True while the end point of a range is read, where `[` may close the range.
     var isInRangeEnd = false
+    /// Whether operands become `Node.located`.
+    var locates = false
 
     init(_ source: String, _ limits: FEELLimits, known: FEELNames? = nil) throws(FEELSyntaxError) {
         self.bytes = Array(source.utf8)
