@@ -49,7 +49,7 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
         #expect(view.verdict == .healthy)
         #expect(
             view.lines(width: 80, style: .plain) == [
-                "HEALTHY  cluster 9f3c01d2a4b56e78, seen by node 2 (1.0.0)", "",
+                "HEALTHY  cluster 9f3c01d2a4b56e78, seen by node 2 (1.0.0)", "  survives the loss of any 1 node", "",
                 "NODE  ADDRESS        ROLE   CONNECTED  LEADS  BEHIND  CLOCK",
                 "1     10.0.0.1:9301  voter  yes        0,1         0      -",
                 "2     10.0.0.2:9301  voter  yes        -       1,234  -3 ms",
@@ -98,6 +98,23 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
 
         #expect(view.lines(width: 80, style: .plain)[1] == "  placement: moving group 2; 1 move to go")
         #expect(view.verdict == .healthy && view.document.member("placement") == view.placement)
+    }
+
+    @Test(arguments: [(3, 0, 1), (3, 1, 0), (3, 2, nil), (5, 0, 2), (5, 2, 0)] as [(Int, Int, Int?)])
+    func `the weakest group decides how many losses are survived`(replicas: Int, down: Int, losses: Int?) throws {
+        let items = (1...5).map { node in
+            let votes = (1...5).filter { (node - $0 + 5) % 5 < replicas }
+            return #"{"nodeId":\#(node),"role":"voter","groups":[{"group":0,"role":"voter"}],"#
+                + #""votesIn":\#(votes),"isConnected":\#(node > down)}"#
+        }
+        let members = try JSONText.parse(Array(#"{"items":[\#(items.joined(separator: ","))]}"#.utf8))
+        var view = ClusterView(address: "http://h:1", status: .null, members: members)
+        view.placement = try JSONText.parse(Array(#"{"isSettled":true,"replicationFactor":\#(replicas)}"#.utf8))
+
+        let isAdvised = view.lossLines.contains { $0.hasSuffix("groups balance --replicas 5") }
+
+        #expect(view.survivableLosses == losses)
+        #expect(isAdvised == (replicas == 3 && losses != nil))
     }
 
     @Test func `a plan is not carried out while leaders are still to move`() throws {

@@ -132,7 +132,15 @@ struct ClusterInitCommand: ParsableCommand {
             try ClusterSettings.initialize(folder: format.data, settings: settings, level: level)
             return settings
         }
-        for warning in settings.warnings { FileHandle.standardError.write(Data("Warning: \(warning)\n".utf8)) }
+        var warnings = settings.warnings
+        // Each founder works out the first placement alone, so all releases must arrive at the same one.
+        if groups > 1, settings.members.count >= 5 {
+            warnings.append(
+                "each group starts with 3 replicas, so the loss of 2 of the \(settings.members.count) nodes can stop "
+                    + "some; once all nodes run, use: thalweg cluster groups balance --replicas 5"
+            )
+        }
+        for warning in warnings { FileHandle.standardError.write(Data("Warning: \(warning)\n".utf8)) }
         print(
             "node \(settings.nodeID) of cluster \(settings.clusterID) is ready in \(format.data); start it with: "
                 + "thalweg serve --data \(format.data)"

@@ -12,6 +12,9 @@ struct ClusterStatusCommand: AsyncParsableCommand {
             HEALTHY: no problems. DEGRADED: requests are served, but a member is down or something needs attention. \
             UNHEALTHY: a group has no leader, or fewer than a majority of the voters are connected.
 
+            It says how many nodes may fail, whichever they are, before some group stops. With several groups that \
+            depends on their replicas, which "thalweg cluster groups balance --replicas" sets.
+
             BEHIND is a member's replication lag in log entries, and CLOCK its clock offset. DIGEST is a checksum of \
             the state at the log entry under AS OF: nodes that show the same entry must show the same digest.
 
@@ -21,8 +24,8 @@ struct ClusterStatusCommand: AsyncParsableCommand {
             Example:
               thalweg cluster status --server http://10.0.0.1:8080
 
-            With --json one JSON document is printed, with the fields url, verdict, findings, status and members; \
-            with several groups also placement.
+            With --json one JSON document is printed, with the fields url, verdict, findings, survivableLosses, \
+            status and members; with several groups also placement.
             """
     )
 

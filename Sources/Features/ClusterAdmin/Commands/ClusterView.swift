@@ -215,6 +215,7 @@ struct ClusterView: Equatable, Sendable {
         fields["url"] = .string(address)
         fields["verdict"] = .string(verdict.rawValue.lowercased())
         fields["findings"] = .array(findings.map { .string($0.text) })
+        fields["survivableLosses"] = survivableLosses.map { .integer($0) } ?? .null
         fields["status"] = status
         fields["members"] = membersDocument.member("items") ?? .array([])
         if let placement { fields["placement"] = placement }
@@ -234,6 +235,7 @@ struct ClusterView: Equatable, Sendable {
         if let level = levelLine { lines.append(level) }
         lines += siteLines
         if let placementLine { lines.append(placementLine) }
+        lines += lossLines
         lines += findings.map { "  - " + $0.text }
         lines.append("")
         lines += memberLines(width: width, style: style)
