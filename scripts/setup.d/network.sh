@@ -2,6 +2,8 @@
 # OpenLDAP's server, and an outbound proxy.
 packages+=(libltdl7)
 server_packages+=(slapd libwrap0 libnsl2 tinyproxy-bin)
+# HAProxy, and the libraries that it needs.
+server_packages+=(haproxy liblua5.3-0 libopentracing-c-wrapper0 libopentracing1)
 # Samba's domain controller, which only `scripts/test --long` needs.
 [[ -z ${THALWEG_LONG:-} ]] || server_packages+=(
     samba samba-libs samba-common samba-common-bin samba-ad-provision samba-dsdb-modules samba-vfs-modules tdb-tools
