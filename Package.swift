@@ -506,9 +506,9 @@ let targets: [Target] = [
         "Features/ClusterAdmin",
         named: "ClusterAdminFeature",
         uses: [
-            "CClusterAdminConsole", "ClusterAdminCommands", "ClusterState", "CommandLineClient", "Comparison",
-            "Console", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Node", "Outcomes",
-            "ProcessEngine", "StateMachine",
+            "CClusterAdminConsole", "ClusterAdminCommands", "ClusterState", "ClusterTransport", "CommandLineClient",
+            "Comparison", "Console", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Node",
+            "Outcomes", "ProcessEngine", "Records", "StateMachine",
         ]
     ),
     .library(
@@ -1110,12 +1110,13 @@ let targets: [Target] = [
     .program(
         "Tools/thalweg",
         uses: [
-            "AlarmsFeature", "Authentication", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient",
-            "CommandParsing", "ConnectorsFeature", "DoctorFeature", "Drills", "EventsFeature", "FeatureKit",
-            "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI", "IdentityFeature", "InstalledFeatures",
-            "LakeFeature", "LegacyImport", "Lifecycle", "Logs", "Networking", "Node", "ObjectsFeature", "OutboundHTTP",
-            "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature", "SchedulesFeature", "SettingLayers",
-            "SettingsFeature", "SetupFeature", "StateMachine", "SubscriptionsFeature", "TracingFeature",
+            "AlarmsFeature", "Authentication", "ClusterAdminCommands", "ClusterAdminFeature", "ClusterCertificates",
+            "CommandLineClient", "CommandParsing", "ConnectorsFeature", "DoctorFeature", "Drills", "EventsFeature",
+            "FeatureKit", "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI", "IdentityFeature",
+            "InstalledFeatures", "LakeFeature", "LegacyImport", "Lifecycle", "Logs", "Networking", "Node",
+            "ObjectsFeature", "OutboundHTTP", "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature",
+            "SchedulesFeature", "SettingLayers", "SettingsFeature", "SetupFeature", "StateMachine",
+            "SubscriptionsFeature", "TracingFeature",
         ]
     ),
     .program("Tools/thalweg-bench", uses: ["CommandParsing", "DMN", "FEEL", "JSON", "ProcessKit", "Randomness"]),

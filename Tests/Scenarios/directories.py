@@ -106,12 +106,16 @@ def start_nginx(add_cleanup, upstream):
     certificate, _ = make_certificate(folder)
     site = (PROJECT / "cluster/proxy/nginx-path.conf").read_text()
     site = site.replace("/etc/nginx/tls/apps", f"{folder}/server").replace("listen 443", f"listen 127.0.0.1:{port}")
+    run_nginx(add_cleanup, folder, port, site.replace("http://127.0.0.1:8080", upstream))
+    return port, certificate
+
+
+def run_nginx(add_cleanup, folder, port, site):
     paths = "".join(f"{kind}_temp_path {kind}.tmp;" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
     head = f"daemon off; master_process off; pid nginx.pid; events {{}} http {{ access_log off; {paths}\n"
-    (folder / "nginx.conf").write_text(head + site.replace("http://127.0.0.1:8080", upstream) + "}\n")
+    (folder / "nginx.conf").write_text(head + site + "}\n")
     unpacked = TOOLS.parent / "nginx"
     command = [unpacked if unpacked.exists() else program("nginx"), "-p", folder, "-c", "nginx.conf", "-e", "stderr"]
     server = Server(command, port, folder / "log")
     add_cleanup(server.stop)
     server.start()
-    return port, certificate

@@ -33,6 +33,8 @@ package struct RestoredOptions: Sendable {
         self.founder = founder
         self.pathOptions = pathOptions
         options = recorded.options.filter { founder != nil || !Self.clusterOptions.contains($0[0]) }
+        // It names the original's machine.
+        options.removeAll { $0[0] == "--advertise-url" }
         guard let founder else { return }
         if !Self.loopback.union(Self.wildcards).contains(host) { replace("--host", with: founder.host) }
         // A node's own certificate is from the old cluster's authority.

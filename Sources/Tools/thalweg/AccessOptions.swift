@@ -1,5 +1,6 @@
 import ClusterCertificates
 import CommandParsing
+import FleetFeature
 import Glibc
 import HTTPAPI
 import IdentityFeature
@@ -30,6 +31,15 @@ struct AccessOptions: ParsableArguments {
         )
     )
     var allowHost: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "The URL at which clients reach this node, for those that learn it from another node. Default: --host and "
+                + "--port, or the host of its cluster address if it listens on all.",
+            valueName: "url"
+        )
+    )
+    var advertiseUrl: String?
 
     @Option(
         help: ArgumentHelp(
@@ -85,6 +95,14 @@ struct AccessOptions: ParsableArguments {
                 throw ValidationError("The server uses /\(taken) itself. Choose another --base-path.")
             }
         }
+        if let advertiseUrl,
+            Origin(advertiseUrl) == nil || advertiseUrl.lowercased().hasPrefix("https") != (tlsCert != nil)
+        {
+            throw ValidationError(
+                "--advertise-url must be like https://node1.example.com:8080, with https exactly if the node has "
+                    + "--tls-cert, not '\(advertiseUrl)'."
+            )
+        }
         for name in allowHost where name.isEmpty || name.contains(where: { ":/*, ".contains($0) }) {
             throw ValidationError("--allow-host takes a name like thalweg.example.com, not '\(name)'.")
         }
@@ -113,6 +131,7 @@ struct AccessOptions: ParsableArguments {
         configuration.basePath = (basePath ?? "").split(separator: "/").map { "/" + $0 }.joined()
         configuration.trustedProxies = trustedProxy.compactMap { Network($0) }
         var names = allowHost + [host, Self.machineName]
+        if let advertised = advertiseUrl.flatMap({ WebTarget($0) }) { names.append(advertised.host) }
         if let tlsCert, let tlsKey {
             do {
                 configuration.tls = try ServerTLS(

@@ -1,3 +1,4 @@
+import ClusterAdminFeature
 import ConnectorsFeature
 import DoctorFeature
 import FTPS
@@ -71,6 +72,7 @@ struct ServerRun {
             logger: logger,
             onServerRunning: { [api] port in
                 node.setPort(port)
+                announce(port, of: api)
                 let shownHost = host.contains(":") ? "[\(host)]" : host
                 let url = "\(api.tls == nil ? "http" : "https")://\(shownHost):\(port)"
                 print("thalweg \(ThalwegVersion.current) is listening on \(url) (data in \(data))")
@@ -102,6 +104,11 @@ struct ServerRun {
             throw listenFailure("\(error)")
         }
         try restartMonitor.restart?.perform()
+    }
+
+    private func announce(_ port: Int, of api: HTTPAPIConfiguration) {
+        api.services[ClientDirectory.self]?
+            .announce(isSecure: api.tls != nil, host: api.host, port: port, advertised: options.access.advertiseUrl)
     }
 
     private func apiConfiguration() throws -> HTTPAPIConfiguration {

@@ -24,14 +24,14 @@ import Testing
         try await body(descriptor, "\(folder)/file")
     }
 
-    /// Runs `body` with two nodes, of which the first always answers with `fault`.
+    /// Runs `body` with two nodes, of which the first is alive, but answers every transfer with `fault`.
     ///
     /// - Returns: what the second was asked.
     private static func withNodes(
         _ fault: ScriptedAnswer,
         _ body: (ObjectTransfer) async throws -> Void
     ) async throws -> [SeenRequest] {
-        try await ScriptedServer.with({ _ in fault }) { first -> [SeenRequest] in
+        try await ScriptedServer.with({ $0.uri.hasSuffix("/live") ? .noContent : fault }) { first -> [SeenRequest] in
             try await ScriptedServer.with({ _ in ScriptedAnswer(body: "{}") }) { second -> [SeenRequest] in
                 let settings = ConnectionSettings(
                     address: try ServerAddress(first.url),

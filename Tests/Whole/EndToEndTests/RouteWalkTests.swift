@@ -18,7 +18,7 @@ import Testing
         "GET /v2/openapi.json", "GET /thalweg/v1/openapi.json",
         "POST /thalweg/v1/echo", "POST /thalweg/v1/tokens/search", "GET /thalweg/v1/about", "GET /thalweg/v1/events",
         "OPTIONS /dav/*", "POST /thalweg/v1/scoped-tokens", "GET /thalweg/v1/plugin-pages/{name}",
-        "GET /thalweg/v1/job-kinds", "GET /thalweg/v1/cluster/hold",
+        "GET /thalweg/v1/job-kinds", "GET /thalweg/v1/cluster/hold", "GET /thalweg/v1/cluster/addresses",
         // `test_event_stream.py` sees that it keeps to permissions and tenants.
         "POST /thalweg/v1/events/read",
     ]

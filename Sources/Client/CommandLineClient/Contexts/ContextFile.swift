@@ -1,6 +1,5 @@
 import Glibc
 import JSON
-import ProcessKit
 
 /// The saved contexts of a user (`docs/internals/security.md`).
 ///
@@ -62,7 +61,6 @@ struct ContextFile: Equatable, Sendable {
         return file
     }
 
-    /// Replaces the file atomically, with one that was never readable by others.
     func save(_ path: String? = standardPath) throws {
         guard let path else {
             throw ClientFailure.usage("there is no place to save contexts; set HOME or THALWEG_CONFIG")
@@ -70,19 +68,6 @@ struct ContextFile: Equatable, Sendable {
         var (document, contexts) = (JSONFields(texts: ["current": self.current]), JSONFields())
         for name in self.contexts.keys.sorted() { contexts[name] = self.contexts[name]?.document }
         document["contexts"] = contexts.value
-        if let slash = path.lastIndex(of: "/") { try Files.makeFolder(String(path[...slash])) }
-        let temporary = "\(path).\(getpid())"
-        let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw Self.failure(path) }
-        defer {
-            close(descriptor)
-            unlink(temporary)
-        }
-        try Files.append(document.value.serializedPretty() + [10], to: descriptor, path: path)
-        guard fsync(descriptor) == 0, rename(temporary, path) == 0 else { throw Self.failure(path) }
-    }
-
-    private static func failure(_ path: String) -> ClientFailure {
-        .usage("cannot write \(path): \(SystemInfo.description(of: errno))")
+        try PrivateFile.replace(path, with: document.value)
     }
 }

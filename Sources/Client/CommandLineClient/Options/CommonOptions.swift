@@ -64,7 +64,14 @@ package struct CommonOptions: ParsableArguments {
         if let user = chosen.user, chosen.password == nil, chosen.token == nil {
             chosen.password = PasswordPrompt.ask("Password of \(TerminalText.sanitized(user)): ")
         }
-        return try chosen.settings()
+        var settings = try chosen.settings()
+        switch SystemInfo.environment("THALWEG_LEARN_MEMBERS") ?? "yes" {
+        case "yes": settings.learnsMembers = true
+        case "no": break
+        default: throw .usage("THALWEG_LEARN_MEMBERS must be yes or no")
+        }
+        settings.memberFile = .standard
+        return settings
     }
 
     /// Reports a failure: one sentence, or one JSON object under `--json`.

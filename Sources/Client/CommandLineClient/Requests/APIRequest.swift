@@ -72,6 +72,18 @@ package struct APIRequest: Equatable, Sendable {
     var isRead: Bool {
         self.method == .get || self.method == .post && self.path.prefix { $0 != "?" }.hasSuffix("/search")
     }
+
+    private static let pathsAboutNode = [
+        "/about", "/alarms/test", "/backups", "/checkup", "/cluster", "/live", "/object-store", "/ready", "/setup",
+        "/status", "/topology",
+    ]
+
+    /// Whether it matters which node gets it. Only the nodes that the user has named do, so that a script which waits
+    /// for one node never gets the answer of another.
+    var isAboutNode: Bool {
+        let path = self.path.prefix { $0 != "?" } + "/"
+        return Self.pathsAboutNode.contains { path.hasPrefix($0 + "/") }
+    }
 }
 
 extension APIRequest {

@@ -13,6 +13,9 @@ package struct ConnectionSettings: Equatable, Sendable {
     var keyFile: String?
     /// The tenant that requests are made in; nil leaves it to the server.
     var tenant: String?
+    /// Whether the client also uses the other members of the cluster, and where it remembers them.
+    var learnsMembers = false
+    var memberFile: MemberFile?
 
     package init(
         address: ServerAddress,

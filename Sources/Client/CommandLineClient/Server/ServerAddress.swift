@@ -1,5 +1,7 @@
+import OutboundHTTP
+
 /// Where the server is: `http://host:port` or `https://host:port`, with an optional path in front of `/v2`.
-package struct ServerAddress: Equatable, Sendable {
+package struct ServerAddress: Hashable, Sendable {
     /// What is used when neither `--url` nor `THALWEG_URL` says otherwise.
     static let standard = "http://127.0.0.1:8080"
 
@@ -7,6 +9,14 @@ package struct ServerAddress: Equatable, Sendable {
     package let base: String
     /// Whether the connection is encrypted.
     let isSecure: Bool
+
+    var host: String { WebTarget(self.base)?.host.lowercased() ?? "" }
+    var port: Int? { WebTarget(self.base)?.port }
+
+    var isLoopback: Bool {
+        let host = self.host
+        return host == "localhost" || ["127.0.0.0/8", "::1"].contains { Network($0)?.contains(address: host) == true }
+    }
 
     /// Reads an address; throws a usage error that says what was expected.
     package init(_ text: String) throws(ClientFailure) {

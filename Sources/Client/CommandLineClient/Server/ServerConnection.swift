@@ -7,43 +7,86 @@ package struct ServerConnection: Sendable {
     /// A larger response is not read to its end.
     static let answerBytesLimit = 64 << 20
 
-    private let servers: ServerRotation
+    private var servers: ServerRotation
     package let credentials: Credentials
     package let tenant: String?
     private let client: OutboundClient
+    private let watch: NodeWatch
+    private let discovery: MemberDiscovery
+    /// Whether an open request ends when its node is found frozen.
+    private var isWatched: Bool
 
     /// The node that gets the next request.
     package var address: ServerAddress { self.servers.current }
+    /// The nodes that the user has named.
+    package var givenAddresses: [ServerAddress] { self.servers.given }
+
+    private init(_ settings: ConnectionSettings) throws(ClientFailure) {
+        let servers = ServerRotation(settings.address, others: settings.otherAddresses)
+        let security = servers.given.contains(where: \.isSecure) ? try Self.security(settings) : ClientSecurity()
+        self.client = OutboundClient(
+            .init(
+                connectTimeout: .seconds(5),
+                connections: 1_024,
+                allowsHTTP2: false,
+                security: security,
+                proxies: .none
+            )
+        )
+        self.servers = servers
+        self.credentials = settings.credentials
+        self.tenant = settings.tenant
+        self.watch = NodeWatch(servers, client: self.client)
+        self.discovery = MemberDiscovery(servers, watch: self.watch, settings: settings)
+        self.isWatched = settings.learnsMembers || servers.given.count > 1
+    }
 
     /// Opens a client for the time of `body` and closes it afterwards.
     package static func with<Result>(
         _ settings: ConnectionSettings,
         body: (ServerConnection) async throws -> Result
     ) async throws -> Result {
-        let servers = ServerRotation(settings.address, others: settings.otherAddresses)
-        let client = OutboundClient(
-            .init(
-                connectTimeout: .seconds(5),
-                connections: 1_024,
-                allowsHTTP2: false,
-                security: servers.inTurn.contains(where: \.isSecure) ? try Self.security(settings) : ClientSecurity(),
-                proxies: .none
-            )
-        )
-        let connection = ServerConnection(
-            servers: servers,
-            credentials: settings.credentials,
-            tenant: settings.tenant,
-            client: client
-        )
+        let connection = try ServerConnection(settings)
         do {
-            let result = try await body(connection)
-            await client.shutDown()
+            let result = try await connection.attended(learns: settings.learnsMembers, body)
+            await connection.discovery.finish(on: connection)
+            await connection.client.shutDown()
             return result
         } catch {
-            await client.shutDown()
+            await connection.client.shutDown()
             throw error
         }
+    }
+
+    private func attended<Result>(learns: Bool, _ body: (ServerConnection) async throws -> Result) async throws
+        -> Result
+    {
+        // The children end with this scope, which cancels and awaits them.
+        async let _: Void = self.isWatched ? self.watch.run() : ()
+        async let _: Void = learns ? self.discovery.run(on: self) : ()
+        return try await body(self)
+    }
+
+    /// The members that this client may use, as the current node knows them. Empty behind a proxy, for a single server,
+    /// and for an earlier release.
+    package func members() async throws -> [ClusterMember] {
+        _ = try await self.discovery.learn(on: self)
+        return self.discovery.members
+    }
+
+    /// The same client for one node alone, whose requests wait for their timeout.
+    package func pinned(to address: ServerAddress) -> ServerConnection {
+        var connection = self
+        connection.servers = ServerRotation(address, others: [])
+        connection.isWatched = false
+        return connection
+    }
+
+    /// The same client with a rotation of its own, which begins at a node and has all that are known now.
+    package func preferring(_ address: ServerAddress) -> ServerConnection {
+        var connection = self
+        connection.servers = ServerRotation(address, others: self.servers.all)
+        return connection
     }
 
     private static func security(_ settings: ConnectionSettings) throws(ClientFailure) -> ClientSecurity {
@@ -85,29 +128,61 @@ package struct ServerConnection: Sendable {
     /// Sends the request once and returns any response; throws only if there is none. It tries the next node if nothing
     /// was sent, or if the request only reads. After any other failure, the next request goes to the next node.
     package func exchange(_ request: APIRequest) async throws -> ServerResponse {
-        var untried = self.servers.inTurn
+        var untried = self.servers.inTurn(for: request)
         var failures: [ClientFailure] = []
         while true {
             let address = untried.removeFirst()
             do {
-                let response = try await self.exchange(request, with: address)
-                if response.status == 503 { self.servers.leave(address) }
+                let response = try await self.attempt(request, at: address, isLast: untried.isEmpty) {
+                    try await self.exchange(request, with: address)
+                }
+                self.discovery.note(response.status, to: request)
+                if response.status == 503 { self.servers.leave(address, after: request) }
                 return response
             } catch let problem as TransportProblem {
-                self.servers.leave(address)
+                self.leave(address, after: request)
                 guard problem.isUnsent || request.isRead else { throw problem.failure(for: request, at: address) }
                 failures.append(problem.failure(for: request, at: address))
-                guard untried.isEmpty else { continue }
-                guard failures.count > 1 else { throw failures[0] }
-                let lines = ["none of the \(failures.count) nodes responds:"] + failures.map(\.message)
-                throw ClientFailure(code: .unavailable, message: lines.joined(separator: "\n  "))
+                if untried.isEmpty { throw self.failure(of: failures, for: request) }
             }
         }
+    }
+
+    /// Runs `work`, which sends the request to one node, unless that is frozen or not the expected member.
+    ///
+    /// - Parameter isLast: whether no other node is left to try.
+    private func attempt<Value: Sendable>(
+        _ request: APIRequest,
+        at address: ServerAddress,
+        isLast: Bool,
+        _ work: @escaping @Sendable () async throws -> Value
+    ) async throws -> Value {
+        try await self.watch.admit(address, avoidsSilence: !request.isRead && !isLast)
+        guard self.isWatched, !(request.isAboutNode && isLast) else { return try await work() }
+        return try await race(work) { try await self.watch.expire(whenLost: address) }
+    }
+
+    private func leave(_ address: ServerAddress, after request: APIRequest) {
+        self.watch.noteFailure(of: address)
+        self.servers.leave(address, after: request)
+    }
+
+    /// For a request that no node has answered.
+    private func failure(of failures: [ClientFailure], for request: APIRequest) -> ClientFailure {
+        var lines = failures.map(\.message)
+        if failures.count > 1 { lines.insert("none of the \(failures.count) nodes responds:", at: 0) }
+        let others = self.servers.all.filter { !self.servers.given.contains($0) }.map(\.base)
+        if request.isAboutNode, !others.isEmpty {
+            lines.append("to ask another node of the cluster, add: --url \(others.joined(separator: ","))")
+        }
+        let code = failures.count > 1 ? .unavailable : failures[0].code
+        return ClientFailure(code: code, message: lines.joined(separator: "\n  "))
     }
 
     private func exchange(_ request: APIRequest, with address: ServerAddress) async throws -> ServerResponse {
         do {
             let response = try await self.client.send(self.encoded(request, for: address), timeout: request.timeout)
+            self.watch.noteResponse(of: address)
             if let nodes = response.headers.first(name: "Thalweg-Unconfirmed-Nodes") {
                 Console.note(
                     "Warning: not confirmed by node \(TerminalText.sanitized(nodes)). If it is running but "
@@ -145,7 +220,8 @@ package struct ServerConnection: Sendable {
         canStartOver: () -> Bool,
         read: @escaping @Sendable (OutboundResponse) async throws -> Value
     ) async throws -> Value {
-        var (untried, retries) = (self.servers.inTurn, RequestRetries())
+        var untried = self.servers.inTurn(for: request)
+        var retries = RequestRetries()
         // Once an attempt may have been executed, no later one can say that nothing was changed.
         var doubt: ClientFailure?
         while true {
@@ -156,22 +232,25 @@ package struct ServerConnection: Sendable {
             let attempt: @Sendable () async throws -> Value = { [encoded] in
                 let response = try await self.client.send(encoded, timeout: .seconds(86_400))
                 watch.noteProgress()
+                self.watch.noteResponse(of: address)
                 if (200..<300).contains(response.status) { return try await read(response) }
                 let text = try await response.body.collect(upTo: 1 << 20)
                 throw Problem(ServerResponse(status: response.status, body: text)).failure(for: request)
             }
             do {
+                // A transfer may fill the line so that a probe takes long, and has its idle timeout instead.
+                try await self.watch.admit(address, avoidsSilence: !untried.isEmpty)
                 return try await race(attempt) { try await watch.expire(after: request.timeout) }
             } catch let failure as ClientFailure {
                 guard let status = failure.status else { throw doubt ?? failure }
                 guard status == 503 else { throw failure }
-                self.servers.leave(address)
+                self.servers.leave(address, after: request)
                 guard canStartOver(), try await retries.waitForNext() else { throw doubt ?? failure }
-                untried = self.servers.inTurn
+                untried = self.servers.inTurn(for: request)
             } catch  where !(error is any LocalFailure || Task.isCancelled) {
-                let problem = error as? TransportProblem ?? TransportProblem(error)
+                let problem = TransportProblem(error)
                 let failure = problem.failure(for: request, at: address)
-                self.servers.leave(address)
+                self.leave(address, after: request)
                 if !problem.isUnsent, !request.isRead { doubt = failure }
                 let isRepeatable = (request.isRead || request.idempotencyKey != nil) && canStartOver()
                 guard problem.isUnsent || isRepeatable, !untried.isEmpty else { throw doubt ?? failure }
@@ -202,83 +281,5 @@ package struct ServerConnection: Sendable {
             result.body = .bytes(body)
         }
         return result
-    }
-}
-
-/// Why no response arrived, and whether the request was definitely not executed.
-enum TransportProblem: Error, Equatable {
-    /// No connection was made; nothing was sent.
-    case notConnected(String)
-    /// No encrypted connection was made; nothing was sent.
-    case notSecured(String)
-    /// No response before the timeout.
-    case timedOut
-    /// The connection broke after the request was sent, or may have been.
-    case connectionLost(String)
-
-    init(_ error: any Error) {
-        guard let failure = error as? OutboundFailure else {
-            self = .connectionLost(String(describing: error))
-            return
-        }
-        switch failure.reason {
-        case .timedOut: self = .timedOut
-        case .tls(let problem): self = .notSecured(Self.tlsReason(problem) ?? failure.description)
-        case .unreachable(let number): self = .notConnected(SystemInfo.description(of: number))
-        default: self = failure.isUnsent ? .notConnected(failure.description) : .connectionLost(failure.description)
-        }
-    }
-
-    var isUnsent: Bool {
-        switch self {
-        case .notConnected, .notSecured: true
-        case .timedOut, .connectionLost: false
-        }
-    }
-
-    /// What is wrong and what to do; nil if there is no advice.
-    private static func tlsReason(_ problem: OutboundFailure.TLSProblem) -> String? {
-        switch problem {
-        case .notSpoken: "it does not speak TLS; try http:// instead of https://"
-        case .untrusted: "its certificate has expired or is not trusted; name its authority with --ca-file"
-        case .wrongName: "its certificate is for another name; use a name or address that it lists"
-        case .clientRefused: "it does not accept this client; set THALWEG_CERT_FILE and THALWEG_KEY_FILE"
-        case .unreadableAuthorities: "the file given as --ca-file cannot be read as PEM"
-        case .timedOut: nil
-        case .other(let text):
-            "the handshake failed (\(text)); check the address, --ca-file, and whether it wants THALWEG_CERT_FILE and "
-                + "THALWEG_KEY_FILE"
-        }
-    }
-
-    /// One sentence with what to do next.
-    func failure(for request: APIRequest, at address: ServerAddress) -> ClientFailure {
-        switch self {
-        case .notConnected(let reason):
-            return ClientFailure(
-                code: .unavailable,
-                message: "cannot reach \(address.base): \(reason); "
-                    + "is the server running? start one with: thalweg serve"
-            )
-        case .notSecured(let reason):
-            return ClientFailure(
-                code: .unavailable,
-                message: "cannot make a secure connection to \(address.base): \(reason)"
-            )
-        case .timedOut:
-            return ClientFailure(
-                code: .unknown,
-                message: "no response from \(address.base) for \(request.subject) within "
-                    + "\(DurationArgument(milliseconds: Int64(request.timeout.wholeMilliseconds))); the request "
-                    + "may have been applied, so check before you repeat it"
-            )
-        case .connectionLost(let reason):
-            return ClientFailure(
-                code: request.isRead ? .unavailable : .unknown,
-                message: "lost the connection to \(address.base) before the response for \(request.subject) arrived: "
-                    + (request.isRead ? reason : "\(reason); check before you repeat it")
-                    + (address.isSecure ? "" : "; if it serves TLS, use https://")
-            )
-        }
     }
 }

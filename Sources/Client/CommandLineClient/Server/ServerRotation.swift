@@ -1,22 +1,44 @@
 import Synchronization
 
-/// The nodes that a client may talk to. It stays with one until that fails.
+/// The nodes that a client may talk to, in the order in which it tries them. It stays with one until that fails.
 final class ServerRotation: Sendable {
-    private let addresses: [ServerAddress]
-    private let position = Mutex(0)
+    /// Those that the user has named.
+    let given: [ServerAddress]
+    private let order: Mutex<[ServerAddress]>
 
-    init(_ first: ServerAddress, others: [ServerAddress]) { self.addresses = [first] + others }
-
-    var current: ServerAddress { self.addresses[self.position.withLock { $0 }] }
-
-    /// All of them, beginning with the current one.
-    var inTurn: [ServerAddress] {
-        let position = self.position.withLock { $0 }
-        return Array(self.addresses[position...] + self.addresses[..<position])
+    init(_ first: ServerAddress, others: [ServerAddress]) {
+        var given = [first]
+        for address in others where !given.contains(address) { given.append(address) }
+        self.given = given
+        self.order = Mutex(given)
     }
 
-    /// Advances to the next node. Many requests that fail on the same node advance only once.
-    func leave(_ address: ServerAddress) {
-        self.position.withLock { if self.addresses[$0] == address { $0 = ($0 + 1) % self.addresses.count } }
+    var current: ServerAddress { self.order.withLock { $0[0] } }
+    var all: [ServerAddress] { self.order.withLock { $0 } }
+
+    /// Those that may get a request, beginning with the current one.
+    func inTurn(for request: APIRequest) -> [ServerAddress] {
+        request.isAboutNode ? self.all.filter(self.given.contains) : self.all
+    }
+
+    /// Puts a node behind all others that could have got the request.
+    func leave(_ address: ServerAddress, after request: APIRequest) {
+        self.order.withLock { order in
+            guard let place = order.firstIndex(of: address),
+                let last = order.lastIndex(where: { !request.isAboutNode || self.given.contains($0) }), place < last
+            else { return }
+            order.insert(order.remove(at: place), at: last)
+        }
+    }
+
+    /// Replaces the nodes that were learnt before. Those without a vote come last, since they may be at another site.
+    func adopt(_ members: [ClusterMember]) {
+        let learnt = members.map(\.address).filter { !self.given.contains($0) }
+        let distant = members.filter { !$0.isVoter && learnt.contains($0.address) }.map(\.address)
+        self.order.withLock { order in
+            var kept = order.filter { self.given.contains($0) || learnt.contains($0) }
+            for address in learnt where !kept.contains(address) { kept.append(address) }
+            order = kept.filter { !distant.contains($0) } + kept.filter(distant.contains)
+        }
     }
 }

@@ -382,6 +382,8 @@ def walk():
         step(f"PUT /v2/{kind}s/{{id}}", {"name": "b"})
     step("POST /thalweg/v1/backups")
     step("POST /thalweg/v1/cluster/confirm-time", {})
+    step("GET /thalweg/v1/cluster/addresses")
+    step("GET /thalweg/v1/cluster/identity")
     step("GET /thalweg/v1/cluster/hold")
     step("POST /thalweg/v1/cluster/hold/lift", {})
     step("PATCH /thalweg/v1/settings", {"set": [{"name": "console-name", "value": "a"}]})

@@ -1,0 +1,95 @@
+import ClusterTransport
+import Gateway
+import Identifiers
+package import Node
+import Records
+import Synchronization
+
+extension ClusterAdminFeature {
+    package func nodeService(on node: NodeContext) -> (any NodeService)? {
+        ClientDirectoryService(directory: ClientDirectory(node))
+    }
+}
+
+/// Knows where each member serves clients. That is an option of its start rather than a part of the cluster's state, so
+/// the members are asked.
+package final class ClientDirectory: Sendable {
+    /// The host of a node that listens on all its addresses. The one that other nodes use takes its place.
+    private static let anyHost = "*"
+    private static let freshness: Duration = .seconds(2)
+    /// A client waits for this, and a frozen node takes all of it.
+    private static let timeout: Duration = .milliseconds(500)
+
+    private let context: NodeContext
+    private let state = Mutex<(urls: [UInt64: String], askedAt: ContinuousClock.Instant?)>(([:], nil))
+
+    init(_ context: NodeContext) { self.context = context }
+
+    fileprivate var own: String? { state.withLock { $0.urls[context.node.rawValue] } }
+
+    /// Call it once the port is open.
+    ///
+    /// - Parameter advertised: the URL that the operator has given, which replaces the others.
+    package func announce(isSecure: Bool, host: String, port: Int, advertised: String?) {
+        let shown = ["0.0.0.0", "::"].contains(host) ? Self.anyHost : Self.bracketed(host)
+        let url = advertised ?? "\(isSecure ? "https" : "http")://\(shown):\(port)"
+        state.withLock { $0.urls[context.node.rawValue] = url }
+    }
+
+    /// By node. One that is down keeps the URL that it had when it was last asked.
+    ///
+    /// - Parameter mayAsk: whether all members know the request.
+    func urls(of members: [MemberStatus], mayAsk: Bool) async -> [UInt64: String] {
+        let others = members.filter { $0.isConnected && $0.node != context.node.rawValue }.map(\.node)
+        let due = state.withLock { state -> [UInt64] in
+            guard mayAsk else { return [] }
+            if let time = state.askedAt, time + Self.freshness > .now { return others.filter { state.urls[$0] == nil } }
+            state.askedAt = .now
+            return others
+        }
+        await withDiscardingTaskGroup { group in
+            for node in due { group.addTask { await self.ask(node) } }
+        }
+        let known = state.withLock { $0.urls }
+        var urls: [UInt64: String] = [:]
+        for member in members {
+            guard let host = NodeAddress(member.address)?.host else { continue }
+            urls[member.node] = known[member.node]?.replacing(Self.anyHost, with: Self.bracketed(host))
+        }
+        return urls
+    }
+
+    private func ask(_ node: UInt64) async {
+        let request = ClientURLRequest().encoded()
+        let url = try? await context.ask(NodeID(node), request, timeout: Self.timeout) { try $0.string() }
+        if let url { state.withLock { $0.urls[node] = url } }
+    }
+
+    private static func bracketed(_ host: String) -> String { host.contains(":") ? "[\(host)]" : host }
+}
+
+private struct ClientDirectoryService: NodeService {
+    let directory: ClientDirectory
+
+    func register(in services: inout Services) { services[ClientDirectory.self] = directory }
+
+    var peerHandlers: [PeerHandler] {
+        [
+            PeerHandler(ClientURLRequest.self) { _, incoming in
+                guard let url = directory.own else { return incoming.refuse() }
+                var writer = ByteWriter()
+                writer.write(url)
+                incoming.reply(writer.bytes)
+            }
+        ]
+    }
+}
+
+/// Asks a member where it serves clients.
+private struct ClientURLRequest: PeerRequest {
+    static let kind: UInt8 = 43
+
+    init() {}
+    init(from reader: inout ByteReader, group: GroupID) {}
+    func write(to writer: inout ByteWriter) {}
+}
