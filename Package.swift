@@ -353,7 +353,7 @@ let targets: [Target] = [
         uses: [
             "BPMNModel", "CJobs", "CommandLineClient", "ConnectorKit", "Databases", "DatabaseSync", "DMN", "Encodings",
             "FEEL", "Hashing", "HTTPMessages", "JobKit", "JobSchema", "JSON", "JSONSchema", "Mail", "OutboundHTTP",
-            "PDF", "ProcessKit", "RemoteFiles", "Rows", "WebAccess",
+            "PDF", "ProcessKit", "RemoteFiles", "Rows", "Suggestions", "WebAccess",
         ]
     ),
     .library("Runner/JobSchema", uses: ["JSON"]),

@@ -57,8 +57,14 @@ extension HTTPJob: BuiltInJob {
             "parameter",
             .text,
             "With `next`: the value is a cursor, sent in this query parameter. "
-                + "Alone: the parameter counts pages from 1 until one is empty."
+                + "Alone: the parameter counts pages until one is empty, from its value in `query`, or else from 1."
         ),
+        JobArgument(
+            "offset",
+            .text,
+            "Instead of `parameter`: a query parameter that counts items until a page is empty, from its value or 0."
+        ),
+        JobArgument("total", .text, "The dotted path of the number of all items. Any other count is `INCOMPLETE`."),
         JobArgument("maxPages", .integer(1...1_000_000), "More pages than this are `TOO_LARGE`.", default: .int(1_000)),
     ]
 

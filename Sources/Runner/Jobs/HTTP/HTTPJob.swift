@@ -90,34 +90,51 @@ struct HTTPJob {
 
     /// Sends one of many bodies. Transient failures are retried here, since a new attempt would have to find its
     /// position again.
-    func deliver(_ json: [UInt8], idempotencyKey: String) async throws {
+    ///
+    /// - Parameter needsBody: whether the body is read whatever the status. That of a 207 always is.
+    /// - Returns: `status`, `headers` and `body`.
+    func deliver(_ json: [UInt8], idempotencyKey: String, needsBody: Bool) async throws -> JSONObject {
         var request = self
         request.body = RequestBody(json, contentType: "application/json")
         request.headers.set(name: "Idempotency-Key", value: idempotencyKey)
-        for waits in 0... {
+        var waits = 0
+        while true {
             do {
                 // As a later page, it is not logged, and `Retry-After` is obeyed.
                 let response = try await request.fetch(start, page: 2).response
-                // Reading it to its end keeps the connection open.
-                return try await WebClient.read(response, from: start, coding: nil) { _ in }
+                var answer = Self.head(of: response)
+                if needsBody || response.status == 207 {
+                    let bytes = try await text(of: response, from: start, limit: Self.pageBytes)
+                    answer.set("body", (try? JSONParser.parse(bytes)) ?? (bytes.isEmpty ? .null : .decoded(bytes)))
+                } else {
+                    // Reading it to its end keeps the connection open.
+                    try await WebClient.read(response, from: start, coding: nil) { _ in }
+                }
+                return answer
             } catch let failure as JobFailure
                 where !failure.isFinal && failure.backoff == .zero && failure != .stopped && waits < Self.patience.count
             {
                 try await Task.sleep(for: .milliseconds(250 << waits))
+                waits += 1
             }
         }
     }
 
-    func run() async throws -> JSONValue {
-        let paging = try with.object("paging").map(Paging.init)
-        let draft = try with.text("saveTo").map { try files.target($0) }
-        let (first, url) = try await fetch(paging?.first(start) ?? start, page: 1)
+    private static func head(of response: OutboundResponse) -> JSONObject {
         var (result, fields) = (JSONObject(), JSONObject())
-        for (name, _) in first.headers.prefix(200) where name.lowercased() != "set-cookie" {
-            fields.set(name.lowercased(), .string(first.headers[name].joined(separator: ", ")))
+        for (name, _) in response.headers.prefix(200) where name.lowercased() != "set-cookie" {
+            fields.set(name.lowercased(), .string(response.headers[name].joined(separator: ", ")))
         }
-        result.set("status", .count(first.status))
+        result.set("status", .count(response.status))
         result.set("headers", .object(fields))
+        return result
+    }
+
+    func run() async throws -> JSONValue {
+        let paging = try with.object("paging").map { try Paging($0, from: start) }
+        let draft = try with.text("saveTo").map { try files.target($0) }
+        let (first, url) = try await fetch(paging?.first ?? start, page: 1)
+        var result = Self.head(of: first)
         if let paging, first.status < 300 {
             try await follow(paging, from: first, at: url, draft: draft, into: &result)
         } else if let draft {
@@ -174,25 +191,27 @@ struct HTTPJob {
         into result: inout JSONObject
     ) async throws {
         var (response, url, page) = (first, firstURL, 1)
-        var (all, count, size) = ([JSONValue](), 0, 0)
+        var (paging, all, size) = (paging, [JSONValue](), 0)
         while true {
             let bytes = try await text(of: response, from: url, limit: Self.pageBytes)
             let (items, next) = try paging.read(bytes, headers: response.headers, at: url, page: page)
             let lines: [UInt8] = items.flatMap { $0.serialized() + [10] }
-            (count, size) = (count + items.count, size + lines.count)
+            size += lines.count
             if let draft { try await onOwnThread { try draft.write(lines) } } else { all += items }
             guard draft != nil || size <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }
             guard let next else { break }
             guard page < paging.limit else {
                 throw JobFailure.tooLarge("there are more than \(page) pages; see 'maxPages'")
             }
-            attempt.progress("page \(page), \(count) items")
+            attempt.progress("page \(page), \(paging.count) items")
             page += 1
             (response, url) = try await fetch(next, page: page)
         }
         if draft == nil { result.set("body", .array(all)) }
         result.set("pages", .count(page))
-        result.set("count", .count(count))
+        result.set("count", .count(paging.count))
+        for warning in paging.warnings { attempt.note(warning) }
+        if !paging.warnings.isEmpty { result.set("warnings", .array(paging.warnings.map { .string($0) })) }
     }
 
     /// Fetches a response that the job accepts.

@@ -2,56 +2,134 @@ import Foundation
 import HTTPMessages
 import JSON
 import JobKit
+import Suggestions
 
 /// How one page of a response leads to the next.
 struct Paging {
     /// Where OData 4, 4.01, 3 and 2 name the next page.
     private static let odataLinks = ["@odata.nextLink", "@nextLink", "odata.nextLink", "d.__next"]
 
+    /// So many pages in a row with the same items mean that the server ignores the parameter.
+    private static let repetitionLimit = 3
+
     let limit: Int
+    let first: URL
+    /// Of the items so far.
+    private(set) var count = 0
+    /// Why items may be missing.
+    private(set) var warnings: [String] = []
     private let items: String
     private let next: String?
+    private let total: String?
     private let parameter: String?
+    /// The value of `parameter` for the first page, if it counts pages or items. Otherwise it takes a cursor.
+    private let start: Int?
+    private let countsItems: Bool
+    private var last: (items: [JSONValue], times: Int) = ([], 0)
 
-    init(_ with: JobArguments) throws {
+    init(_ with: JobArguments, from url: URL) throws {
         limit = try with.requiredInteger("maxPages")
-        (items, next, parameter) = (try with.text("items") ?? "", try with.text("next"), try with.text("parameter"))
+        items = try with.text("items") ?? ""
+        next = try with.text("next")
+        total = try with.text("total")
+        countsItems = with["offset"] != nil
+        parameter = try with.text("offset") ?? with.text("parameter")
+        guard !countsItems || next == nil && with["parameter"] == nil else {
+            throw JobFailure.invalid("'paging.offset' does not go with 'next' or 'parameter'. Remove one of them")
+        }
+        guard let parameter, next == nil else {
+            first = url
+            start = nil
+            return
+        }
+        let query = URLComponents(url: url, resolvingAgainstBaseURL: true)?.queryItems
+        let given = query?.last { $0.name == parameter }?.value ?? (countsItems ? "0" : "1")
+        guard let number = Int(given), (0...1 << 53).contains(number) else {
+            throw JobFailure.invalid(
+                "Paging cannot count on from \(quoted(given)) in \(quoted(parameter)). Give a whole number, or set "
+                    + "'paging.next' if it is a cursor"
+            )
+        }
+        first = url.setting([(parameter, String(number))])
+        start = number
     }
 
-    func first(_ url: URL) -> URL {
-        guard let parameter, next == nil else { return url }
-        return url.setting([(parameter, "1")])
-    }
-
+    /// - Parameter page: counts from 1, whatever the server calls it.
     /// - Returns: no address after the last page.
-    func read(_ bytes: [UInt8], headers: HeaderList, at url: URL, page: Int) throws -> ([JSONValue], next: URL?) {
+    mutating func read(_ bytes: [UInt8], headers: HeaderList, at url: URL, page: Int) throws -> (
+        [JSONValue], next: URL?
+    ) {
         guard let body = try? JSONParser.parse(bytes), let list = Self.value(at: items, in: body)?.arrayValue else {
-            throw JobFailure("BAD_ANSWER", "Page \(page) is not JSON with a list at \(quoted(items))", isFinal: true)
+            throw Self.badAnswer("Page \(page) is not JSON with a list at \(quoted(items))")
         }
-        if let next, let found = Self.value(at: next, in: body),
-            found.objectValue?.members.isEmpty == false || found.arrayValue?.isEmpty == false
-        {
-            let text =
-                "\(quoted(next)) is \(found.kindName) on page \(page). Set 'paging.next' to the URL or cursor in it"
-            throw JobFailure("BAD_ANSWER", text, isFinal: true)
+        count += list.count
+        let pointer = try counted(after: list, page: page) ?? named(in: body, headers: headers, page: page)
+        guard let pointer, !pointer.isEmpty else {
+            try checkEnd(body, page: page)
+            return (list, nil)
         }
-        var pointer =
-            if let next {
-                Self.value(at: next, in: body)?.scalarText
-            } else if parameter != nil {
-                list.isEmpty ? nil : String(page + 1)
-            } else {
-                Self.nextLink(in: headers["Link"].joined(separator: ","))
-            }
-        if pointer == nil, parameter == nil {
-            pointer = Self.odataLinks.compactMap { Self.value(at: $0, in: body)?.stringValue }.first
-        }
-        guard let pointer, !pointer.isEmpty else { return (list, nil) }
         if let parameter { return (list, url.setting([(parameter, pointer)])) }
         guard let address = URL(typed: pointer, relativeTo: url) else {
-            throw JobFailure("BAD_ANSWER", "Page \(page) has no valid address of the next page", isFinal: true)
+            throw Self.badAnswer("Page \(page) has no valid address of the next page")
         }
         return (list, address.absoluteURL)
+    }
+
+    /// The next page's number or offset.
+    private mutating func counted(after list: [JSONValue], page: Int) throws -> String? {
+        guard let start, let parameter, !list.isEmpty else { return nil }
+        last = (list, list == last.items ? last.times + 1 : 1)
+        guard last.times < Self.repetitionLimit || list[0].objectValue == nil else {
+            throw Self.badAnswer(
+                "Page \(page) has the same items as those before. Check that the server reads \(quoted(parameter))"
+            )
+        }
+        return String(start + (countsItems ? count : page))
+    }
+
+    /// The next page's address or cursor, as the response gives it.
+    private func named(in body: JSONValue, headers: HeaderList, page: Int) throws -> String? {
+        var pointer: String?
+        if let next, let found = Self.value(at: next, in: body), found != .bool(false) {
+            guard found.objectValue?.members.isEmpty != false, found.arrayValue?.isEmpty != false else {
+                throw Self.badAnswer(
+                    "\(quoted(next)) is \(found.kindName) on page \(page). Set 'paging.next' to the URL or cursor in it"
+                )
+            }
+            pointer = found.scalarText
+        }
+        guard parameter == nil else { return pointer }
+        if next == nil { pointer = Self.nextLink(in: headers["Link"].joined(separator: ",")) }
+        return pointer ?? Self.odataLinks.compactMap { Self.value(at: $0, in: body)?.stringValue }.first
+    }
+
+    private mutating func checkEnd(_ body: JSONValue, page: Int) throws {
+        if let total {
+            guard let expected = Self.value(at: total, in: body)?.scalarText.flatMap({ Int($0) }) else {
+                throw Self.badAnswer("Page \(page) has no whole number at \(quoted(total)). Correct 'paging.total'")
+            }
+            guard expected != count + (countsItems ? start ?? 0 : 0) else { return }
+            throw JobFailure(
+                "INCOMPLETE",
+                "The pages have \(count) items, but \(quoted(total)) is \(expected). Check the first page's number and "
+                    + "'paging.next', or retry if the items have changed meanwhile"
+            )
+        }
+        // It may be the only page, since many servers leave the member out of the last one.
+        guard let next, page == 1, count > 0, Self.value(at: next, in: body) == nil else { return }
+        let hint =
+            NearestWord.hint(for: next, among: Self.paths(in: body)) ?? "If there are more, correct 'paging.next'."
+        warnings.append("The response has no \(quoted(next)), so only one page was read. \(hint)")
+    }
+
+    private static func badAnswer(_ text: String) -> JobFailure { JobFailure("BAD_ANSWER", text, isFinal: true) }
+
+    /// The dotted paths of the first members, outside of lists.
+    private static func paths(in value: JSONValue, depth: Int = 3) -> [String] {
+        guard depth > 0 else { return [] }
+        return (value.objectValue?.members ?? []).prefix(20).filter { $0.key.utf8.count <= 64 }.flatMap { member in
+            [member.key] + paths(in: member.value, depth: depth - 1).map { "\(member.key).\($0)" }
+        }
     }
 
     /// A dot separates two names, or else is part of one.

@@ -80,6 +80,11 @@ extension TransformJob: BuiltInJob {
                 .text,
                 "For HTTP: the dotted path of the list in the body. Without it, the body is the list."
             ),
+            JobArgument(
+                "refused",
+                .expression,
+                "For HTTP: the rows that a response refuses, as a list of `{row, reason}`. They are bad rows."
+            ),
         ] + RowFormat.writingArguments
 
     static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {

@@ -15,7 +15,7 @@ struct TransformJob {
         private static let names: [Destination: [String]] = [
             .file: ["file", "overwrite"] + RowFormat.writingArguments.map(\.name),
             .table: ["connection", "table", "key", "atomic", "batchSize"],
-            .http: ["connection", "url", "method", "headers", "items", "batchSize"],
+            .http: ["connection", "url", "method", "headers", "items", "batchSize", "refused"],
         ]
 
         init(_ to: JobArguments?, _ attempt: Attempt) throws {
@@ -56,7 +56,9 @@ struct TransformJob {
             (end, flow) = try load.run(hasRejects: with["rejects"] != nil, openFlow)
             if load.mergedCount > 0 { result.set("merged", .count(load.mergedCount)) }
         } else if let to, let checkpoint {
-            let sent = try BatchSender(to, context).run(from: checkpoint.value, openFlow)
+            let sender = try BatchSender(to, variables: with["variables"], context)
+            let (sent, warning) = try sender.run(from: checkpoint.value, openFlow)
+            if let warning { result.set("warnings", .array([.string(warning)])) }
             (end, flow) = (sent.position, sent)
         } else {
             let written = try openFlow()

@@ -1,0 +1,106 @@
+"""Paged services, and servers that refuse some rows of a batch."""
+
+import json
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import parse_qsl, urlparse
+
+from database_jobs import Job
+from file_jobs import FileCase
+from harness import free_port
+
+ITEMS = [{"id": number} for number in range(25)]
+BY_KEY = "for e in body.errors return {row: {id: e.id}, reason: e.message}"
+# The paths that fail once, at the batch with the id 21.
+OUTAGES = set()
+
+
+class Service(BaseHTTPRequestHandler):
+    """Has pages of ten from 0, and refuses the rows whose id is a multiple of 7."""
+
+    protocol_version = "HTTP/1.1"
+
+    def do_GET(self):
+        query = dict(parse_qsl(urlparse(self.path).query))
+        start = int(query.get("skip", 0)) + 10 * int(query.get("page", 0))
+        following = start + 10 < len(ITEMS) and start // 10 + 1
+        self.answer(200, {"data": ITEMS[start : start + 10], "meta": {"total": len(ITEMS), "nextPage": following}})
+
+    def do_POST(self):
+        rows = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        if self.path in OUTAGES and {"id": 21} in rows:
+            OUTAGES.remove(self.path)
+            return self.answer(409, {})
+        errors = [{"id": str(row["id"]), "message": "unknown"} for row in rows if row["id"] % 7 == 0]
+        self.answer(207 if errors else 200, {"errors": errors, "results": [row["id"] % 7 != 0 for row in rows]})
+
+    def answer(self, status, body):
+        content = json.dumps(body).encode()
+        self.send_response(status)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", str(len(content)))
+        self.end_headers()
+        self.wfile.write(content)
+
+    def log_message(self, *arguments):
+        pass
+
+
+class ServiceTests(FileCase):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        server = ThreadingHTTPServer(("127.0.0.1", free_port()), Service)
+        server.handle_error = lambda *arguments: None
+        threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
+        cls.addClassCleanup(server.server_close)
+        cls.addClassCleanup(server.shutdown)
+        cls.url = f"http://127.0.0.1:{server.server_port}"
+
+    def fetch(self, query="", **paging):
+        return Job(self.thalweg, "http", {"url": f"{self.url}/?{query}", "paging": {"items": "data"} | paging})
+
+    def send(self, refused, path="/", **arguments):
+        source = {"file": self.put("ids.csv", "id\n" + "".join(f"{number}\n" for number in range(1, 31)))}
+        target = {"url": self.url + path, "batchSize": 5, "refused": refused}
+        return self.transform(source, schema={"id": {"type": "integer"}}, to=target, **arguments)
+
+    def test_every_way_of_counting_gives_each_item_once(self):
+        for query, paging, first in [
+            ("page=0", {"parameter": "page", "total": "meta.total"}, 0),
+            ("", {"offset": "skip", "total": "meta.total"}, 0),
+            ("skip=3", {"offset": "skip", "total": "meta.total"}, 3),
+            ("", {"parameter": "page", "next": "meta.nextPage"}, 0),
+        ]:
+            result = self.fetch(query, **paging).result()
+            self.assertEqual((result["body"], result.get("warnings")), (ITEMS[first:], None), paging)
+
+    def test_missing_pages_are_reported(self):
+        (warning,) = self.fetch(parameter="page", next="meta.nextPgae").result()["warnings"]
+        self.assertRegex(warning, "no 'meta.nextPgae', so only one page was read. Did you mean 'meta.nextPage'")
+        self.assertRegex(self.fetch(parameter="page", total="meta.total").failure(), "^INCOMPLETE: The pages have 15 items")
+        self.assertRegex(self.fetch(offset="skipp").failure(), "^BAD_ANSWER: Page 3 has the same items")
+        self.assertRegex(self.fetch("page=first", parameter="page").failure(), "^INVALID: Paging cannot count")
+
+    def test_refused_rows_are_bad_rows_also_after_a_retry(self):
+        by_place = 'for i in 1..count(sent) return if body.results[i] then null else {row: i, reason: "unknown"}'
+        for path, refused, rejects in (("/a", BY_KEY, "a.csv"), ("/b", by_place, "b.csv"), ("/c", BY_KEY, None)):
+            OUTAGES.add(path)
+            job = self.send(refused, path, onError="skip", rejects=rejects)
+            self.assertRegex(job.failure(), "^HTTP_409")
+            result = job.retry().result()
+            self.assertEqual((result["written"], result["skipped"], result.get("warnings")), (26, 4, None))
+            if rejects:
+                expected = [f"row {n}: The server has refused it: unknown (line {n + 1}),{n}" for n in (7, 14, 21, 28)]
+                self.assertEqual((self.files / rejects).read_text().splitlines()[1:], expected)
+
+    def test_a_refusal_never_passes_unnoticed(self):
+        self.assertRegex(self.send(BY_KEY).failure(), "^BAD_ROW: row 7: The server has refused it: unknown")
+        self.assertRegex(self.send(BY_KEY, onError="skip", maxErrors=3).failure(), "^BAD_ROW: row 28")
+        self.assertRegex(self.send("body.erors", onError="skip").failure(), "^BAD_ANSWER: .* instead of a list")
+        for wrong in (BY_KEY.replace("e.id", "e.sku"), "[{row: 0}]", "body.errors"):
+            self.assertRegex(self.send(wrong, onError="skip").failure(), "^BAD_ANSWER: .* names no row")
+        OUTAGES.add("/unjudged")
+        job = self.send(None, "/unjudged")
+        job.failure()
+        self.assertRegex(job.retry().result()["warnings"][0], "^4 of the responses had the status 207")
