@@ -123,6 +123,15 @@ class SettingsTests(DatabaseCase):
         source = query(self.maria, "select 1 / n as ratio, cast(b'101' as binary) as b from sale where account = 4400")
         self.assertEqual(self.transform(source).result()["rows"], [{"ratio": None, "b": "BQ=="}])
 
+    def test_the_totals_of_a_rollup_keep_their_nulls(self):
+        self.maria.sql("create table summed (id int primary key, at timestamp not null, n int)")
+        self.maria.sql("insert into summed values (1, '2026-01-01', 3)")
+        total = "select id, at, sum(n) as n from summed group by id, at WITH ROLLUP"
+        self.maria.sql(f"create view totals as {total}")
+        for text in (total, "select * from totals"):
+            rows = self.transform(query(self.maria, text)).result()["rows"]
+            self.assertEqual([(row["id"], row["at"] is None) for row in rows], [(1, False), (1, True), (None, True)], text)
+
     def test_bits_are_numbers(self):
         self.maria.sql("create table flags (id int primary key, f bit(8)); insert into flags values (1, 65)")
         self.postgres.sql("create table flags (id int primary key, f bit(8))")

@@ -53,6 +53,61 @@ class SchemaTests(unittest.TestCase):
                 self.assertEqual(found, [("2", "N2", "0.60"), ("3", "N3", "2.38"), ("5", "N5", "0.60")])
                 self.assertEqual(writes(sync.change(where="id > 4 and active != null").run()), (1, 0, 2))
 
+    def test_children_leave_and_return_with_their_parent(self):
+        for mode, source, target in (("full", self.lite, self.pg), ("changes", self.my, self.lite), ("watermark", self.pg, self.my)):
+            with self.subTest(mode):
+                customer, orders, line = tables = [unique(name) for name in ("customer", "orders", "line")]
+                for database in (source, target):
+                    database.sql(f"""
+                        create table {customer} (id int primary key, active int, v int);
+                        create table {orders} (y int, n int, customer int, v int, primary key (y, n),
+                            foreign key (customer) references {customer} (id));
+                        create table {line} (id int primary key, n int, y int, v int,
+                            foreign key (y, n) references {orders} (y, n))""")
+                # The watermarks have passed all rows but the last of each table.
+                insert(source, customer, [(1, 1, 1), (2, 0, 2), (3, 1, 3)])
+                insert(source, orders, [(26, 1, 1, 1), (26, 2, 2, 2), (27, 1, None, 3)])
+                insert(source, line, [(1, 1, 26, 1), (2, 2, 26, 2), (3, 1, 26, 3), (4, 1, 27, 4)])
+                entries = [
+                    {"from": line, "follows": [{"table": orders, "columns": ["y", "n"]}]},
+                    {"from": orders, "follows": [{"table": customer}]},
+                    {"from": customer, "where": "active = 1"},
+                ]
+                entries = [entry | {"watermark": "v" if mode == "watermark" else None} for entry in entries]
+                sync = self.sync(source, target, name=unique("family"), tables=entries, mode=mode, lag="PT0S", batchSize=2)
+                for change, written, lines in [
+                    ("v = v", (7, 0, 0), "134"),
+                    ("active = 1 - active, v = 10 + id where id < 3", (3, 0, 4), "24"),
+                    ("active = 1, v = 20 where id = 1", (4, 0, 0), "1234"),
+                ]:
+                    source.sql(f"update {customer} set {change}")
+                    result = sync.run()
+                    found = "".join(row[0] for row in target.sql(f"select id from {line} order by id"))
+                    self.assertEqual((writes(result), result["quarantine"], found), (written, [], lines), change)
+                for table in tables:
+                    self.assert_same(source, target, table)
+        entries[2]["follows"] = [{"table": line, "columns": ["id"]}]
+        self.assertRegex(sync.change(tables=entries).error(), "^INVALID: .* follows itself")
+
+    def test_rows_under_new_keys_do_not_fill_the_quarantine(self):
+        for mode, source, target in (("full", self.lite, self.my), ("changes", self.pg, self.lite)):
+            with self.subTest(mode):
+                price = self.tables(source, target, "id int primary key, sku int unique")
+                note = self.tables(source, target, f"id int primary key, price int, foreign key (price) references {price} (id)")
+                tables = [{"from": price}, {"from": note}]
+                sync = self.sync(source, target, name=price, tables=tables, mode=mode, deletes=True, maxQuarantined=4, batchSize=3)
+                for offset, deleted in ((0, 0), (100, 18)):
+                    source.sql(f"delete from {note}; delete from {price}")
+                    insert(source, price, [(offset + number, number) for number in range(9)])
+                    insert(source, note, [(offset + number, offset + number) for number in range(9)])
+                    result = sync.run()
+                    self.assertEqual((writes(result), result["unchanged"], result["quarantined"]), ((18, 0, deleted), 0, 0))
+                self.assert_same(source, target, note)
+        # Conflicts that no delete solves still count.
+        source.sql(f"alter table {price} drop constraint {price}_sku_key")
+        insert(source, price, [(200 + number, number) for number in range(5)])
+        self.assertRegex(sync.error(), "^QUARANTINE_FULL")
+
     def test_a_computed_key_and_wrong_expressions(self):
         table = self.tables(self.lite, self.pg, "id int primary key, n int", "sku text primary key, n int")
         insert(self.lite, table, [(number, number) for number in range(1, 31)])

@@ -78,6 +78,18 @@ struct ChangeLog {
         }
     }
 
+    /// Records rows of the watched table as if they had been updated.
+    ///
+    /// - Returns: how many.
+    func touch(_ end: Endpoint, where condition: SQL, in session: any DatabaseSession) throws -> Int {
+        try session.execute(
+            """
+            insert into \(table) (thalweg_operation, \(names: end.key.names)) \
+            select 'update', \(names: end.key.names) from \(end.table.name) where \(condition)
+            """
+        )
+    }
+
     func hasGaps(in session: any DatabaseSession) throws -> Bool { try !gaps(limit: 1, session).isEmpty }
 
     /// Call it before a comparison of all rows.

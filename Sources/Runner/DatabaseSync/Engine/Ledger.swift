@@ -21,6 +21,8 @@ final class Ledger {
         /// Release 0.2.0 stored a `plan` with other passes. Neither release must continue the other's.
         var comparison: Plan?
         var isPrepared = false
+        /// The tables with rows that wait for the deletes, and are not in quarantine.
+        var deferred: Set<String>?
         var tally = Tally()
     }
 

@@ -4,8 +4,8 @@ import JobKit
 /// One walk over the rows of a table that may differ.
 struct Pass {
     enum Feed {
-        /// All rows of the side, or those from a watermark on.
-        case rows(from: Key?)
+        /// All rows of the side, or those that a watermark selects.
+        case rows(where: SQL?)
         /// Rows that only one side has.
         case orphans
         /// The log's deletes if the pass may delete, and otherwise its other entries. With a filter, any may delete.
@@ -37,6 +37,8 @@ struct Pass {
     let feed: Feed
     let mayDelete: Bool
     var stage = Stage.first
+    /// Whether it follows the deletes, for rows that had to wait for them.
+    var isRepeated = false
 
     /// Whether it only looks for rows that have left the filter.
     var isPruning: Bool { if case .rows = feed { mayDelete } else { false } }
@@ -47,11 +49,12 @@ struct Pass {
     static func comparing(_ tables: [TablePair], _ definition: Definition, starts: [String: Key] = [:]) -> [Pass] {
         let sides: [Side] = definition.isTwoWay ? Side.allCases : [.source]
         let writing = tables.flatMap { table in
-            sides.map { Pass(table: table, side: $0, feed: .rows(from: starts[table.id]), mayDelete: false) }
+            let feed = Feed.rows(where: table.changedRows(since: starts))
+            return sides.map { Pass(table: table, side: $0, feed: feed, mayDelete: false) }
         }
         let deleting = tables.reversed().flatMap { table in
-            let feeds: [Feed] =
-                (table.filter == nil ? [] : [.rows(from: starts[table.id])]) + (definition.deletes ? [.orphans] : [])
+            var feeds: [Feed] = table.isFiltered ? [.rows(where: table.changedRows(since: starts))] : []
+            if definition.deletes { feeds.append(.orphans) }
             return feeds.map { Pass(table: table, side: .source, feed: $0, mayDelete: true) }
         }
         return staged(writing: writing, deleting: deleting)
@@ -70,8 +73,7 @@ struct Pass {
     /// The side and the rows that it pages through; nil if it reads no table of the user.
     private var scope: (side: Side, filter: SQL?)? {
         switch feed {
-        case .rows(let start):
-            (side, start.flatMap { start in table.watermark.map { Watermark.filter(from: start, $0) } })
+        case .rows(let filter): (side, filter)
         case .orphans where !table.isLinked: (.target, hasKey)
         default: nil
         }
@@ -92,7 +94,7 @@ struct Pass {
         case .orphans: return try orphans(after: last, size: size, for: reconciler)
         case .log(let log):
             let (writes, deletes): (SQL, SQL) = ("'insert', 'update'", "'delete'")
-            let kinds: SQL = !mayDelete ? writes : table.filter == nil ? deletes : "\(writes), \(deletes)"
+            let kinds: SQL = !mayDelete ? writes : !table.isFiltered ? deletes : "\(writes), \(deletes)"
             let after = last?.values.first ?? .integer(0)
             let condition: SQL = "thalweg_operation in (\(kinds)) and thalweg_sequence > \(after)"
             let entries = try log.entries(where: condition, limit: size, key: end.key, in: session)

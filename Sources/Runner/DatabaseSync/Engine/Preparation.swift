@@ -126,7 +126,10 @@ struct Preparation {
             (table.filter.map { ["\(table.id) where \($0)"] } ?? [])
                 + table.map.map { "\(table.id) \($0.name) = \($0.value)" }
         }
+        let parents = tables.flatMap { table in
+            table.parents.map { "\(table.id) follows \($0.table.id) \($0.columns.names)" }
+        }
         return (zones.allSatisfy(\.isUTC) ? [] : zones.map(\.name)) + (definition.zeroDatesAsNull ? ["zero dates"] : [])
-            + expressions.sorted()
+            + (expressions + parents).sorted()
     }
 }

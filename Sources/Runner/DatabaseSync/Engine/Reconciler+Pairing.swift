@@ -19,41 +19,32 @@ extension Reconciler {
         return items
     }
 
-    /// With the rows of the pass's own side, if they meet `where`.
+    /// With the rows of the pass's own side, if they are copied.
     func located(_ seeds: ArraySlice<Row>) throws -> [Item] {
         let near = pass.side
         let own = try read(seeds.filter { $0.values == nil }.map(\.key), near)
-        return try seeds.map { seed in
+        var items = seeds.map { seed in
             var item = Item()
             (item.keys[near], item.rows[near]) = (seed.key, seed.values ?? own[seed.key])
-            guard let row = item.rows[near] else { return item }
-            do {
-                if try !meetsFilter(seed.key, row) {
-                    (item.rows[near], item.isExcluded) = (nil, true)
-                } else if seed.key.values.contains(where: \.isNull) {
-                    item.decision = .refuse("Its key is empty")
-                }
-            } catch let error as DatabaseError where error.kind == .data {
-                item.decision = .refuse(error.description)
+            if item.rows[near] != nil, seed.key.values.contains(where: \.isNull) {
+                item.decision = .refuse("Its key is empty")
             }
             return item
         }
-    }
-
-    private func meetsFilter(_ key: Key, _ row: [SQLValue]) throws -> Bool {
-        guard let (expression, places) = table.filter else { return true }
-        let end = table.ends.source
-        let inputs = places.map { place in
-            let rest = place - end.key.count
-            let (column, value) = rest < 0 ? (end.key[place], key.values[place]) : (end.columns[rest], row[rest])
-            return definition.zeroDatesAsNull && column.isZeroDate(value) ? .null : value
+        guard table.isFiltered else { return items }
+        let present = items.indices.filter { items[$0].rows[near] != nil }
+        let rows = present.map { Row(key: seeds[seeds.startIndex + $0].key, values: items[$0].rows[near]) }
+        for (index, verdict) in zip(present, try table.verdicts(on: rows, definition, in: sessions.source)) {
+            switch verdict {
+            case .copied: break
+            case .excluded:
+                items[index].rows[near] = nil
+                items[index].isExcluded = true
+                items[index].decision = .inStep
+            case .unknown(let reason): items[index].decision = .refuse(reason)
+            }
         }
-        switch try expression.value(for: inputs) {
-        case .boolean(let flag): return flag
-        case .null: return false
-        // Otherwise every row would leave the target.
-        default: throw JobFailure.invalid("'where' must be true or false. Correct \(quoted(expression.source))")
-        }
+        return items
     }
 
     func read(_ keys: [Key], _ side: Side, _ reading: Endpoint.Reading? = nil) throws -> [Key: [SQLValue]] {

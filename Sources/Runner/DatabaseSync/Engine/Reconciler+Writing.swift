@@ -92,10 +92,10 @@ extension Reconciler {
         switch item.decision {
         case .skip: return
         case .inStep:
-            let isCounted = item.incomplete == nil && pass.stage == .first
+            let isCounted = item.incomplete == nil && pass.stage == .first && !pass.isRepeated
             if isCounted, item.rows.source != nil, item.rows.target != nil { outcome.tally.unchanged += 1 }
         case .refuse(let reason):
-            report(reason, at: main, in: &outcome)
+            report(reason, at: main, dependsOnOthers: !item.unresolved[pass.side].isEmpty, in: &outcome)
             remains = true
         case .conflict:
             report("Changed on both sides: \(difference(item))", at: main, isConflict: true, in: &outcome)

@@ -14,6 +14,8 @@ struct Outcome {
     /// The keys of rows that a later pass must see again, and how many of these have been written in part.
     var postponed = Set<Key>()
     var partlyWritten = 0
+    /// Whether some of them wait for the deletes.
+    var hasDeferred = false
     /// The former keys of rows that have a new spelling.
     var respelled = Set<Key>()
     /// Only in a dry run. The list has the first of them.
@@ -27,6 +29,7 @@ struct Outcome {
         journal += other.journal
         postponed.formUnion(other.postponed)
         partlyWritten += other.partlyWritten
+        hasDeferred = hasDeferred || other.hasDeferred
         respelled.formUnion(other.respelled)
         differenceCount += other.differenceCount
         differences += other.differences.prefix(Quarantine.listLimit - differences.count)
@@ -107,6 +110,7 @@ struct Reconciler {
                 }
                 result = try self.outcome(of: row, refusedWith: error)
             }
+            if !isDry, added + result.problems.count > room - definition.maxQuarantined / 2 { deferEarlyRows(&result) }
             added += result.problems.count { held[$0.place] == nil }
             if added > max(room, 0), let last = result.problems.last {
                 throw JobFailure(
@@ -122,6 +126,20 @@ struct Reconciler {
         return outcome
     }
 
+    /// A row under a new key is refused until its old one is deleted, and so are its children. The quarantine holds a
+    /// few such rows for a cheap retry. Once it is half full, the others wait for a repeated pass.
+    private func deferEarlyRows(_ outcome: inout Outcome) {
+        if case .quarantine = pass.feed { return }
+        guard definition.mayDelete, !pass.isRepeated else { return }
+        func isEarly(_ entry: Quarantine.Entry) -> Bool {
+            entry.dependsOnOthers && entry.place.side == pass.side && held[entry.place] == nil
+        }
+        let early = outcome.problems.filter(isEarly)
+        outcome.problems.removeAll(where: isEarly)
+        outcome.postponed.formUnion(early.map(\.place.key))
+        if !early.isEmpty { outcome.hasDeferred = true }
+    }
+
     private func outcome(of row: Row, refusedWith error: DatabaseError) throws -> Outcome {
         var (outcome, isGone) = (Outcome(), false)
         let place = Quarantine.Place(side: pass.side, key: row.key)
@@ -133,7 +151,8 @@ struct Reconciler {
             if held[place] != nil { outcome.released.insert(place) }
         } else if isGone || !pass.isPruning {
             let isZeroDate = error.message.firstRange(of: "0000-00-00") != nil
-            report(error.description + (isZeroDate ? ". Set 'zeroDatesAsNull'" : ""), at: place, in: &outcome)
+            let text = error.description + (isZeroDate ? ". Set 'zeroDatesAsNull'" : "")
+            report(text, at: place, dependsOnOthers: error.concernsKey, in: &outcome)
         }
         return outcome
     }
@@ -151,14 +170,20 @@ struct Reconciler {
         return try sessions.target.refusal { if let error = try sessions.source.refusal(of: body) { throw error } }
     }
 
-    func report(_ error: String, at place: Quarantine.Place, isConflict: Bool = false, in outcome: inout Outcome) {
+    func report(
+        _ error: String,
+        at place: Quarantine.Place,
+        isConflict: Bool = false,
+        dependsOnOthers: Bool = false,
+        in outcome: inout Outcome
+    ) {
         let label = place.key.json(table.ends[place.side].key)
         guard !isDry else {
             return note(isConflict ? "conflict" : "error", at: place, detail: error, in: &outcome)
         }
-        outcome.problems.append(
-            Quarantine.Entry(table: table.id, place: place, label: label, isConflict: isConflict, error: error)
-        )
+        var entry = Quarantine.Entry(table: table.id, place: place, label: label, isConflict: isConflict, error: error)
+        entry.dependsOnOthers = dependsOnOthers
+        outcome.problems.append(entry)
     }
 
     func note(
@@ -275,7 +300,9 @@ struct Reconciler {
     /// How the two rows differ, for a person.
     func difference(_ item: Item) -> String {
         guard let source = item.translated.source else {
-            return item.isExcluded ? "The source's row does not meet 'where'" : "The source has no such row"
+            guard item.isExcluded else { return "The source has no such row" }
+            return "The source's row does not meet 'where'"
+                + (table.parents.isEmpty ? "" : ", or its parent is not copied")
         }
         guard let target = item.rows.target else { return "The target has no such row" }
         func shown(_ value: SQLValue) -> String { value.text.map { quoted($0.prefix(60)) } ?? "null" }

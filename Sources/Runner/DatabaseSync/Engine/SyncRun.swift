@@ -16,6 +16,12 @@ final class SyncRun {
     /// How many rows have entered and left the quarantine in this attempt.
     private var moves = (added: 0, released: 0)
     private var writtenBack = 0
+    /// How many rows were recorded as changed, because their parents have.
+    private var touched = 0
+    /// As in `Ledger.Progress`.
+    private var deferred: Set<String>
+    /// Whether rows were written that those in quarantine may have waited for.
+    private var isRetryDue = false
     /// By table: how many rows wait for a later pass, and how many of them have already been counted as written.
     private var waiting: [String: (rows: Int, counted: Int)] = [:]
 
@@ -23,6 +29,7 @@ final class SyncRun {
         (self.definition, quarantine, ledger) = (definition, Quarantine(definition), try Ledger(definition))
         let preparation = try Preparation(definition, ledger)
         (tables, logs, start) = (preparation.tables, preparation.logs, try preparation.commit())
+        deferred = start.progress.deferred ?? []
     }
 
     func run() throws -> JSONValue {
@@ -74,6 +81,7 @@ final class SyncRun {
                 progress.comparison?.after = next
             }
         }
+        try repeatDeferred(passes)
         try ledger.commit { _, batch in
             guard batch.state.generation == plan.generation else { return }
             if batch.state.compared < plan.generation { batch.state.comparedAt = Clock.now }
@@ -91,23 +99,53 @@ final class SyncRun {
                 }
             }
         }
-        // A further round fetches parents that were committed during the first, and clears the echo of writes.
-        for _ in 1...3 {
-            let before = (moves.added, writtenBack)
-            let deleting = passes(tables.reversed(), mayDelete: true)
-            for pass in Pass.staged(writing: passes(tables, mayDelete: false), deleting: deleting) {
+        let deleting = passes(tables.reversed(), mayDelete: true)
+        let round = Pass.staged(writing: passes(tables, mayDelete: false), deleting: deleting)
+        // A further round fetches parents that were committed during the first, and clears the echo of writes. It also
+        // takes the children of deleted parents, one generation at a time.
+        for _ in 1...3 + tables.count(where: { !$0.parents.isEmpty }) {
+            let before = (moves.added, writtenBack, touched)
+            for pass in round {
                 guard try !pass.page(after: nil, size: 1, for: reconciler(pass, ledger.sessions)).rows.isEmpty else {
                     continue
                 }
                 try run(pass)
             }
-            if before == (moves.added, writtenBack) { return }
+            try repeatDeferred(round)
+            if before == (moves.added, writtenBack, touched) { return }
+        }
+    }
+
+    /// Goes through the tables again whose rows had to wait for the deletes. What is refused now stays refused.
+    private func repeatDeferred(_ passes: [Pass]) throws {
+        guard !deferred.isEmpty else { return }
+        // The parents of these rows may be in quarantine.
+        isRetryDue = true
+        try retryQuarantine()
+        for var pass in passes where deferred.contains(pass.table.id) {
+            pass.isRepeated = true
+            try run(pass)
+        }
+        try ledger.commit { _, batch in batch.progress.deferred = nil }
+        deferred = []
+    }
+
+    /// Records the children of changed rows as changed, since they may have to leave or return. The parents' entries
+    /// are deleted only afterwards, so a crash loses nothing.
+    private func touchChildren(of rows: [Row], in table: TablePair, _ source: any DatabaseSession) throws {
+        for child in tables {
+            guard let log = logs[Capture(side: .source, table: child.definition.names.source)] else { continue }
+            for parent in child.parents where parent.table.id == table.id {
+                for condition in Endpoint.conditions(for: rows.map(\.key), parent.columns) {
+                    touched += try log.touch(child.ends.source, where: condition, in: source)
+                }
+            }
         }
     }
 
     /// A row may only have come too early: before its parent, or before the row that held its unique value was deleted.
     private func retryQuarantine() throws {
-        var isDue = definition.action != .run || moves.released > 0
+        var isDue = definition.action != .run || moves.released > 0 || isRetryDue
         while true {
             var entries = try quarantine.entries(in: ledger.sessions.target)
             if let only = definition.only { entries.removeAll { !$0.matches(only) } }
@@ -138,7 +176,7 @@ final class SyncRun {
         var isRetry = false
         if case .quarantine = pass.feed { isRetry = true }
         var (deleted, allowed, visited) = (0, Int.max, 0)
-        if pass.mayDelete, definition.deletes || pass.table.filter != nil, !isRetry, definition.maxDeletePercent < 100 {
+        if pass.mayDelete, definition.deletes || pass.table.isFiltered, !isRetry, definition.maxDeletePercent < 100 {
             let survey = try pass.survey(definition, ledger.sessions, links: Links(definition))
             if survey.differenceCount == 0, case .orphans = pass.feed { return }
             allowed = try deleteLimit(of: pass.table, for: survey.tally.deleted, areGone: false)
@@ -157,7 +195,9 @@ final class SyncRun {
                 if total > allowed { allowed = try deleteLimit(of: pass.table, for: total, areGone: true) }
                 added = outcome.problems.count { reconciler.held[$0.place] == nil }
                 try quarantine.record(outcome, held: reconciler.held, isRetry: isRetry, in: sessions.target)
+                if outcome.hasDeferred { batch.progress.deferred = deferred.union([pass.table.id]) }
                 if case .log(let log) = pass.feed {
+                    try touchChildren(of: page.rows, in: pass.table, sessions.source)
                     let handled = page.entries.filter { !outcome.postponed.contains($0.key) }
                     if pass.side == .target { try log.delete(handled, in: sessions.target) }
                     if pass.side == .source { batch.handled = (log, handled) }
@@ -172,6 +212,7 @@ final class SyncRun {
             }
             (deleted, visited) = (deleted + outcome.tally.deleted, visited + page.visited)
             moves = (moves.added + added, moves.released + outcome.released.count)
+            if outcome.hasDeferred { deferred.insert(pass.table.id) }
             writtenBack += outcome.tally.writes.source.total
             let (rows, counted) = waiting[pass.table.id] ?? (0, 0)
             waiting[pass.table.id] = (rows + outcome.postponed.count, counted + outcome.partlyWritten)

@@ -16,6 +16,8 @@ struct Definition: Sendable {
         /// Empty for all columns.
         let columns: [Sides<String>]
         let filter: String?
+        /// Without columns, a foreign key names them.
+        let follows: [(table: String, columns: [String]?)]
         /// Target columns and their expressions.
         let map: [(name: String, value: String)]
         let generatedKey: String?
@@ -55,6 +57,7 @@ struct Definition: Sendable {
     var attempt: Attempt { databases.target.attempt }
     /// One session then serves both sides, because SQLite has a single writer.
     var isOneDatabase: Bool { databases.source.connection == databases.target.connection }
+    var mayDelete: Bool { deletes || tables.contains { $0.filter != nil || !$0.follows.isEmpty } }
     var writtenSides: [Side] { isTwoWay ? Side.allCases : [.target] }
     /// The sides whose changes are recorded by triggers.
     var capturedSides: [Side] { isTwoWay ? Side.allCases : mode == .changes ? [.source] : [] }
@@ -125,6 +128,7 @@ struct Definition: Sendable {
             if isTwoWay, table.filter != nil || !table.map.isEmpty {
                 return "A two-way sync cannot have 'where' or 'map', because they have no way back"
             }
+            if isTwoWay, !table.follows.isEmpty { return "A two-way sync cannot have 'follows'" }
             if table.generatedKey == nil, !table.match.isEmpty { return "'match' needs 'generatedKey'" }
         }
         return nil
@@ -137,6 +141,7 @@ extension Definition.Table {
         key = try with.texts("key")
         columns = try with.pairs("columns").map { Sides(source: $0.value, target: $0.name) }
         (filter, map) = (try with.text("where"), try with.pairs("map"))
+        follows = try (with.objects("follows") ?? []).map { (try $0.required("table"), try $0.texts("columns")) }
         generatedKey = try with.text("generatedKey")
         match = try with.texts("match") ?? []
         references = try with.pairs("references")

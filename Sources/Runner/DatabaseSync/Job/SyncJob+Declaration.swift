@@ -32,6 +32,11 @@ extension SyncJob {
         JobArgument("key", .list(.text), "The source's columns that identify a row. Default: its primary key."),
         JobArgument("columns", .map(.text), "The source column for each target column. Default: all, by name."),
         JobArgument("where", .expression, "The source rows to copy. A row that no longer meets it leaves the target."),
+        JobArgument(
+            "follows",
+            .list(.object(parent)),
+            "Parent tables. A row is copied only while its parents are, and leaves and returns with them."
+        ),
         JobArgument("map", .map(.expression), "For a target column, an expression on the source row."),
         JobArgument("generatedKey", .text, "The target's key column, if the target numbers its rows itself."),
         JobArgument("match", .list(.text), "With `generatedKey`: source columns that recognise an existing row."),
@@ -45,6 +50,11 @@ extension SyncJob {
             .text,
             "A source column that grows with every change, for `mode: watermark` and `conflicts: newer`."
         ),
+    ]
+
+    private static let parent: [JobArgument] = [
+        JobArgument("table", .text, "Another source table of this sync.").required,
+        JobArgument("columns", .list(.text), "The columns that hold its key. Default: the source's foreign key."),
     ]
 
     private static let behaviour: [JobArgument] = [

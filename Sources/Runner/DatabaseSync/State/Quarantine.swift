@@ -21,6 +21,8 @@ struct Quarantine {
         var job = ""
         /// By `Clock`; 0 until it has been retried once.
         var retryAt: Int64 = 0
+        /// Whether the writing or deleting of another row may solve the problem. It is not stored.
+        var dependsOnOthers = false
     }
 
     static let table = TableName(name: "thalweg_sync_quarantine")

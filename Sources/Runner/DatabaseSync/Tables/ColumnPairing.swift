@@ -7,6 +7,7 @@ struct ColumnPairing {
 
     let ends: Sides<Endpoint>
     let filter: RowExpression?
+    let follows: [Parent.Reference]
     /// Without the target's key.
     let pairs: [Sides<ColumnDescription>]
     /// Source columns that should be copied, but that the target lacks.
@@ -40,7 +41,9 @@ struct ColumnPairing {
         let key = try Self.targetKey(definition, target, sourceKey, pairs, computed)
         let (targetKey, filled) = (key.map(\.column), computed.map(\.column))
         pairs.removeAll { targetKey.contains($0.target) || filled.contains($0.target) }
-        let inputs = (computed.map(\.expression) + [filter].compactMap { $0 }).flatMap(\.inputs)
+        let follows = try definition.follows.map { try Parent.Reference($0, in: source) }
+        let expressions = computed.map(\.expression) + [filter].compactMap { $0 }
+        let inputs = expressions.flatMap(\.inputs) + follows.flatMap(\.columns)
         let paired = pairs.map(\.source)
         let extras = source.columns.filter { inputs.contains($0) && !sourceKey.contains($0) && !paired.contains($0) }
         func end(_ side: Side, _ table: TableDescription, _ key: [ColumnDescription], _ others: [ColumnDescription])
@@ -55,6 +58,7 @@ struct ColumnPairing {
             target: end(.target, target, targetKey, filled.filter { !targetKey.contains($0) })
         )
         (self.filter, self.pairs, self.computed, keyOrigins) = (filter, pairs, computed, key.map(\.origin))
+        self.follows = follows
         self.unmapped = unmapped.filter { !inputs.contains($0) }
     }
 

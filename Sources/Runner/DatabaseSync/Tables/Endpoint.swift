@@ -133,7 +133,7 @@ struct Endpoint {
         return "\(name: column.name) between \(column.parameter(.integer(low))) and \(column.parameter(.integer(high)))"
     }
 
-    private static func conditions(for keys: [Key], _ columns: [Column]) -> [SQL] {
+    static func conditions(for keys: [Key], _ columns: [Column]) -> [SQL] {
         guard columns.count > 1 else {
             return keys.chunks(of: 1_000).map { chunk in
                 let values = chunk.flatMap(\.values).map(columns[0].parameter)

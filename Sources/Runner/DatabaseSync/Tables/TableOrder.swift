@@ -76,7 +76,7 @@ struct TableOrder {
         }
         let names = end.key.names + end.columns.names
         let declared = end.table.foreignKeys.compactMap { foreign -> Edge? in
-            guard let parent = given.firstIndex(where: { $0.ends[side].table.isParent(in: foreign) }) else {
+            guard let parent = given.firstIndex(where: { $0.ends[side].table.name.isParent(in: foreign) }) else {
                 return nil
             }
             let table = given[parent].ends[side].table
@@ -88,6 +88,9 @@ struct TableOrder {
             let lookup = Endpoint(table: table, dialect: end.dialect, key: key, columns: [])
             return edge(to: parent, places: isCopied ? places : nil, foreign: lookup)
         }
-        return translated + declared
+        let followed = given.indices.filter { parent in
+            given[child].parents.contains { $0.table.id == given[parent].id }
+        }
+        return translated + declared + followed.map { edge(to: $0, places: nil, foreign: nil) }
     }
 }

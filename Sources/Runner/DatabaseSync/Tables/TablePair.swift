@@ -20,6 +20,9 @@ struct TablePair {
     let translations: Sides<(key: Translation, row: Translation)>
     /// The argument `where`, and the places of its inputs.
     let filter: (expression: RowExpression, places: [Int])?
+    private let follows: [Parent.Reference]
+    /// The tables of `follows`.
+    private(set) var parents: [Parent] = []
     /// How many of `Endpoint.columns` are paired.
     private let pairedCount: Int
     /// The foreign keys of each side that may refer to rows which are written later.
@@ -37,8 +40,8 @@ struct TablePair {
     /// In the order in which they are written.
     static func all(of definition: Definition, in sessions: Sessions) throws -> [TablePair] {
         let pairs = try definition.tables.map { try TablePair($0, of: definition, sessions) }
-        return try TableOrder(pairs.map { try $0.withReferences(among: pairs) }, writing: definition.writtenSides)
-            .tables
+        let resolved = try pairs.map { try $0.withReferences(among: pairs).withParents(among: pairs) }
+        return TableOrder(resolved, writing: definition.writtenSides).tables
     }
 
     private init(_ definition: Definition.Table, of sync: Definition, _ sessions: Sessions) throws {
@@ -47,6 +50,7 @@ struct TablePair {
         (self.definition, self.ends, unmapped) = (definition, ends, pairing.unmapped)
         (translations, pairedCount) = (pairing.translations(zeroDatesAsNull: sync.zeroDatesAsNull), pairing.pairs.count)
         filter = pairing.filter.map { ($0, pairing.places(of: $0)) }
+        follows = pairing.follows
         let keysSurvive = zip(ends.source.key, ends.target.key).allSatisfy { $0.survivesCopy(to: $1) }
         isLinked = isTwoWay || definition.generatedKey != nil || !keysSurvive || pairing.hasComputedKey
         let source = ends.source.table
@@ -80,8 +84,27 @@ struct TablePair {
         return place
     }
 
+    /// - Parameter children: the tables that have led here.
+    private func withParents(among pairs: [TablePair], children: [String] = []) throws -> TablePair {
+        guard !children.contains(id) else {
+            throw JobFailure.invalid("\(quoted(id)) follows itself, perhaps through other tables. Correct 'follows'")
+        }
+        var pair = self
+        for reference in follows {
+            guard let parent = pairs.first(where: { $0.definition.names.source == reference.table }) else {
+                throw JobFailure.invalid(
+                    "'follows' names \(quoted(reference.table)), which is not a source table of this sync. "
+                        + "Add it to 'tables'"
+                )
+            }
+            let resolved = try parent.withParents(among: pairs, children: children + [id])
+            pair.parents.append(try Parent(reference, from: ends.source, to: resolved))
+        }
+        return pair
+    }
+
     private func withReferences(among pairs: [TablePair]) throws -> TablePair {
-        var parents = try definition.references.map { column, table in
+        var referenced = try definition.references.map { column, table in
             guard let parent = pairs.first(where: { $0.definition.names.source == table && $0.hasOwnKeys }),
                 parent.ends.source.key.count == 1
             else {
@@ -94,15 +117,15 @@ struct TablePair {
         }
         for foreign in ends.source.table.foreignKeys where foreign.columns.count == 1 {
             let column = foreign.columns[0]
-            guard let parent = pairs.first(where: { $0.hasOwnKeys && $0.ends.source.table.isParent(in: foreign) }),
+            guard let parent = pairs.first(where: { $0.hasOwnKeys && $0.ends.source.table.name.isParent(in: foreign) }),
                 parent.ends.source.key.names
                     == foreign.parentColumns.map({ parent.ends.source.table.column($0)?.name }),
                 (ends.source.columns.names[..<pairedCount] + (hasOwnKeys ? [] : ends.source.key.names)).contains(column)
             else { continue }
-            parents.append((column, parent))
+            referenced.append((column, parent))
         }
         var pair = self
-        for (column, parent) in parents {
+        for (column, parent) in referenced {
             guard hasOwnKeys || !ends.source.key.names.contains(column) else {
                 throw JobFailure.invalid(
                     "The key of \(quoted(id)) refers to \(quoted(parent.id)), whose keys differ between the sides. "
@@ -161,9 +184,11 @@ extension TableDescription {
         }
         return key
     }
+}
 
-    func isParent(in foreign: ForeignKey) -> Bool {
-        let schemas = [name.schema, foreign.parent.schema].compactMap { $0 }
-        return name.name.lowercased() == foreign.parent.name.lowercased() && schemas.first == schemas.last
+extension TableName {
+    func isParent(in foreign: TableDescription.ForeignKey) -> Bool {
+        let schemas = [schema, foreign.parent.schema].compactMap { $0 }
+        return name.lowercased() == foreign.parent.name.lowercased() && schemas.first == schemas.last
     }
 }

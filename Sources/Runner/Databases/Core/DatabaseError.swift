@@ -41,6 +41,12 @@ package struct DatabaseError: Error, Sendable, CustomStringConvertible {
 
     package var description: String { message + (state.isEmpty ? "" : " (SQLSTATE \(state))") }
 
+    /// Whether it may come from a unique or foreign key. Only PostgreSQL has states that tell all constraints apart.
+    package var concernsKey: Bool {
+        ["23000", "23503", "23505", "23P01"].contains(state)
+            || ["UNIQUE constraint", "FOREIGN KEY constraint"].contains(where: message.hasPrefix)
+    }
+
     /// How it fails a job.
     package var failure: JobFailure {
         switch kind {

@@ -87,8 +87,14 @@ extension ODBCSession {
 
     /// MariaDB's driver would fetch the whole result at once.
     ///
-    /// - Returns: nil if the server refuses.
+    /// - Returns: nil if the server refuses, or would change values.
     func temporaryCopy(of query: SQL) throws -> (any RowCursor)? {
+        // The copy's columns would be NOT NULL like the table's, and take a total's null for 0 or the current time.
+        let words = try query.rendered(in: dialect).0.lowercased().split { !$0.isLetter && $0 != "_" }
+        guard !words.contains("rollup") else {
+            attempt.note("The driver holds all rows in memory, as a temporary table would change the totals of ROLLUP.")
+            return nil
+        }
         do {
             // At a higher level the copy would lock the rows that it reads.
             _ = try execute("set session transaction isolation level read committed")
