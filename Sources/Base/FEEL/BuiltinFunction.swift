@@ -133,7 +133,7 @@ package final class BuiltinFunction: Sendable {
         let groups = [
             BuiltinFunction.conversions, BuiltinFunction.strings, BuiltinFunction.patterns, BuiltinFunction.lists,
             BuiltinFunction.selections, BuiltinFunction.aggregates, BuiltinFunction.numbers, BuiltinFunction.temporals,
-            BuiltinFunction.ranges, BuiltinFunction.contexts, BuiltinFunction.others,
+            BuiltinFunction.ranges, BuiltinFunction.contexts, BuiltinFunction.others, BuiltinFunction.formats,
         ]
         for group in groups {
             for function in group { functions[function.name] = function }

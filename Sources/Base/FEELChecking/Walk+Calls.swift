@@ -123,6 +123,20 @@ extension Walk {
         self.add(FEELFinding(.wrongArguments, range: place, message, advice: advice))
     }
 
+    private mutating func tryFormat(isOfDate: Bool, _ values: [Node]) {
+        for (place, node) in values.enumerated().dropFirst().prefix(2) {
+            guard case .constant(.string(let text)) = node.bare else { continue }
+            do throws(FormatMistake) {
+                let locale = try FormatLocale(place == 2 ? text : FormatLocale.defaultName)
+                if place == 1, isOfDate { _ = try DateFormat(text, locale, zone: nil, rules: FixedOffsetRules()) }
+                if place == 1, !isOfDate { _ = try NumberFormat(text, locale) }
+            } catch {
+                let advice = "Otherwise the evaluation fails."
+                self.add(FEELFinding(.invalidLiteral, range: self.range(of: node), "\(error).", advice: advice))
+            }
+        }
+    }
+
     /// Evaluates a conversion of literals, or a pattern that is written out.
     private mutating func tryLiterals(of name: String, _ arguments: CallArguments, at place: Range<Int>) {
         func isLiteral(_ node: Node) -> Bool {
@@ -135,6 +149,9 @@ extension Walk {
         if let form = Self.literalForms[name], values.allSatisfy(isLiteral), isNull(self.text(place)) {
             let message = "\(excerpt(self.text(place))) is not a valid \(name), so it is null."
             self.add(FEELFinding(.invalidLiteral, range: place, message, advice: "Write it like \(form)."))
+        }
+        if ["format number", "format date"].contains(name), arguments.names.isEmpty {
+            self.tryFormat(isOfDate: name == "format date", values)
         }
         // Flags change what a pattern may contain.
         let counts = ["matches": 2, "replace": 3, "split": 2, "extract": 2]

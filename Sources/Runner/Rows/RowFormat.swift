@@ -82,7 +82,7 @@ package struct RowFormat {
                 "Begins UTF-8 with the mark by which Excel recognises it.",
                 default: .bool(false)
             ),
-        ]
+        ] + ColumnFormats.arguments
 
     private static let columnMembers = [
         JobArgument("name", .text, "The field.").required,

@@ -64,12 +64,26 @@ final class ValueFormatter {
             let number = Foundation.Decimal(string: text),
             !number.isNaN
         else { throw TagMistake("\(quoted(subject)) is not a number like 1234.5, so \(function) cannot format it") }
+        if function == .number, let pattern = options.first?.stringValue {
+            return try self.number(text, pattern: pattern, subject)
+        }
         if number < 0, number > -1 {
             // What rounds to zero has no sign.
             let zero = try decimal(0, as: function, options, subject)
             if try decimal(-number, as: function, options, subject) == zero { return zero }
         }
         return try decimal(number, as: function, options, subject)
+    }
+
+    private func number(_ text: String, pattern: String, _ subject: String) throws(TagMistake) -> String {
+        let written: String?
+        do throws(FormatMistake) {
+            written = try NumberFormat(pattern, FormatLocale(formats.locale)).text(of: .string(text))
+        } catch {
+            throw TagMistake(error.description)
+        }
+        guard let written else { throw TagMistake("\(quoted(subject)) is too large for a pattern") }
+        return written
     }
 
     private func decimal(

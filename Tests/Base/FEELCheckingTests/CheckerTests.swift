@@ -55,6 +55,8 @@ struct CheckerTests {
         (#"date("31.01.2027")"#, "invalid-literal: _"),
         (#"x + @"5m""#, "invalid-literal: x + _"),
         (#"split(x, "+")"#, "invalid-literal: split(x, _)"),
+        (#"format number(price, "0,00", "de")"#, #"invalid-literal: format number(price, _, "de")"#),
+        (#"format date(day, "d. MMMM", "ger")"#, #"invalid-literal: format date(day, "d. MMMM", _)"#),
         ("max(x, 1,000,000)", "comma-in-number: max(x, 1000000)"),
         ("list[item.id = id]", "self-comparison: list[_]"),
         ("for id in ids return list[id = id]", "self-comparison: for id in ids return list[_]"),

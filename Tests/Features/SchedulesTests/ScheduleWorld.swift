@@ -56,6 +56,8 @@ final class TestEngine: RunEngine {
         try Scheduler.instanceEnded(instance, as: .canceled, in: transaction)
     }
 
+    func failureReason(of instance: Key, in state: any GroupState) -> String? { nil }
+
     func hasIncident(_ instance: Key, in state: any GroupState) -> Bool { incidents.withLock { $0.contains(instance) } }
 
     func watchMessages(named name: String, tenantID: String, in transaction: Transaction) {}

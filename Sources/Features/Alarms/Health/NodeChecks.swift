@@ -102,7 +102,7 @@ extension NodeFacts.Backlog {
             found.append(AlarmKind.schedulesOverdue.finding(.warning, "schedules", text))
         }
         if lostRuns > 0 {
-            let text = "Runs were missed or could not be started in the last hour: \(lostRuns)."
+            let text = "Runs were missed or have failed in the last hour: \(lostRuns)."
             found.append(AlarmKind.runsMissed.finding(.warning, "schedules", text))
         }
         for runs in failedRuns {

@@ -36,7 +36,7 @@ package struct NodeFacts: Sendable {
         /// By how much the earliest schedule is late.
         package var scheduleDelaySeconds: Int64 = 0
         package var brokenSchedules: Int64 = 0
-        /// Runs in the last hour that were missed, or could not be started.
+        /// Runs in the last hour that were missed, could not be started, or ended as failed.
         package var lostRuns: Int64 = 0
         package var failedRuns: [FailedRuns] = []
         /// By job type.

@@ -78,7 +78,7 @@ struct HealthMetrics {
         sample(backlog?.scheduleDelaySeconds)
         family("thalweg_schedules_broken", "Schedules whose instants cannot be worked out.")
         sample(backlog?.brokenSchedules)
-        family("thalweg_schedule_runs_lost", "Runs that were missed or could not be started in the last hour.")
+        family("thalweg_schedule_runs_lost", "Runs that were missed or have failed in the last hour.")
         sample(backlog?.lostRuns)
         var jobs = backlog?.jobs ?? [:]
         if hasTenants, var all = jobs.values.max(by: { $0.oldestSeconds < $1.oldestSeconds }) {

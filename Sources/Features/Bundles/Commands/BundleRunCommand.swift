@@ -12,14 +12,14 @@ struct BundleRunCommand: AsyncParsableCommand {
             A changed bundle gets a new version, which all later runs use. Additional files are deployed with it.
 
             The run's key is printed to standard output, followed by its outputs when it completes. The progress of \
-            its steps is printed to standard error. The exit code is 1 if the run stops at an incident or is \
-            cancelled, and 4 if the connection to the server is lost. Ctrl-C does not cancel the run.
+            its steps is printed to standard error. The exit code is 1 if the run stops at an incident, fails or \
+            is cancelled, and 4 if the connection to the server is lost. Ctrl-C does not cancel the run.
 
             Examples:
               thalweg bundle run nightly.bundle.yaml --input day=2027-01-31
               thalweg bundle run nightly.bundle.yaml upload.bundle.yaml --variables @inputs.json --detach
 
-            With --json one document is printed, with the fields processInstanceKey, state, outputs and incidents.
+            With --json one document is printed, with processInstanceKey, state, outputs, failure and incidents.
             """
     )
 
@@ -167,15 +167,22 @@ struct BundleRun {
 
     private func end(_ state: String, _ incidents: [JSONValue]) async throws {
         let outputs = state == "COMPLETED" ? try await self.outputs() : nil
+        let failure = state == "TERMINATED" ? try await self.variable("_failure") : nil
         var document = JSONFields()
         document["processInstanceKey"] = .string(self.key)
         document["state"] = .string(state)
         document["outputs"] = outputs ?? .null
+        document["failure"] = failure ?? .null
         document["incidents"] = .array(incidents)
         try self.session.show(document.value) {
             outputs.map { [TerminalText.sanitizedLines(String(decoding: $0.serializedPretty(), as: UTF8.self))] } ?? []
         }
         guard state != "COMPLETED" else { return }
+        if let failure {
+            throw ClientFailure.refused(
+                "run \(self.key) has failed with \(failure.text("code")): \(failure.text("message"))"
+            )
+        }
         guard !incidents.isEmpty else { throw ClientFailure.refused("run \(self.key) was cancelled") }
         let lines = incidents.flatMap { ["  \($0.text("elementId")): \($0.text("errorMessage"))", self.advice($0)] }
         throw ClientFailure.refused((["run \(self.key) has stopped"] + lines).joined(separator: "\n"))
@@ -190,16 +197,18 @@ struct BundleRun {
             "    Repair the cause, then: thalweg resolve \(incident.text("incidentKey"))\(hasJob ? " --retries 1" : "")"
     }
 
-    func outputs() async throws -> JSONValue? {
+    func outputs() async throws -> JSONValue? { try await self.variable("outputs") }
+
+    private func variable(_ name: String) async throws -> JSONValue? {
         var search = SearchRequest.variables(processInstanceKey: self.key)
         search.filter["scopeKey"] = .string(self.key)
-        search.filter["name"] = .string("outputs")
+        search.filter["name"] = .string(name)
         let connection = self.session.connection
         guard let found = try SearchPage(try await connection.send(search.page(limit: 1))).items.first else {
             return nil
         }
         // A search cuts long values short.
-        let request = APIRequest(method: .get, path: "/variables/\(found.text("variableKey"))", subject: "the outputs")
+        let request = APIRequest(method: .get, path: "/variables/\(found.text("variableKey"))", subject: "the result")
         return try JSONText.parse(Array(try await connection.send(request).text("value").utf8))
     }
 }

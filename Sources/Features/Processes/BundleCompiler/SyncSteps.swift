@@ -39,6 +39,7 @@ package struct SyncSteps: Sendable {
         single.set("name", .string(Self.namePrefix + name.prefix(100)))
         let isComputed = ["\"=", "${{"].contains { written.firstRange(of: Array($0.utf8)) != nil }
         if isComputed, let inputs = self.document.objectValue?["inputs"] { single.set("inputs", inputs) }
+        if let zone = self.document.objectValue?["timeZone"] { single.set("timeZone", zone) }
         single.set("steps", .array([.object(step)]))
         single.set("outputs", JSONValue(members: ["result": .string("=thalweg_sync")]))
         return .object(single)

@@ -24,6 +24,9 @@ package protocol RunEngine: Sendable {
     /// - Throws: a rejection if it cannot be started.
     func start(_ order: StartOrder, in transaction: Transaction) throws -> (instance: Key, state: RunState)
 
+    /// The error with which an instance of this group has ended itself; nil if it has not.
+    func failureReason(of instance: Key, in state: any GroupState) throws -> String?
+
     /// Starts to cancel an instance. Its end is reported like any other, perhaps before this returns.
     func cancel(_ instance: Key, in transaction: Transaction) throws
 
@@ -77,10 +80,15 @@ package struct PublishedMessage: Sendable {
 /// is due at once, and happens in a transaction of its own.
 extension Scheduler {
     /// An instance with a tag of `StartOrder.tagPrefix` has ended.
-    package static func instanceEnded(_ instance: Key, as state: RunState, in transaction: Transaction) throws {
+    package static func instanceEnded(
+        _ instance: Key,
+        as state: RunState,
+        reason: String? = nil,
+        in transaction: Transaction
+    ) throws {
         let runs = try transaction.state.rows(RunRecord.self).scan(RunRecord.ofInstance, [.key(instance)], limit: 1)
         guard let run = runs.first, let schedule = try LiveSchedule(run.scheduleKey, in: transaction) else { return }
-        try schedule.end(run, as: state)
+        try schedule.end(run, as: state, reason: reason)
         try schedule.save()
     }
 

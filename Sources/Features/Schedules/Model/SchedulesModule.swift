@@ -28,7 +28,7 @@ extension Module {
         answers: [ScheduleAnswer.self, SchedulePreview.self, FileVerdict.self, WebhookSecret.self, WatchAnswer.self],
         metrics: [
             EventMetric(.runsStarted, "thalweg_schedule_runs_started_total", "Runs that schedules have started."),
-            EventMetric(.runsFailed, "thalweg_schedule_runs_failed_total", "Runs that could not be started."),
+            EventMetric(.runsFailed, "thalweg_schedule_runs_failed_total", "Runs that could not start, or failed."),
             EventMetric(.runsSkipped, "thalweg_schedule_skips_total", "How often a schedule has skipped runs."),
         ],
         featureLevel: 2,

@@ -83,6 +83,8 @@ extension FileJob: BuiltInJob {
             ).only(for: "hash").checkedOnlyAtRunTime,
             JobArgument("maxMegabytes", .integer(1...1 << 30), "The limit on the extracted size.", default: .int(1_024))
                 .only(for: "extract"),
+            JobArgument("recursive", .boolean, "Whether a folder is deleted with all in it.", default: .bool(false))
+                .only(for: "delete"),
             JobArgument("page", .object(pageMembers), "The page to read.").only(for: "rows", "files"),
         ] + (RowFormat.readingArguments + [RowSchema.argument]).map { $0.only(for: "rows") }
     )
@@ -99,6 +101,7 @@ extension FileJob: BuiltInJob {
     static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
         try await onOwnThread {
             let action = try with.word("action")
+            try checkRecursion(with)
             let isRemote = with["connection"] != nil && !["archive", "extract"].contains(action)
             if isRemote || ["download", "upload"].contains(action) {
                 return try RemoteFileJob(with, context).run()

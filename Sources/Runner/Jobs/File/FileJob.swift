@@ -148,6 +148,7 @@ struct FileJob {
         do {
             let place = try place("path")
             path = place.path
+            if try with.flag("recursive") { try empty(place) }
             try remove(place)
             existed = true
         } catch let failure as JobFailure where failure.code == "NOT_FOUND" {}

@@ -128,7 +128,11 @@ struct TransformJob {
     private func openTarget(_ to: JobArguments?) throws -> RowTarget {
         guard let to else { return RowTarget() }
         let path = try to.text("file")
-        return try RowTarget(RowFormat(to, path: path), to: path.map { try files.target($0) })
+        let format = try RowFormat(to, path: path)
+        let formats = try ColumnFormats(to, for: format, context)
+        let target = try RowTarget(format, to: path.map { try files.target($0) })
+        target.formats = formats
+        return target
     }
 
     private func openRejects(for source: RowSource, beside to: JobArguments?) throws -> Rejects? {

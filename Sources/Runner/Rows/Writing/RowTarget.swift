@@ -3,6 +3,7 @@ package import JobKit
 
 /// Where rows go: into a file, a text or a list.
 package final class RowTarget {
+    package var formats: ColumnFormats?
     private let writer: RowWriter?
     private let draft: FileDraft?
     private let content: ContentWriter?
@@ -46,7 +47,7 @@ package final class RowTarget {
             guard size <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }
             return
         }
-        try writer.write(row)
+        try writer.write(formats?.apply(to: row) ?? row)
         guard writer.out.count >= FileSource.pieceBytes else { return }
         if draft != nil { return try flush(writer.out, isLast: false) }
         guard writer.out.count <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }
@@ -62,6 +63,7 @@ package final class RowTarget {
     /// - Returns: `rows`, `text`, or `path` and `bytes`.
     package func finish(_ overwrite: Overwrite, columns: () -> [String] = { [] }) throws -> JSONObject {
         var result = JSONObject()
+        try formats?.checkNames()
         try writer?.close(columns: columns)
         if let writer, let draft {
             try flush(writer.out, isLast: true)

@@ -6,7 +6,9 @@ extension Compiler {
     /// The content of the process.
     mutating func process(_ root: YAMLNode) -> Block {
         let whole = Step(node: root, id: "", action: "steps")
-        var body = self.sequence(root["steps"])
+        var body = Block()
+        if let zone = self.zone { body = Self.script("_zone", name: zone.name, sets: "_timeZone", to: zone.check) }
+        body.append(self.sequence(root["steps"]))
         if let outputs = root["outputs"] {
             body.append(Self.script("_outputs", name: "outputs", sets: "outputs", to: self.value(outputs)))
         }
@@ -15,6 +17,14 @@ extension Compiler {
             self.limit(&body, of: whole)
         }
         var handlers = self.handlers(of: whole, around: body)
+        if let onError = root["onError"], !Self.mayFail(onError) {
+            self.warn(
+                at: onError,
+                "After this 'onError' the run counts as completed, so a trigger's file goes to '.done' and is not "
+                    + "taken again. End it with 'fail: {code: =error.code, message: =error.message, end: true}'. "
+                    + "If the run should complete, put the steps and their 'onError' into a group."
+            )
+        }
         if root["finally"] != nil {
             body = self.finally(
                 of: whole,
@@ -24,6 +34,12 @@ extension Compiler {
         }
         return Self.path(through: body, start: Figure("startEvent", .event, id: "_start"), end: "_end")
             .stacked(over: handlers)
+    }
+
+    /// Whether a handler has a `fail` step, even if only under a condition.
+    private static func mayFail(_ node: YAMLNode) -> Bool {
+        let inner = node.items ?? ["steps", "else", "parallel", "race"].compactMap { node[$0] }
+        return node["fail"] != nil || inner.contains(where: Self.mayFail)
     }
 
     mutating func guarded(_ step: Step) -> Block {
@@ -101,11 +117,14 @@ extension Compiler {
 
     // MARK: Errors
 
-    static func error(code: Formula, message: Formula, of step: Step) -> Formula {
+    /// - Parameter endsRun: whether the engine ends the run if nothing catches the error.
+    static func error(code: Formula, message: Formula, of step: Step, endsRun: Bool = false) -> Formula {
         let origin = Formula(text: step.isBundle ? "" : step.id)
-        return Formula(entries: [
+        var entries: [(key: String, value: Formula)] = [
             ("code", code), ("message", message), ("step", origin), ("details", .init(source: "{}")),
-        ])
+        ]
+        if endsRun { entries.append(("end", Formula(source: "true"))) }
+        return Formula(entries: entries)
     }
 
     /// An end event that throws the error that an object describes.

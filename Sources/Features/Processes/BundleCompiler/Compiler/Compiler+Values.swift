@@ -119,8 +119,9 @@ extension Compiler {
         self.checkVisible(names, in: source, at: node)
         formula.names = Set(names)
         let isPath = source.allSatisfy { $0.isLetter || $0.isNumber || $0 == "_" || $0 == "." }
+        let zoned = self.zone?.applied(to: source) ?? source
         // A comment at its end must not take the parenthesis with it.
-        formula.source = isPath ? source : source.contains("//") ? "(\(source)\n)" : "(\(source))"
+        formula.source = isPath ? source : source.contains("//") ? "(\(zoned)\n)" : "(\(zoned))"
         return formula
     }
 

@@ -58,7 +58,7 @@ extension Compiler {
             if let value = isWhole ? node : node[argument.name] { self.planEscaping(of: value, as: argument, in: node) }
         }
         defer { self.escapings = [:] }
-        var arguments = self.entries(node)
+        var arguments = self.entries(self.zoned(node, as: .object(job.publicArguments)))
         if node.entries == nil, let name = node.items == nil ? job.shorthand.text : job.shorthand.list {
             arguments = [(name, node.items == nil ? self.text(node) : self.value(node))]
         }
@@ -310,7 +310,8 @@ extension Compiler {
         guard let node = step["fail"] else { return Block() }
         let code = node["code"] ?? node
         let message = node["message"].map { self.text($0) } ?? Formula(text: "")
-        let error = Self.error(code: self.text(code), message: message, of: step)
+        let endsRun = node["end"]?.value?.boolValue == true
+        let error = Self.error(code: self.text(code), message: message, of: step, endsRun: endsRun)
         return self.throwing(error, step.id, name: step["title"]?.scalar ?? Self.label(code))
     }
 }

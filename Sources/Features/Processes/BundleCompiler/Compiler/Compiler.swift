@@ -17,6 +17,7 @@ struct Compiler {
     var names = Names()
     var bundleName = ""
     var defaults: YAMLNode?
+    var zone: BundleZone?
     /// The errors and messages that events refer to.
     var roots: [XMLElement] = []
     var errorIDs: Set<String> = []
@@ -50,6 +51,7 @@ struct Compiler {
         self.findings.check(root, as: Vocabulary.bundle, "at the top of the file")
         self.bundleName = root["name"]?.scalar ?? ""
         self.defaults = root["defaults"]
+        self.readZone(root["timeZone"])
         var extensions = self.inputs(root["inputs"], of: &bundle)
         let content = self.process(root)
         self.reportUnknownNames()

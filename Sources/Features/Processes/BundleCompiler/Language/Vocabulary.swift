@@ -53,6 +53,7 @@ struct Vocabulary: Sendable {
         Field("name", .pattern(.bundleName), "The id of the process that the bundle becomes.").required,
         Field("title", .text, "What people see instead of the name."),
         Field("description", .text, "What it is for."),
+        Field("timeZone", .text, "The zone of today() and now(), and of formatted times, like Europe/Berlin."),
         Field("inputs", .map(keys: .variable, Self.input), "What a run is started with."),
         Field("defaults", .object([Self.retry, Self.timeout]), "For each job that does not say it itself."),
         Field("steps", .steps, "What is done, in order.").required,
@@ -240,6 +241,7 @@ struct Vocabulary: Sendable {
     private static let error = Shape.object([
         Field("code", .computed(.pattern(.code)), "What error branches tell it by.").required,
         Field("message", .text, "What people read."),
+        Field("end", .boolean, "If nothing handles the error, the run ends as failed, without an incident."),
     ])
 }
 

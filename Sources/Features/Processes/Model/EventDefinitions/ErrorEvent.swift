@@ -17,7 +17,9 @@ struct ErrorEvent: EventBehavior {
             includingOrigin: false
         )
         if !isCaught, try !execution.serviceNodes.failCallingService(of: active, code: code) {
-            let message = ErrorDescription.passedOn(in: payload, code: code)?.objectValue?["message"]?.stringValue ?? ""
+            let error = ErrorDescription.passedOn(in: payload, code: code)
+            if try RunFailure.endRun(at: active, with: error, in: execution) { return }
+            let message = error?.objectValue?["message"]?.stringValue ?? ""
             let text = message.isEmpty ? "" : " (\(message.prefix(1_000)))"
             try execution.incidents.raise(
                 StepFailure(type: .unhandledError, message: "No event catches the error with code '\(code)'\(text)"),

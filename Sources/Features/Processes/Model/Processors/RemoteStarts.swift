@@ -153,6 +153,9 @@ struct RemoteStarts: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, Us
             return
         }
         guard isReported(instance) else { return }
+        if transaction.featureLevel >= 4, let reason = try Engine.failure(ofRun: instance.key, in: state) {
+            return try report(.failed(instance: instance.key, reason: reason))
+        }
         let isCompleted = try state.processInstance(instance.key)?.state == .completed
         try report(.ended(instance: instance.key, isCompleted: isCompleted))
     }

@@ -38,6 +38,8 @@ package enum RunReport: Hashable, Sendable {
     /// When the newest open incident in or below the instance was raised; nil if none is left.
     case incident(instance: Key, raisedAt: GroupTime?)
     case ended(instance: Key, isCompleted: Bool)
+    /// In place of `ended`, if the run has ended itself as failed. Since feature level 4.
+    case failed(instance: Key, reason: String)
 }
 
 extension RunReport: BinaryCodable {
@@ -57,6 +59,9 @@ extension RunReport: BinaryCodable {
         case .ended(let instance, let isCompleted):
             writer.writeStep(3, instance)
             writer.write(isCompleted)
+        case .failed(let instance, let reason):
+            writer.writeStep(4, instance)
+            writer.write(reason)
         }
     }
 
@@ -67,6 +72,7 @@ extension RunReport: BinaryCodable {
         case 1: self = .refused(run: key, reason: try reader.string(), isQuarantined: try reader.bool())
         case 2: self = .incident(instance: key, raisedAt: try reader.bool() ? reader.groupTime() : nil)
         case 3: self = .ended(instance: key, isCompleted: try reader.bool())
+        case 4: self = .failed(instance: key, reason: try reader.string())
         default: throw DecodingFailure("Unknown kind of report on a run: \(kind)")
         }
     }

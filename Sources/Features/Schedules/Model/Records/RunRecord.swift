@@ -7,7 +7,7 @@ package enum RunState: UInt8, NumberedWord, CaseIterable {
     case running = 1
     case completed = 2
     case canceled = 3
-    /// Its instance could not be started.
+    /// Its instance could not be started, or has ended itself as failed.
     case failed = 4
     /// Left out on purpose.
     case skipped = 5

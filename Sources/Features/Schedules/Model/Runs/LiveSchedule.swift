@@ -191,7 +191,12 @@ final class LiveSchedule {
         let (instance, outcome) = try withEngine { try $0.start(order, in: transaction) }
         run.instanceKey = instance
         try transaction.emit(RunSaved(run))
-        if outcome != .running { try end(run, as: outcome) }
+        guard outcome != .running else { return instance }
+        try end(
+            run,
+            as: outcome,
+            reason: transaction.runtime(Scheduler.self).engine.failureReason(of: instance, in: state)
+        )
         return instance
     }
 

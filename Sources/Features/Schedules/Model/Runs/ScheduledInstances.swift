@@ -51,6 +51,10 @@ struct ScheduledInstances: RunEngine {
         _ = try Command.cancelInstance(instance).content.execute(in: transaction, as: Self.request)
     }
 
+    func failureReason(of instance: Key, in state: any GroupState) throws -> String? {
+        try Engine.failure(ofRun: instance, in: state)
+    }
+
     func hasIncident(_ instance: Key, in state: any GroupState) throws -> Bool {
         try Engine.newestIncident(under: instance, in: state) != nil
     }
@@ -73,7 +77,7 @@ struct ScheduledInstances: RunEngine {
         switch try transaction.state.processInstance(instance)?.state {
         case .active: .running
         case .completed: .completed
-        case .terminated, nil: .canceled
+        case .terminated, nil: try failureReason(of: instance, in: transaction.state) == nil ? .canceled : .failed
         }
     }
 }
@@ -90,12 +94,15 @@ extension ScheduledInstances: EngineObserver {
             try Scheduler.incidentsChanged(of: instance, newest: time, in: transaction)
         case .ended(let instance, let isCompleted):
             try Scheduler.instanceEnded(instance, as: isCompleted ? .completed : .canceled, in: transaction)
+        case .failed(let instance, let reason):
+            try Scheduler.instanceEnded(instance, as: .failed, reason: reason, in: transaction)
         }
     }
 
     func instanceEnded(_ key: Key, tags: [String], in transaction: Transaction) throws {
         guard follows(tags: tags) else { return }
-        try Scheduler.instanceEnded(key, as: state(of: key, in: transaction), in: transaction)
+        let reason = try failureReason(of: key, in: transaction.state)
+        try Scheduler.instanceEnded(key, as: state(of: key, in: transaction), reason: reason, in: transaction)
     }
 
     func incidentRaised(under root: Key, in transaction: Transaction) throws {

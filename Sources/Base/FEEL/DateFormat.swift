@@ -1,0 +1,133 @@
+/// Writes dates and times by a pattern like `d. MMMM yyyy` (`docs/reference/feel.md`).
+package struct DateFormat: Sendable {
+    private enum Part: Sendable {
+        case text(Character)
+        case field(Character, width: Int)
+    }
+
+    private static let widths: [Character: [Int]] = [
+        "y": [1, 2, 4], "M": [1, 2, 3, 4], "d": [1, 2], "E": [1, 2, 3, 4], "H": [1, 2], "h": [1, 2], "a": [1],
+        "m": [1, 2], "s": [1, 2], "S": Array(1...9),
+    ]
+
+    private let pattern: String
+    private let locale: FormatLocale
+    private let zone: String?
+    private let rules: any TimeZoneRules
+    private var parts: [Part] = []
+
+    /// - Parameter zone: for values that have an offset or a zone. Others are written as they are.
+    package init(_ pattern: String, _ locale: FormatLocale, zone: String?, rules: any TimeZoneRules)
+        throws(FormatMistake)
+    {
+        if let zone, rules.offsetSeconds(zone: zone, utcEpochSeconds: 0) == nil {
+            throw FormatMistake("The time zone '\(zone.prefix(64))' is unknown. Use one like Europe/Berlin")
+        }
+        self.pattern = pattern
+        self.locale = locale
+        self.zone = zone
+        self.rules = rules
+        var rest = try PatternSymbol.all(in: pattern)[...]
+        var letters = ""
+        while let symbol = rest.first {
+            let letter = symbol.character
+            guard !symbol.isQuoted, letter.isASCII, letter.isLetter else {
+                self.parts.append(.text(rest.removeFirst().character))
+                continue
+            }
+            let width = rest.prefix { $0 == symbol }.count
+            guard Self.widths[letter]?.contains(width) == true else {
+                throw FormatMistake(
+                    pattern: pattern,
+                    "has the unknown field '\(String(repeating: letter, count: width))'. Write it like "
+                        + "dd.MM.yyyy HH:mm, with text in single quotes"
+                )
+            }
+            self.parts.append(.field(letter, width: width))
+            letters.append(letter)
+            rest = rest.dropFirst(width)
+        }
+        if let problem = Self.problem(of: letters, in: pattern) { throw FormatMistake(pattern: pattern, problem) }
+    }
+
+    /// Patterns that could be followed, but are almost certainly not meant.
+    private static func problem(of letters: String, in pattern: String) -> String? {
+        if letters.isEmpty { return "has no field. Write it like dd.MM.yyyy" }
+        if letters.contains("m"), !letters.contains(where: "Hhs".contains) {
+            return "has minutes but no hour. Write MM for the month"
+        }
+        if ["H:M", "h:M"].contains(where: { pattern.firstRange(of: $0) != nil }) {
+            return "has a month after the hour. Write mm for the minutes"
+        }
+        if letters.contains("h"), !letters.contains("a") {
+            return "counts hours to 12 without AM or PM. Write HH, or add the field a"
+        }
+        return nil
+    }
+
+    /// Nil unless the value is a date, a time or both, or their string in ISO 8601.
+    ///
+    /// - Throws: if it lacks a field of the pattern.
+    package func text(of value: FEELValue) throws(FormatMistake) -> String? {
+        guard let (date, time) = self.reading(of: value) else { return nil }
+        var text = ""
+        for part in self.parts {
+            switch part {
+            case .text(let character): text.append(character)
+            case .field(let letter, let width) where "yMdE".contains(letter):
+                guard let date else { throw FormatMistake(pattern: self.pattern, "needs a date. Remove '\(letter)'") }
+                text += self.field(letter, width, of: date)
+            case .field(let letter, let width):
+                guard let time else { throw FormatMistake(pattern: self.pattern, "needs a time. Remove '\(letter)'") }
+                text += Self.field(letter, width, of: time)
+            }
+        }
+        return text
+    }
+
+    private func reading(of value: FEELValue) -> (date: FEELDate?, time: FEELTime?)? {
+        switch value {
+        case .date(let date): return (date, nil)
+        case .time(let time): return (nil, time)
+        case .dateTime(let moment):
+            guard let zone = self.zone, moment.time.zone != nil else { return (moment.date, moment.time) }
+            return moment.moved(to: zone, self.rules).map { ($0.date, $0.time) }
+        case .string(let text):
+            if let date = FEELDate(text) { return (date, nil) }
+            if let time = FEELTime(text) { return (nil, time) }
+            // SQLite puts a space between the date and the time.
+            let moment = FEELDateTime(String(text.map { $0 == " " ? "T" : $0 }))
+            return moment.flatMap { self.reading(of: .dateTime($0)) }
+        default: return nil
+        }
+    }
+
+    private func field(_ letter: Character, _ width: Int, of date: FEELDate) -> String {
+        let (months, weekdays) = (self.locale.months, self.locale.weekdays)
+        switch letter {
+        case "y":
+            let year = Int(date.year.magnitude)
+            return (date.year < 0 ? "-" : "") + Self.padded(width == 2 ? year % 100 : year, width)
+        case "M" where width > 2: return (width == 3 ? months.short : months.full)[Int(date.month) - 1]
+        case "M": return Self.padded(Int(date.month), width)
+        case "E": return (width < 4 ? weekdays.short : weekdays.full)[date.weekday - 1]
+        default: return Self.padded(Int(date.day), width)
+        }
+    }
+
+    private static func field(_ letter: Character, _ width: Int, of time: FEELTime) -> String {
+        switch letter {
+        case "H": Self.padded(Int(time.hour), width)
+        case "h": Self.padded((Int(time.hour) + 11) % 12 + 1, width)
+        case "a": time.hour < 12 ? "AM" : "PM"
+        case "m": Self.padded(Int(time.minute), width)
+        case "s": Self.padded(Int(time.second), width)
+        default: String(Self.padded(Int(time.nanosecond), 9).prefix(width))
+        }
+    }
+
+    private static func padded(_ number: Int, _ width: Int) -> String {
+        let digits = String(number)
+        return String(repeating: "0", count: max(0, width - digits.count)) + digits
+    }
+}

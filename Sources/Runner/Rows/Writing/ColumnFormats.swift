@@ -1,0 +1,96 @@
+import FEEL
+package import JobKit
+import JobSchema
+
+/// The argument `to.formats`: writes the numbers and dates of some fields for people.
+package final class ColumnFormats {
+    private enum Format {
+        case number(NumberFormat)
+        case date(DateFormat)
+    }
+
+    static let arguments = [
+        JobArgument("formats", .map(.text), "For a field, a pattern like `#,##0.00` or `dd.MM.yyyy`. Not for `xlsx`."),
+        JobArgument("locale", .text, "With `formats`: a locale like `de-DE`. Unless given, `en-US`."),
+        JobArgument("timeZone", .text, "With `formats`: the zone to show times in. Without it: as written."),
+    ]
+
+    private var formats: [String: Format] = [:]
+    private var unseen: [String] = []
+    /// The last layout, and the format of each of its cells.
+    private var binding: (layout: Layout, formats: [Format?])?
+    private let formatted = Row()
+
+    /// Nil if there are none.
+    package init?(_ to: JobArguments, for file: RowFormat, _ context: JobContext) throws {
+        let patterns = try to.pairs("formats")
+        guard !patterns.isEmpty else {
+            guard let name = ["locale", "timeZone"].first(where: { to[$0] != nil }) else { return nil }
+            throw JobFailure.invalid("'with.to.\(name)' has no effect alone. Give the fields' patterns in 'formats'")
+        }
+        guard file.kind != .xlsx else {
+            throw JobFailure.invalid("A workbook keeps numbers and dates, which Excel formats. Remove 'formats'")
+        }
+        let (localeName, zone) = (try to.text("locale") ?? FormatLocale.defaultName, try to.text("timeZone"))
+        do throws(FormatMistake) {
+            let locale = try FormatLocale(localeName)
+            for (name, pattern) in patterns {
+                formats[name] =
+                    NumberFormat.accepts(pattern)
+                    ? .number(try NumberFormat(pattern, locale))
+                    : .date(try DateFormat(pattern, locale, zone: zone, rules: context.zones))
+            }
+        } catch {
+            throw JobFailure.invalid(error.description)
+        }
+        unseen = patterns.map(\.name)
+    }
+
+    /// - Returns: a row that is valid until the next call.
+    func apply(to row: Row) throws -> Row {
+        guard row.layout.isObject else { throw RowFault("A row must be an object to have 'formats'") }
+        if binding?.layout !== row.layout {
+            binding = (row.layout, row.layout.names.map { formats[$0] })
+            unseen.removeAll(where: row.layout.names.contains)
+        }
+        formatted.reset()
+        formatted.layout = row.layout
+        for (cell, format) in zip(row.cells.indices, binding?.formats ?? []) {
+            if let format, !row.isBlank(cell) {
+                formatted.add(.text, try text(of: cell, in: row, as: format))
+            } else {
+                formatted.add(row.cells[cell].kind, row[cell])
+            }
+        }
+        return formatted
+    }
+
+    /// After the last row.
+    func checkNames() throws {
+        guard let name = unseen.first, let names = binding?.layout.names else { return }
+        throw JobFailure.invalid(
+            "No row has the field \(quoted(name)) of 'with.to.formats'. Use one of \(names.joined(separator: ", "))"
+        )
+    }
+
+    private func text(of cell: Int, in row: Row, as format: Format) throws -> String {
+        let name = quoted(row.layout.names[cell])
+        let text: String?
+        do throws(FormatMistake) {
+            switch format {
+            case .number(let format):
+                // The text `1.500` may mean fifteen hundred, which only a schema can tell.
+                text = row.cells[cell].kind == .number ? format.text(of: row.feel(cell)) : nil
+            case .date(let format): text = try format.text(of: row.feel(cell))
+            }
+        } catch {
+            throw RowFault("\(name): \(error.description)")
+        }
+        guard let text else {
+            throw RowFault(
+                "\(name) is \(quoted(row[cell].text)), which its pattern cannot format. Give it a type in 'schema'"
+            )
+        }
+        return text
+    }
+}

@@ -1,0 +1,145 @@
+"""What a payment reminder relies on: formats, time zones and failed runs."""
+
+import datetime
+import json
+import random
+import unittest
+from decimal import ROUND_HALF_UP, Decimal
+from zoneinfo import ZoneInfo
+
+from database_jobs import Job, deploy_models
+from harness import SEED, start_thalweg, temporary_folder, wait_for
+
+MONTHS = ["Januar", "Februar", "März", "April", "Mai", "Juni", "Juli", "August", "September", "Oktober", "November", "Dezember"]
+BOOKING = """
+name: book
+inputs: {trigger: object}
+steps:
+  - file: {action: read, path: ready}
+onError:
+  - fail: {code: =error.code, message: "${{ trigger.name }} was not booked", end: true}
+finally:
+  - file: {action: write, path: cleaned, content: yes}
+"""
+
+
+def german(amount):
+    return f"{amount:,.2f}".translate(str.maketrans(",.", ".,"))
+
+
+def long_date(day):
+    return f"{day.day}. {MONTHS[day.month - 1]} {day.year}"
+
+
+class ReminderTests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.drop = temporary_folder(cls.addClassCleanup)
+        cls.thalweg = start_thalweg(cls.addClassCleanup, options=["--drop-folder", str(cls.drop), "--groups", "2"])
+        cls.files = cls.thalweg.files
+        deploy_models(cls.thalweg)
+
+    def transform(self, rows, target, **arguments):
+        return Job(self.thalweg, "transform", {"from": {"rows": rows}, "to": target} | arguments)
+
+    def test_fields_are_written_by_their_patterns(self):
+        chance = random.Random(SEED)
+        amounts = [Decimal(chance.randrange(-(10**n), 10**n)) / 1000 for n in range(1, 16) for _ in range(10)]
+        start = datetime.datetime(2027, 1, 1, tzinfo=datetime.UTC)
+        times = [start + datetime.timedelta(minutes=chance.randrange(525_600)) for _ in amounts]
+        rows = [{"sum": float(amount), "at": time.isoformat()} for amount, time in zip(amounts, times)]
+        formats = {"sum": "#,##0.00", "at": "d. MMMM yyyy HH:mm"}
+        target = {"format": "csv", "delimiter": ";", "formats": formats, "locale": "de-DE", "timeZone": "Europe/Berlin"}
+        text = self.transform([*rows, {"sum": None, "at": None}], target).result()["text"]
+        # Adding zero removes the sign of a zero.
+        rounded = [amount.quantize(Decimal("0.01"), ROUND_HALF_UP) + 0 for amount in amounts]
+        local = [time.astimezone(ZoneInfo("Europe/Berlin")) for time in times]
+        lines = [f"{german(amount)};{long_date(time)} {time:%H:%M}" for amount, time in zip(rounded, local)]
+        self.assertEqual(text.splitlines(), ["sum;at", *lines, ";"])
+        for change, message in [
+            ({"locale": "de-XX"}, "^INVALID: The locale 'de-XX' is unknown"),
+            ({"formats": {"sum": "#.##0,00"}}, "^INVALID: The pattern .* is not like"),
+            ({"formats": {"summ": "0"}}, "^INVALID: No row has the field 'summ'"),
+            ({"formats": {"at": "0"}}, "^BAD_ROW: row 1: 'at' is .* cannot format"),
+            ({"formats": None}, "^INVALID: 'with.to.locale' has no effect alone"),
+        ]:
+            self.assertRegex(self.transform(rows[:1], target | change).failure(), message)
+
+    def test_a_bundle_has_a_time_zone(self):
+        late = '"2027-01-31T23:30:00Z"'
+        row = {"from": {"rows": [{}]}, "map": f"{{day: today ( ), at: {late}}}"}
+        bundle = {
+            "name": "zoned",
+            "inputs": {"day": {"type": "date", "default": "=today()"}},
+            "steps": [{"id": "made", "transform": row | {"to": {"format": "jsonl", "formats": {"at": "dd. HH:mm"}}}}],
+            "outputs": {
+                "day": "=day",
+                "row": "=from json(made.text)",
+                "kept": '="today()" + {today: function() "!"}.today()',
+                "shown": f'${{{{ format date({late}, "dd. HH:mm") }}}}',
+                "named": f'=format date(pattern: "dd. HH:mm", date: {late})',
+                "own": f'=format date({late}, "dd. HH:mm", "de", "UTC")',
+            },
+        }
+        # At any time, one of them has another date than UTC.
+        for zone, shown in (("Pacific/Kiritimati", "01. 13:30"), ("Pacific/Pago_Pago", "31. 12:30")):
+            before = datetime.datetime.now(ZoneInfo(zone))
+            outputs = self.thalweg.run_bundle(json.dumps(bundle | {"timeZone": zone}))["outputs"]
+            days = {str(time.date()) for time in (before, datetime.datetime.now(ZoneInfo(zone)))}
+            self.assertLessEqual({outputs["day"], outputs["row"]["day"]}, days)
+            self.assertEqual([outputs["shown"], outputs["named"], outputs["row"]["at"]], [shown] * 3)
+            self.assertEqual([outputs["kept"], outputs["own"]], ["today()!", "31. 23:30"])
+        run = self.thalweg.run_bundle(json.dumps(bundle | {"timeZone": "Europe/Berln"}), check=False, day="2027-01-31")
+        self.assertIn("'Europe/Berln' is unknown", run["incidents"][0]["errorMessage"])
+
+    def test_the_file_of_a_failed_run_can_be_dropped_again(self):
+        self.thalweg.api.deploy({"book.bundle.yaml": BOOKING})
+        self.thalweg.apply_schedules(book={"processDefinitionId": "book", "file": {"stableFor": "PT1S"}})
+        folder, names = self.drop / "book", [f"{number}.csv" for number in range(6)]
+
+        def deliver(place):
+            folder.mkdir(exist_ok=True)
+            for name in names:
+                (self.drop / "new").write_text(name)
+                (self.drop / "new").rename(folder / name)
+            wait_for(place, lambda: len(list(folder.glob(f"{place}/*.csv"))) == len(names))
+
+        deliver(".failed")
+        reasons = [run["reason"] for run in self.thalweg.runs("book", state="FAILED")]
+        self.assertCountEqual(reasons, [f"NOT_FOUND: {name} was not booked" for name in names])
+        self.assertIn("0.csv was not booked", next(folder.glob(".failed/*-0.csv.error")).read_text())
+        self.assertTrue((self.files / "cleaned").exists())
+        self.assertEqual(self.thalweg.api.search("/v2/incidents", processDefinitionId="book"), [])
+        (self.files / "ready").touch()
+        deliver(".done")
+        self.assertEqual(len(self.thalweg.runs("book", state="COMPLETED")), len(names))
+
+    def test_a_run_ends_only_if_nothing_handles_its_error(self):
+        self.thalweg.api.deploy({"stop.bundle.yaml": "name: stop\nsteps: [fail: {code: STALE, message: old, end: true}]"})
+        run = self.thalweg.run_bundle("name: caller\nsteps: [call: stop]", check=False)
+        self.assertEqual((run["state"], run["failure"]["code"], run["incidents"]), ("TERMINATED", "STALE", []))
+        run = self.thalweg.run_bundle("name: caller\nsteps: [{call: stop, onError: [{id: a, set: 1}]}]")
+        self.assertEqual((run["state"], run["failure"]), ("COMPLETED", None))
+        self.thalweg.apply_schedules(stop={"processDefinitionId": "stop", "cron": "0 0 29 2 *", "timeZone": "UTC"})
+        self.thalweg.cli("schedules", "run", "stop")
+        self.assertEqual([(run["state"], run["reason"]) for run in self.thalweg.runs("stop")], [("FAILED", "STALE: old")])
+
+    def test_lint_points_out_a_handler_that_completes_the_run(self):
+        for text, is_reported in ((BOOKING, False), (BOOKING.replace("- fail:", "- alarm: failed #"), True)):
+            (self.thalweg.root / "linted.bundle.yaml").write_text(text)
+            result = self.thalweg.cli("bundle", "lint", "linted.bundle.yaml")
+            self.assertEqual("counts as completed" in result.stdout + result.stderr, is_reported)
+
+    def test_a_folder_is_deleted_without_what_its_links_point_to(self):
+        def delete(path, **arguments):
+            return Job(self.thalweg, "file", {"action": "delete", "path": path, "recursive": True} | arguments)
+
+        for name in ("scratch/a/.b/c", "precious/c"):
+            (self.files / name).parent.mkdir(parents=True)
+            (self.files / name).touch()
+        (self.files / "scratch/a/link").symlink_to(self.files / "precious")
+        self.assertRegex(delete("scratch", recursive=False).failure(), "^FILE")
+        self.assertRegex(delete("precious/").failure(), "^INVALID: .* does not end in a name")
+        self.assertRegex(delete(str(self.files)).failure(), "^NOT_ALLOWED: .* is an allowed folder")
+        self.assertEqual([delete("scratch").result()["existed"] for _ in range(2)], [True, False])
+        self.assertTrue((self.files / "precious/c").exists())
