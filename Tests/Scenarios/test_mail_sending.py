@@ -127,6 +127,7 @@ class Sending(SendingCase):
             ({"to": [to, None]}, "not one address"),
             ({"to": []}, "no recipient"),
             ({"to": "", "bcc": to}, "not one address"),
+            ({"to": None, "bcc": to}, "'with.to' has null"),
             ({"to": to, "from": "nobody"}, "not one address"),
             ({"to": to, "inReplyTo": "<a>\r\nBcc: x"}, "one identifier"),
             ({"to": to, "attachments": [{"path": "a.txt", "contentType": "a/b\r\nX: y"}]}, "contentType"),

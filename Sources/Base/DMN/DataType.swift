@@ -73,9 +73,12 @@ extension FEELType {
 
 extension Graph {
     /// Reports a wrong value. Camunda fails the evaluation; the standard goes on with null, which the caller returns.
-    func reject(_ message: String, _ feel: inout FEELEvaluation) throws(FEELEvaluationError) {
+    ///
+    /// - Parameter reason: the message without values, if it has any.
+    func reject(_ message: String, reason: String? = nil, _ feel: inout FEELEvaluation) throws(FEELEvaluationError) {
         guard self.dialect == .standard else { throw .failed(message) }
         feel.warn(message)
+        feel.fail(String((reason ?? message).dropLast()), in: "")
     }
 
     /// A value as its declared type, or nil after `reject`.
@@ -88,7 +91,8 @@ extension Graph {
         if let value = try self.coerce(value, to: declared.type, &feel) { return value }
         guard declared.isEnforced else { return value }
         let found = if case .string(let text) = value { "the string \(quoted(text))" } else { "this \(value.typeName)" }
-        try self.reject("\(declared.subject) must be of type \(quoted(declared.name)), which \(found) is not.", &feel)
+        let rule = "\(declared.subject) must be of type \(quoted(declared.name))"
+        try self.reject("\(rule), which \(found) is not.", reason: "\(rule), not \(value.typeName).", &feel)
         return nil
     }
 

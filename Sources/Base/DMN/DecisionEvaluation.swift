@@ -12,6 +12,8 @@ package struct DecisionEvaluation: Sendable {
     package var failure: DecisionFailure?
     /// Why parts of expressions became null.
     package var warnings: [String] = []
+    /// The first expressions that have failed, each with the id of its decision. The evaluation goes on with null.
+    package var failedExpressions: [FEELFailure] = []
     package var steps = 0
 }
 

@@ -127,6 +127,7 @@ package final class DecisionModel: Sendable {
         }
         result.decisions = run.trace
         result.warnings = feel.warnings
+        result.failedExpressions = feel.failures
         result.steps = feel.steps
         return result
     }

@@ -51,7 +51,10 @@ struct GraphRun {
         switch self.graph.nodes[index].role {
         case .decision:
             var record = self.isTraced ? self.record(index) : nil
-            defer { if let record { self.trace.append(record) } }
+            defer {
+                if let record { self.trace.append(record) }
+                if !feel.failures.isEmpty { feel.attributeFailures(to: self.graph.nodes[index].id) }
+            }
             let value = try self.decide(index, &record, &feel)
             record?.output = value
             return value

@@ -21,10 +21,10 @@ extension BuiltinFunction {
             yearsMonthsDuration
         ),
         BuiltinFunction("now", "-> dateTime", source: .environment) { evaluator, _ in
-            FEELDateTime(epochMilliseconds: evaluator.environment.nowEpochMilliseconds).map(FEELValue.dateTime)
+            evaluator.now.map(FEELValue.dateTime)
         },
         BuiltinFunction("today", "-> date", source: .environment) { evaluator, _ in
-            FEELDateTime(epochMilliseconds: evaluator.environment.nowEpochMilliseconds).map { .date($0.date) }
+            evaluator.now.map { .date($0.date) }
         },
         BuiltinFunction("day of year", "date: date/dateTime -> number") { _, arguments in
             BuiltinFunction.day(arguments).map { .integer($0.dayOfYear) }

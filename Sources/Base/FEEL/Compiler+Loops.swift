@@ -27,7 +27,9 @@ extension Compiler {
             try evaluator.begin()
             var results: [FEELValue] = []
             let isComplete = try evaluator.forEach(iterators[...]) { evaluator throws(FEELEvaluationError) in
+                let mark = evaluator.trail.count
                 let value = try body.evaluate(&evaluator)
+                evaluator.trail.nest(at: .index(results.count), since: mark)
                 try evaluator.produce(bytes: MemoryLayout<FEELValue>.stride)
                 results.append(value)
                 return true
@@ -46,7 +48,9 @@ extension Compiler {
             evaluator.slots.append(.list([]))
             var results: [FEELValue] = []
             let isComplete = try evaluator.forEach(iterators[...]) { evaluator throws(FEELEvaluationError) in
+                let mark = evaluator.trail.count
                 let value = try body.evaluate(&evaluator)
+                evaluator.trail.nest(at: .index(results.count), since: mark)
                 try evaluator.produce(bytes: MemoryLayout<FEELValue>.stride)
                 results.append(value)
                 // Results that hold earlier ones could grow deeper with each turn.
@@ -65,25 +69,32 @@ extension Compiler {
         let (iterators, condition) = self.loop(iterators, condition)
         return Operation { evaluator throws(FEELEvaluationError) in
             try evaluator.begin()
+            let mark = evaluator.trail.count
             var hasNull = false
             let isComplete = try evaluator.forEach(iterators[...]) { evaluator throws(FEELEvaluationError) in
                 switch try condition.evaluate(&evaluator) {
                 case .boolean(let outcome): return outcome == isEvery
                 case let other:
-                    evaluator.warn("The condition after 'satisfies' must be a boolean, not \(other.typeName)")
+                    evaluator.refuse(condition: other, after: "satisfies")
                     hasNull = true
                     return true
                 }
             }
             evaluator.leave()
-            guard let isComplete else { return .null }
-            if !isComplete { return .boolean(!isEvery) }
-            return hasNull ? .null : .boolean(isEvery)
+            guard let isComplete, !(isComplete && hasNull) else { return .null }
+            evaluator.trail.drop(mark..<evaluator.trail.count)
+            return .boolean(isComplete == isEvery)
         }
     }
 }
 
 extension Evaluator {
+    /// Notes that a condition is neither true nor false.
+    mutating func refuse(condition: FEELValue, after word: String) {
+        let type = condition.typeName
+        _ = self.null("The condition after '\(word)' must be a boolean, not \(type)", as: Evaluator.fault(condition))
+    }
+
     /// Runs a body for every combination of the iterators. False if the body stopped it, nil if a source cannot be
     /// iterated.
     fileprivate mutating func forEach(
@@ -91,14 +102,22 @@ extension Evaluator {
         _ body: (inout Evaluator) throws(FEELEvaluationError) -> Bool
     ) throws(FEELEvaluationError) -> Bool? {
         guard let iterator = iterators.first else { return try body(&self) }
+        let mark = self.trail.count
         guard var elements = try self.elements(iterator) else { return nil }
+        let source = mark..<self.trail.count
+        // The body has taken over the failures of the elements that it has read.
+        defer { self.trail.drop(source) }
+        var position = 0
         let rest = iterators.dropFirst()
         let slot = self.slots.count
         self.slots.append(.null)
         while let element = elements.next() {
             try self.step()
             self.slots[slot] = element
+            if !source.isEmpty { self.trail.bind(source, at: .index(position), to: slot) }
+            position += 1
             let outcome = try rest.isEmpty ? body(&self) : self.forEach(rest, body)
+            self.trail.thin(since: source.upperBound)
             if outcome != true {
                 self.slots.removeLast()
                 return outcome
@@ -113,7 +132,10 @@ extension Evaluator {
         if let last = iterator.last {
             let end = try last.evaluate(&self)
             if let sequence = ElementSequence(from: source, through: end, isDescendingAllowed: true) { return sequence }
-            self.warn("A range with '..' needs numbers or dates, not \(source.typeName) and \(end.typeName)")
+            _ = self.null(
+                "A range with '..' needs numbers or dates, not \(source.typeName) and \(end.typeName)",
+                as: Evaluator.fault(source, end)
+            )
             return nil
         }
         switch source {
@@ -125,7 +147,10 @@ extension Evaluator {
             return ElementSequence(elements: elements)
         case .range(let range):
             if let sequence = ElementSequence(range) { return sequence }
-            self.warn("Only a closed, ascending range of numbers or dates can be iterated")
+            _ = self.null(
+                "Only a closed, ascending range of numbers or dates can be iterated",
+                as: Evaluator.fault(range.start, range.end)
+            )
             return nil
         case .null:
             self.warn("The list to iterate is Null")

@@ -25,9 +25,12 @@ extension Compiler {
         let operand = self.compile(operand)
         return Operation { evaluator throws(FEELEvaluationError) in
             try evaluator.begin()
+            let mark = evaluator.trail.count
             let value = try operand.evaluate(&evaluator)
             evaluator.leave()
-            return try apply(&evaluator, value)
+            let result = try apply(&evaluator, value)
+            evaluator.trail.settle(result, since: mark)
+            return result
         }.folded([operand])
     }
 
@@ -47,19 +50,25 @@ extension Compiler {
         guard let literal = right.literal, !left.isConstant else {
             return Operation { evaluator throws(FEELEvaluationError) in
                 try evaluator.begin()
+                let mark = evaluator.trail.count
                 let first = try left.evaluate(&evaluator)
                 let second = try right.evaluate(&evaluator)
                 evaluator.leave()
-                return try evaluator.compare(comparison, first, second)
+                let result = try evaluator.compare(comparison, first, second)
+                evaluator.trail.settle(result, since: mark)
+                return result
             }.folded([left, right])
         }
         // Most conditions are of this kind.
         return Operation { evaluator throws(FEELEvaluationError) in
             try evaluator.begin()
+            let mark = evaluator.trail.count
             let value = try left.evaluate(&evaluator)
             try evaluator.step()
             evaluator.leave()
-            return try evaluator.compare(comparison, value, literal)
+            let result = try evaluator.compare(comparison, value, literal)
+            evaluator.trail.settle(result, since: mark)
+            return result
         }
     }
 
@@ -86,14 +95,19 @@ extension Compiler {
         return Operation { evaluator throws(FEELEvaluationError) in
             try evaluator.begin()
             var hasNull = false
+            let mark = evaluator.trail.count
             for operand in operands {
-                guard case .boolean(let value) = try operand.evaluate(&evaluator) else {
-                    hasNull = true
-                    continue
-                }
-                if value == decisive {
+                switch try operand.evaluate(&evaluator) {
+                case .boolean(let value):
+                    guard value == decisive else { continue }
                     evaluator.leave()
+                    evaluator.trail.drop(mark..<evaluator.trail.count)
                     return .boolean(decisive)
+                case .null: hasNull = true
+                case let other:
+                    hasNull = true
+                    let word = decisive ? "or" : "and"
+                    evaluator.trail.raise(.error, "An operand of '\(word)' must be a boolean, not \(other.typeName)")
                 }
             }
             evaluator.leave()
@@ -110,7 +124,10 @@ extension Compiler {
             let last = try upper.evaluate(&evaluator)
             evaluator.leave()
             guard let low = evaluator.order(value, first), let high = evaluator.order(value, last) else {
-                return evaluator.null("Can't compare \(value.typeName) with \(first.typeName) and \(last.typeName)")
+                return evaluator.null(
+                    "Can't compare \(value.typeName) with \(first.typeName) and \(last.typeName)",
+                    as: Evaluator.fault(value, first, last)
+                )
             }
             return .boolean(low >= 0 && high <= 0)
         }.folded([operand, lower, upper])
@@ -124,13 +141,15 @@ extension Compiler {
         if bindsInput { self.pop(1) }
         return Operation { evaluator throws(FEELEvaluationError) in
             try evaluator.begin()
+            let mark = evaluator.trail.count
             let value = try operand.evaluate(&evaluator)
             if bindsInput { evaluator.slots.append(value) }
             let answer = try evaluator.passes(value, anyOf: tests)
             if bindsInput { evaluator.slots.removeLast() }
             evaluator.leave()
+            evaluator.trail.settle(.optional(answer), since: mark)
             if let answer { return .boolean(answer) }
-            return evaluator.null("Can't test whether \(value.typeName) is in the list or range")
+            return evaluator.null("Can't test whether \(value.typeName) is in the list or range", as: nil)
         }.folded([operand] + tests.map(\.operation))
     }
 }

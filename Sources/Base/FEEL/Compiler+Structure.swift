@@ -24,7 +24,11 @@ extension Compiler {
             try evaluator.begin()
             var values: [FEELValue] = []
             values.reserveCapacity(elements.count)
-            for element in elements { values.append(try element.evaluate(&evaluator)) }
+            for element in elements {
+                let mark = evaluator.trail.count
+                values.append(try element.evaluate(&evaluator))
+                evaluator.trail.nest(at: .index(values.count - 1), since: mark)
+            }
             evaluator.leave()
             return try evaluator.produce(values)
         }.folded(elements)
@@ -53,8 +57,12 @@ extension Compiler {
             try evaluator.begin()
             let outerCount = evaluator.slots.count
             var context = template
+            let start = evaluator.trail.count
+            defer { evaluator.trail.unbind(since: start) }
             for index in keys.indices {
+                let mark = evaluator.trail.count
                 var value = try values[index].evaluate(&evaluator)
+                evaluator.trail.nest(at: .key(keys[index]), slot: evaluator.slots.count, since: mark)
                 if case .function(let function) = value { value = .function(function.named(keys[index])) }
                 guard index < template.count else {
                     evaluator.slots.removeLast(evaluator.slots.count - outerCount)
@@ -96,19 +104,24 @@ extension Compiler {
 
     private mutating func conditional(_ branches: [ConditionalBranch], _ otherwise: Node) -> Operation {
         let conditions = self.compile(branches.map(\.condition))
-        let values = self.compile(branches.map(\.value))
-        let otherwise = self.compile(otherwise)
+        let values = self.compile(branches.map(\.value) + [otherwise])
         return Operation { evaluator throws(FEELEvaluationError) in
             try evaluator.begin()
             defer { evaluator.leave() }
-            for index in conditions.indices {
-                switch try conditions[index].evaluate(&evaluator) {
-                case .boolean(true): return try values[index].evaluate(&evaluator)
-                case .boolean(false): continue
-                case let other: evaluator.warn("The condition after 'if' must be a boolean, not \(other.typeName)")
+            let mark = evaluator.trail.count
+            var branch = 0
+            search: while branch < conditions.count {
+                switch try conditions[branch].evaluate(&evaluator) {
+                case .boolean(true): break search
+                case .boolean(false): break
+                case let other: evaluator.refuse(condition: other, after: "if")
                 }
+                branch += 1
             }
-            return try otherwise.evaluate(&evaluator)
+            let failedConditions = mark..<evaluator.trail.count
+            let result = try values[branch].evaluate(&evaluator)
+            if !result.isNull { evaluator.trail.drop(failedConditions) }
+            return result
         }
     }
 
@@ -135,12 +148,13 @@ extension Compiler {
         }
         return Operation { [compiled] evaluator throws(FEELEvaluationError) in
             try evaluator.begin()
+            let mark = evaluator.trail.count
             var value = try base.evaluate(&evaluator)
             for step in compiled {
                 switch step {
-                case .property(let name): value = try evaluator.property(name, of: value)
-                case .element(let index): value = evaluator.element(index, of: value)
-                case .filter(let condition): value = try evaluator.filter(value, condition)
+                case .property(let name): value = try evaluator.property(name, of: value, since: mark)
+                case .element(let index): value = evaluator.element(index, of: value, since: mark)
+                case .filter(let condition): value = try evaluator.filter(value, condition, since: mark)
                 case .invoke(let arguments): value = try evaluator.invoke(value, arguments)
                 }
             }

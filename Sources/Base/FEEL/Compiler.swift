@@ -85,7 +85,11 @@ struct Compiler {
         if places.count == 1, case .variable(let storage) = places[0] {
             return Operation { evaluator throws(FEELEvaluationError) in
                 try evaluator.step()
-                return evaluator.value(at: storage)
+                let value = evaluator.value(at: storage)
+                if evaluator.trail.count > 0, case .slot(let index) = storage {
+                    evaluator.trail.recall(evaluator.frame + index, value)
+                }
+                return value
             }
         }
         self.globals.append(name)

@@ -24,7 +24,7 @@ extension Evaluator {
             guard (first.zone == nil) == (second.zone == nil) else { return false }
             return self.order(left, right) == 0
         case (.dateTime(let first), .dateTime(let second)):
-            guard (first.time.zone == nil) == (second.time.zone == nil) else { return false }
+            guard self.aligned(first, second) != nil else { return false }
             return self.order(left, right) == 0
         default: return self.order(left, right).map { $0 == 0 }
         }
@@ -108,13 +108,23 @@ extension Evaluator {
     }
 
     private func order(_ left: FEELDateTime, _ right: FEELDateTime) -> Int? {
-        guard let first = self.instant(left), let second = self.instant(right),
-            (left.time.zone == nil) == (right.time.zone == nil)
+        guard let (left, right) = self.aligned(left, right), let first = self.instant(left),
+            let second = self.instant(right)
         else { return nil }
         return Evaluator.sign(
             first - self.ignoredFraction(of: left.time),
             second - self.ignoredFraction(of: right.time)
         )
+    }
+
+    /// Both with a zone, or both without; nil if only one has a zone and the environment has none for the other.
+    func aligned(_ left: FEELDateTime, _ right: FEELDateTime) -> (FEELDateTime, FEELDateTime)? {
+        if (left.time.zone == nil) == (right.time.zone == nil) { return (left, right) }
+        guard let zone = self.environment.localZone.flatMap(FEELZone.init(id:)) else { return nil }
+        func zoned(_ value: FEELDateTime) -> FEELDateTime {
+            value.time.zone == nil ? FEELDateTime(date: value.date, time: value.time.inZone(zone)) : value
+        }
+        return (zoned(left), zoned(right))
     }
 
     private func ignoredFraction(of time: FEELTime) -> Int128 {

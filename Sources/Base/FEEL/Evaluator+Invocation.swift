@@ -3,14 +3,18 @@ extension Evaluator {
     private mutating func evaluate(_ operations: [Operation]) throws(FEELEvaluationError) -> [FEELValue] {
         var values: [FEELValue] = []
         values.reserveCapacity(operations.count)
-        for operation in operations { values.append(try operation.evaluate(&self)) }
+        for operation in operations {
+            let mark = self.trail.count
+            values.append(try operation.evaluate(&self))
+            self.trail.nest(at: .index(values.count - 1), since: mark)
+        }
         return values
     }
 
     /// Invokes a value of an expression, which should be a function.
     mutating func invoke(_ value: FEELValue, _ arguments: Compiler.Arguments) throws(FEELEvaluationError) -> FEELValue {
         guard case .function(let function) = value else {
-            return self.null("Only a function can be invoked, not \(value.typeName)")
+            return self.null("Only a function can be invoked, not \(value.typeName)", as: Evaluator.fault(value))
         }
         return try self.invoke(function, arguments, "function")
     }
@@ -21,7 +25,26 @@ extension Evaluator {
         _ arguments: Compiler.Arguments,
         _ name: String
     ) throws(FEELEvaluationError) -> FEELValue {
-        try self.invoke(function, try self.evaluate(arguments.values), names: arguments.names, name)
+        let mark = self.trail.count
+        let values = try self.evaluate(arguments.values)
+        let given = mark..<self.trail.count
+        if !given.isEmpty { self.bind(given, toParametersOf: function, names: arguments.names) }
+        let result = try self.invoke(function, values, names: arguments.names, name)
+        if case .lambda = function.body {
+            self.trail.drop(given)
+        } else {
+            self.trail.settle(result, since: mark)
+        }
+        return result
+    }
+
+    /// Lets the body of a function that is about to run find the failures of its arguments.
+    private mutating func bind(_ arguments: Range<Int>, toParametersOf function: FEELFunction, names: [String]) {
+        guard case .lambda(let lambda) = function.body else { return }
+        for (index, parameter) in lambda.parameters.enumerated() {
+            guard let position = names.isEmpty ? index : names.firstIndex(of: parameter.name) else { continue }
+            self.trail.bind(arguments, at: .index(position), to: self.slots.count + 1 + index)
+        }
     }
 
     /// - Parameter names: the parameter that each value is for; empty if they are in order.
@@ -56,7 +79,7 @@ extension Evaluator {
         mayOmit: Bool
     ) throws(FEELEvaluationError) -> [FEELValue]? {
         guard values.count == parameters.count || mayOmit && !names.isEmpty else {
-            self.warn("\(name) takes \(parameters.count) arguments, not \(values.count)")
+            _ = self.null("\(name) takes \(parameters.count) arguments, not \(values.count)")
             return nil
         }
         var arguments = values
@@ -64,7 +87,7 @@ extension Evaluator {
             let positions = parameters.map { names.firstIndex(of: $0.name) }
             guard positions.count(where: { $0 != nil }) == names.count else {
                 let (expected, given) = (parameters.map(\.name).joined(separator: ", "), names.joined(separator: ", "))
-                self.warn("\(name) takes the arguments (\(expected)), not (\(given))")
+                _ = self.null("\(name) takes the arguments (\(expected)), not (\(given))")
                 return nil
             }
             arguments = positions.map { $0.map { values[$0] } ?? .null }
@@ -82,7 +105,7 @@ extension Evaluator {
                     widensDates: self.environment.dialect == .standard
                 )
             else {
-                self.warn("The argument '\(parameter.name)' has the wrong type, \(value.typeName)")
+                _ = self.null("The argument '\(parameter.name)' has the wrong type, \(value.typeName)")
                 return nil
             }
             arguments[index] = argument
@@ -127,7 +150,19 @@ extension Evaluator {
         _ form: BuiltinFunction.Form?,
         _ arguments: Compiler.Arguments
     ) throws(FEELEvaluationError) -> FEELValue {
-        try self.invoke(builtin, form, try self.evaluate(arguments.values), names: arguments.names)
+        let mark = self.trail.count
+        let values = try self.evaluate(arguments.values)
+        let result = try self.invoke(builtin, form, values, names: arguments.names)
+        if self.trail.count > mark {
+            self.trail.settle(
+                result,
+                of: form == nil ? "" : builtin.name,
+                values,
+                positions: form?.positions ?? [],
+                since: mark
+            )
+        }
+        return result
     }
 
     private mutating func invoke(
@@ -147,7 +182,10 @@ extension Evaluator {
         if let value = try builtin.body(&self, arguments) { return value }
         if let elements = arguments.elements, let value = try builtin.body(&self, elements) { return value }
         let types = arguments.values.map(\.typeName).joined(separator: ", ")
-        return self.null("Failed to invoke function '\(builtin.name)' with (\(types))")
+        return self.null(
+            "Failed to invoke function '\(builtin.name)' with (\(types))",
+            as: Evaluator.fault(arguments: values)
+        )
     }
 }
 

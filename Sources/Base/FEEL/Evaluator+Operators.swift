@@ -7,13 +7,17 @@ extension Evaluator {
     ) throws(FEELEvaluationError) -> FEELValue {
         if case .number(let first) = left, case .number(let second) = right {
             if let result = Evaluator.apply(operation, first, second) { return .number(result) }
+            if operation == .divide, second.isZero { return self.null("Can't divide by zero") }
             return self.null("The result of \(operation.rawValue) is out of range")
         }
         if case .string(let first) = left, case .string(let second) = right, operation == .add {
             return try self.produce(first + second)
         }
         if let result = self.temporal(operation, left, right) { return result }
-        return self.null("Can't apply '\(operation.rawValue)' to \(left.typeName) and \(right.typeName)")
+        return self.null(
+            "Can't apply '\(operation.rawValue)' to \(left.typeName) and \(right.typeName)",
+            as: Evaluator.fault(left, right)
+        )
     }
 
     private static func apply(_ operation: ArithmeticOperator, _ left: Decimal, _ right: Decimal) -> Decimal? {
@@ -36,7 +40,8 @@ extension Evaluator {
         case .yearsMonthsDuration(let duration):
             // The parser never yields the one length without an opposite.
             return .yearsMonthsDuration(FEELYearsMonthsDuration(months: 0 &- duration.months))
-        default: return self.null("The operand of '-' must be a number, not \(value.typeName)")
+        default:
+            return self.null("The operand of '-' must be a number, not \(value.typeName)", as: Evaluator.fault(value))
         }
     }
 
@@ -50,14 +55,23 @@ extension Evaluator {
         }
         if comparison == .equal || comparison == .notEqual {
             guard let isEqual = try self.equal(left, right) else {
-                return self.null("Can't compare \(left.typeName) with \(right.typeName)")
+                return self.null(Evaluator.incomparable(left, right))
             }
             return .boolean(isEqual == (comparison == .equal))
         }
         guard let order = self.order(left, right) else {
-            return self.null("Can't compare \(left.typeName) with \(right.typeName)")
+            return self.null(Evaluator.incomparable(left, right), as: Evaluator.fault(left, right))
         }
         return .boolean(Evaluator.holds(comparison, order))
+    }
+
+    static func incomparable(_ left: FEELValue, _ right: FEELValue) -> String {
+        let text = "Can't compare \(left.typeName) with \(right.typeName)"
+        switch (left, right) {
+        case (.dateTime, .dateTime), (.time, .time), (.date, .dateTime), (.dateTime, .date):
+            return text + ", because only one has a time zone"
+        default: return text
+        }
     }
 
     static func holds(_ comparison: ComparisonOperator, _ order: Int) -> Bool {

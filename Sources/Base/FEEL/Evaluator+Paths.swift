@@ -1,30 +1,51 @@
 /// Paths and filters.
 extension Evaluator {
-    mutating func property(_ name: String, of value: FEELValue) throws(FEELEvaluationError) -> FEELValue {
+    /// - Parameter mark: where the trail of the value begins.
+    mutating func property(
+        _ name: String,
+        of value: FEELValue,
+        since mark: Int
+    ) throws(FEELEvaluationError) -> FEELValue {
+        if self.trail.count > mark, !value.isNull {
+            var part = value
+            if case .context(let context) = value { part = context[name] ?? .null }
+            self.trail.select(.key(name), giving: part, since: mark)
+        }
+        return try self.property(name, of: value)
+    }
+
+    private mutating func property(_ name: String, of value: FEELValue) throws(FEELEvaluationError) -> FEELValue {
         switch value {
         case .context(let context):
             if let entry = context[name] { return entry }
-            return self.null("No context entry found with key '\(name)'")
+            return self.null("No context entry found with key '\(name)'", as: .missing)
         case .list(let elements):
             try self.step(count: elements.count)
             var values: [FEELValue] = []
             values.reserveCapacity(elements.count)
+            let start = self.trail.count
             for element in elements {
+                let mark = self.trail.count
                 if case .list = element {
                     values.append(self.null("Expected a context, but got list"))
                 } else {
                     values.append(try self.property(name, of: element))
                 }
+                self.trail.nest(at: .index(values.count - 1), since: mark)
+                self.trail.thin(since: start)
             }
             return try self.produce(values)
-        case .null: return self.null("No context entry found with key '\(name)' in Null")
+        case .null: return self.null("No context entry found with key '\(name)' in Null", as: nil)
         default:
             if let property = self.temporalProperty(name, of: value) { return property }
-            return self.null("No property found with name '\(name)' of value with type '\(value.typeName)'")
+            return self.null(
+                "No property found with name '\(name)' of value with type '\(value.typeName)'",
+                as: value.isBlank ? nil : .error
+            )
         }
     }
 
-    mutating func element(_ index: Int, of value: FEELValue) -> FEELValue {
+    mutating func element(_ index: Int, of value: FEELValue, since mark: Int) -> FEELValue {
         let elements: [FEELValue]
         switch value {
         case .list(let list): elements = list
@@ -34,12 +55,21 @@ extension Evaluator {
         let position = index > 0 ? index - 1 : elements.count + index
         // Only a list's own length bounds the position; an index beyond it adds up to something negative or too large.
         guard index != 0, position >= 0, position < elements.count else {
-            return self.null("The index \(index) is outside the list's \(elements.count) elements")
+            // A list may be empty because its filter has failed.
+            if !elements.isEmpty { self.trail.drop(mark..<self.trail.count) }
+            return self.null("The index \(index) is outside the list's \(elements.count) elements", as: nil)
+        }
+        if self.trail.count > mark, case .list = value {
+            self.trail.select(.index(position), giving: elements[position], since: mark)
         }
         return elements[position]
     }
 
-    mutating func filter(_ value: FEELValue, _ condition: Operation) throws(FEELEvaluationError) -> FEELValue {
+    mutating func filter(
+        _ value: FEELValue,
+        _ condition: Operation,
+        since mark: Int
+    ) throws(FEELEvaluationError) -> FEELValue {
         let elements: [FEELValue]
         switch value {
         case .list(let list): elements = list
@@ -50,8 +80,11 @@ extension Evaluator {
         self.slots.append(elements.first ?? .null)
         defer { self.slots.removeLast(self.slots.count - slot) }
         var results: [FEELValue] = []
+        let start = self.trail.count
         if elements.isEmpty {
-            if case .number = try condition.evaluate(&self) { return .null }
+            let outcome = try condition.evaluate(&self)
+            self.trail.drop(start..<self.trail.count)
+            if case .number = outcome { return .null }
             return .list([])
         }
         for index in elements.indices {
@@ -60,9 +93,15 @@ extension Evaluator {
             switch try condition.evaluate(&self) {
             case .boolean(true): results.append(elements[index])
             case .number(let number) where index == 0:
-                return number.truncatedInt.map { self.element($0, of: value) } ?? .null
-            default: continue
+                return number.truncatedInt.map { self.element($0, of: value, since: mark) } ?? .null
+            default: self.trail.thin(since: start)
             }
+        }
+        if self.trail.count > mark {
+            // A condition that has failed explains an empty list, and the nulls that may come of that.
+            if !results.isEmpty { self.trail.drop(start..<self.trail.count) }
+            if !results.contains(where: \.mayHoldNull) { self.trail.drop(mark..<start) }
+            self.trail.settle(.list(results), since: mark)
         }
         return try self.produce(results)
     }

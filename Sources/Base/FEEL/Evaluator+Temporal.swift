@@ -2,6 +2,11 @@ import Encodings
 
 /// Arithmetic and properties of dates, times and durations (DMN 1.3, tables 45 to 53 and 65).
 extension Evaluator {
+    var now: FEELDateTime? {
+        let now = FEELDateTime(epochMilliseconds: self.environment.nowEpochMilliseconds)
+        return self.environment.localZone.flatMap { now?.atOffset(of: $0, self.environment.timeZoneRules) } ?? now
+    }
+
     /// The result of an operator on temporal values, or nil if it is not defined for them.
     mutating func temporal(_ operation: ArithmeticOperator, _ left: FEELValue, _ right: FEELValue) -> FEELValue? {
         switch operation {
@@ -65,8 +70,8 @@ extension Evaluator {
             first = self.instant(one)
             second = self.instant(other)
         case (.date, .date), (.dateTime, .dateTime), (.date, .dateTime), (.dateTime, .date):
-            guard let one = self.midnight(left), let other = self.midnight(right),
-                (one.time.zone == nil) == (other.time.zone == nil)
+            guard let start = self.midnight(left), let end = self.midnight(right),
+                let (one, other) = self.aligned(start, end)
             else { return nil }
             first = self.instant(one)
             second = self.instant(other)
@@ -76,9 +81,10 @@ extension Evaluator {
         return FEELDaysTimeDuration(totalNanoseconds: first - second).map(FEELValue.daysTimeDuration)
     }
 
-    /// A date-time; a date counts as its midnight in UTC.
+    /// A date-time; a date counts as its midnight, in UTC unless the environment has a zone.
     private func midnight(_ value: FEELValue) -> FEELDateTime? {
         switch value {
+        case .date(let date) where self.environment.localZone != nil: FEELDateTime(date: date, time: .midnight)
         case .date(let date): FEELDateTime(date: date, time: FEELTime.midnight.inZone(.utc))
         case .dateTime(let dateTime): dateTime
         default: nil

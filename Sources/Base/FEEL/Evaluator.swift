@@ -11,6 +11,9 @@ struct Evaluator {
     /// The captured values of the running function.
     var captures: [FEELValue] = []
     private(set) var warnings: [String] = []
+    var trail = FailureTrail()
+    /// Those of the expressions that a `FEELEvaluation` has finished.
+    var failures: [FEELFailure] = []
     /// How many results of `uuid()` and `random number()` were handed out.
     var randomCount: UInt64 = 0
     private(set) var stepCount = 0
@@ -152,8 +155,11 @@ struct Evaluator {
     }
 
     /// Null, with a warning.
-    mutating func null(_ warning: @autoclosure () -> String) -> FEELValue {
+    ///
+    /// - Parameter kind: nil if it is no failure. Otherwise the warning must not contain a value.
+    mutating func null(_ warning: @autoclosure () -> String, as kind: FEELFailure.Kind? = .error) -> FEELValue {
         self.warn(warning())
+        if let kind { self.trail.raise(kind, warning()) }
         return .null
     }
 
@@ -186,7 +192,7 @@ struct Evaluator {
 
     /// A variable given from outside, or the built-in function of that name.
     mutating func global(_ name: String, _ builtin: FEELValue?) -> FEELValue {
-        self.scope.value(of: name) ?? builtin ?? self.null("No variable found with name '\(name)'")
+        self.scope.value(of: name) ?? builtin ?? self.null("No variable found with name '\(name)'", as: .missing)
     }
 
     /// A temporal value if the rules know its zone, else null. A date and time gets its offset.
@@ -200,7 +206,8 @@ struct Evaluator {
         default: return value
         }
         guard case .named(let name) = zone, self.offset(zone: name, utc: 0) == nil else { return value }
-        return self.null("The time zone '\(name)' is unknown")
+        self.trail.raise(.error, "The time zone is unknown")
+        return self.null("The time zone '\(name)' is unknown", as: nil)
     }
 
     func offset(zone: String, utc: Int64) -> Int? {

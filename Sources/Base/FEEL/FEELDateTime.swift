@@ -94,6 +94,11 @@ package struct FEELDateTime: Sendable, Hashable, CustomStringConvertible {
         return moved
     }
 
+    /// The same instant with the offset that a zone has then.
+    package func atOffset(of zone: String, _ rules: some TimeZoneRules) -> FEELDateTime? {
+        self.moved(to: zone, rules).map { FEELDateTime(date: $0.date, time: $0.timeWithOffset) }
+    }
+
     /// The time of day, with the offset in place of a named zone if it is known.
     package var timeWithOffset: FEELTime { self.knownOffset.map { self.time.inZone(.offset($0)) } ?? self.time }
 

@@ -21,6 +21,9 @@ package struct FEELEnvironment: Sendable {
     /// What `uuid()` and `random number()` derive their results from: equal seeds give equal results.
     package var randomSeed: UInt64
     package var dialect = FEELDialect.camunda
+    /// The zone of `now()` and `today()`, and of a date and time without one that meets one with a zone, as in a
+    /// database's session. Without it, the former are in UTC and the latter have no order.
+    package var localZone: String?
 
     /// An environment; without rules only UTC and fixed offsets are known.
     package init(
@@ -48,6 +51,10 @@ package struct FEELResult: Sendable, Equatable {
     package let warnings: [String]
     /// How many steps it took.
     package let steps: Int
+    /// The nulls in `value` that come from a failure, in the order of evaluation. Of a loop, only the first few.
+    package var failures: [FEELFailure] = []
+    /// How many errors there were, also those that the expression has handled.
+    package var errorCount = 0
 }
 
 /// Why an evaluation was aborted.

@@ -16,6 +16,8 @@ package struct FEELEvaluation {
     package var environment: FEELEnvironment { self.evaluator.environment }
     /// Why values became null, in the order of evaluation, at most 64.
     package var warnings: [String] { self.evaluator.warnings }
+    /// The first failures of the expressions and tests, whatever others have made of their nulls.
+    package var failures: [FEELFailure] { self.evaluator.failures }
     /// The steps taken so far.
     package var steps: Int { self.evaluator.stepCount }
 
@@ -23,10 +25,12 @@ package struct FEELEvaluation {
         _ expression: FEELExpression,
         in scope: any FEELScope
     ) throws(FEELEvaluationError) -> FEELValue {
+        let mark = self.evaluator.trail.count
         let outer = self.evaluator.open(scope)
         defer { self.evaluator.close(outer) }
         let value = try expression.root.evaluate(&self.evaluator)
         try self.evaluator.checkSize(of: value)
+        self.evaluator.conclude(value, of: expression.source, since: mark)
         return value
     }
 
@@ -48,7 +52,11 @@ package struct FEELEvaluation {
         precondition(names.isEmpty || names.count == arguments.count, "Expected a name for each argument")
         let outer = self.evaluator.open(self.evaluator.scope)
         defer { self.evaluator.close(outer) }
-        return try self.evaluator.invoke(function, arguments, names: names)
+        let mark = self.evaluator.trail.count
+        let value = try self.evaluator.invoke(function, arguments, names: names)
+        // Its size is not checked yet, so it must not be searched.
+        self.evaluator.conclude(value.isNull ? .null : .list([]), of: "", since: mark)
+        return value
     }
 
     /// Whether a value is of a type; null always is.
@@ -88,4 +96,36 @@ package struct FEELEvaluation {
     package mutating func leave() { self.evaluator.leave() }
 
     package mutating func warn(_ text: String) { self.evaluator.warn(text) }
+
+    /// Notes an error that the host has found.
+    ///
+    /// - Parameter reason: must not contain a value.
+    package mutating func fail(_ reason: String, in source: String) {
+        self.evaluator.keep([FEELFailure(kind: .error, reason: reason, source: source)])
+    }
+
+    /// Names the part of the host's model for the failures that have none yet.
+    package mutating func attributeFailures(to owner: String) {
+        for index in self.evaluator.failures.indices where self.evaluator.failures[index].owner == nil {
+            self.evaluator.failures[index].owner = owner
+        }
+    }
+}
+
+extension Evaluator {
+    /// How many failures of each kind an evaluation keeps.
+    private static let failureLimit = 8
+
+    /// Keeps the failures of an expression that has ended.
+    @inline(__always)
+    mutating func conclude(_ result: FEELValue, of source: String, since mark: Int) {
+        if self.trail.count > mark { self.keep(self.trail.conclude(result, of: source, since: mark)) }
+    }
+
+    mutating func keep(_ failures: [FEELFailure]) {
+        for failure in failures where !self.failures.contains(failure) {
+            let count = self.failures.count { $0.kind == failure.kind }
+            if count < Evaluator.failureLimit { self.failures.append(failure) }
+        }
+    }
 }

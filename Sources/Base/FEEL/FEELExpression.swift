@@ -42,6 +42,9 @@ package struct FEELExpression: Sendable {
         var evaluator = Evaluator(scope: scope, environment: environment)
         let value = try self.root.evaluate(&evaluator)
         try evaluator.checkSize(of: value)
-        return FEELResult(value: value, warnings: evaluator.warnings, steps: evaluator.stepCount)
+        var result = FEELResult(value: value, warnings: evaluator.warnings, steps: evaluator.stepCount)
+        result.failures = evaluator.trail.conclude(value, of: self.source, since: 0)
+        result.errorCount = evaluator.trail.errorCount
+        return result
     }
 }

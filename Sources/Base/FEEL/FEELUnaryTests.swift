@@ -44,7 +44,12 @@ package struct FEELUnaryTests: Sendable {
     ) throws(FEELEvaluationError) -> FEELResult {
         var evaluator = Evaluator(scope: scope, environment: environment)
         let answer = try evaluator.test(value, against: self, in: scope)
-        return FEELResult(value: .optional(answer), warnings: evaluator.warnings, steps: evaluator.stepCount)
+        return FEELResult(
+            value: .optional(answer),
+            warnings: evaluator.warnings,
+            steps: evaluator.stepCount,
+            failures: evaluator.failures
+        )
     }
 
     package var shape: Shape {
@@ -101,7 +106,10 @@ extension Evaluator {
         let outer = self.open(scope)
         defer { self.close(outer) }
         self.slots.append(value)
-        return try self.passes(value, anyOf: tests.tests).map { $0 != tests.isNegated }
+        let mark = self.trail.count
+        let answer = try self.passes(value, anyOf: tests.tests).map { $0 != tests.isNegated }
+        self.conclude(.optional(answer), of: tests.source, since: mark)
+        return answer
     }
 
     /// True if one test is passed, else nil if one has no answer.
@@ -118,9 +126,21 @@ extension Evaluator {
             default: answer = try self.passes(value, against: outcome)
             }
             if answer == true { return true }
-            if answer == nil { hasNull = true }
+            guard answer == nil else { continue }
+            hasNull = true
+            self.noteUnanswered(value, against: outcome)
         }
         return hasNull ? nil : false
+    }
+
+    private mutating func noteUnanswered(_ value: FEELValue, against test: FEELValue) {
+        var other = test
+        if case .range(let range) = test {
+            if range.comparison == nil, range.start.isNull || range.end.isNull { return }
+            other = range.start.isNull ? range.end : range.start
+        }
+        guard let kind = Evaluator.fault(value, other) else { return }
+        self.trail.raise(kind, Evaluator.incomparable(value, other))
     }
 }
 

@@ -56,7 +56,8 @@ extension Operation {
     func folded(_ operands: [Operation]) -> Operation {
         guard operands.allSatisfy(\.isConstant) else { return self }
         var trial = Operation.trial()
-        guard let value = try? self.evaluate(&trial), trial.warnings.isEmpty, value.isFixed else { return self }
+        guard let value = try? self.evaluate(&trial), trial.warnings.isEmpty, trial.trail.count == 0, value.isFixed
+        else { return self }
         let (steps, bytes) = (trial.stepCount, trial.producedBytes)
         let original = self.evaluate
         return Operation(isConstant: true) { evaluator throws(FEELEvaluationError) in

@@ -88,6 +88,9 @@ package struct JobArguments: Sendable {
     /// The value as it was given, without a default.
     package subscript(name: String) -> JSONValue? { object[name].flatMap { $0.isNull ? nil : $0 } }
 
+    /// Whether it is given, as null. For most arguments that is the same as leaving them out.
+    package func isNull(_ name: String) -> Bool { object[name]?.isNull == true }
+
     /// The failure for an argument that is not what it should be. It does not quote the value.
     package func mismatch(_ name: String, expected: String) -> JobFailure {
         .invalid("'\(path).\(name)' must be \(expected), but is \(self[name]?.kindName ?? "missing")")

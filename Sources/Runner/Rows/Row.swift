@@ -65,6 +65,8 @@ package final class Row {
     package internal(set) var line = 0
     /// Why it is malformed.
     var damage: String?
+    /// The cells that are null because the source does not have them at all.
+    var absent: Set<Int> = []
     var hasQuotes = false
     /// Set only for the records in which the header is searched.
     var followsEmptyRow = false
@@ -89,6 +91,7 @@ package final class Row {
 
     package func reset() {
         cells.removeAll(keepingCapacity: true)
+        if !absent.isEmpty { absent = [] }
         (bytes.count, cellStart, line, damage, hasQuotes) = (0, 0, 0, nil, false)
     }
 
@@ -114,6 +117,7 @@ package final class Row {
         reset()
         for index in other.cells.indices { add(other.cells[index].kind, other[index]) }
         (layout, line, damage, hasQuotes) = (other.layout, other.line, other.damage, other.hasQuotes)
+        absent = other.absent
     }
 
     package func duplicate() -> Row {

@@ -32,14 +32,19 @@ package final class RowDecision {
         }
         // Either would silently match the wrong rule, or none, in every row.
         for warning in result.warnings {
-            if warning.hasPrefix("No variable found") {
+            if warning.hasPrefix(RowFault.unknownVariable) {
                 throw RowFault(
                     "\(warning), which the decision reads; add it to 'variables', or to 'schema' if rows may lack it"
                 )
             }
+            if warning.hasPrefix(RowFault.unknownFunction) { throw RowFault(misspelled: warning) }
             if warning.hasPrefix(DecisionEvaluation.textWarning) {
                 throw RowFault("\(warning). Give the column its type in 'schema'.")
             }
+        }
+        // A later part of the decision may have handled the null.
+        if let failure = result.failedExpressions.first(where: { $0.kind == .error }), result.output.holdsNull {
+            throw RowFault(failure)
         }
         if let warning = result.warnings.first { warn(warning) }
         return result.output

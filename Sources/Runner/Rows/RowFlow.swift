@@ -88,7 +88,7 @@ package final class RowFlow {
     /// - Returns: false after the last row.
     package func next(_ take: (Row) throws -> Void) throws -> Bool {
         guard try read() else {
-            if let note = source.closingNote { attempt.note(note) }
+            for note in source.closingNotes { attempt.note(note) }
             return false
         }
         let number = source.position

@@ -150,7 +150,9 @@ final class DecisionTable: Sendable {
         for column in columns.indices {
             positions.append(columns[column].position(of: values[column], feel))
             if case .string(let text) = values[column], columns[column].excludesText {
-                feel.warn("\(DecisionEvaluation.textWarning) \(quoted(self.inputs[column].title)): \(quoted(text))")
+                let reason = "\(DecisionEvaluation.textWarning) \(quoted(self.inputs[column].title))"
+                feel.warn("\(reason): \(quoted(text))")
+                feel.fail(reason, in: self.inputs[column].text)
             }
         }
         try feel.step(count: self.index.blockCount * max(columns.count / 4, 1))

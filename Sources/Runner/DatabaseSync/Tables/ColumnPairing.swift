@@ -22,9 +22,10 @@ struct ColumnPairing {
         let source = try sessions.source.existingTable(TableName(definition.names.source))
         let target = try sessions.target.existingTable(TableName(definition.names.target))
         let (sourceKey, context) = (try source.keyColumns(definition.key), sync.databases.source.context)
-        let filter = try definition.filter.map { try RowExpression($0, on: source, context) }
+        let dialect = sessions.source.dialect
+        let filter = try definition.filter.map { try RowExpression($0, on: source, in: dialect, context) }
         let computed: [Computed] = try definition.map.map {
-            (try target.existingColumn($0.name), try RowExpression($0.value, on: source, context))
+            (try target.existingColumn($0.name), try RowExpression($0.value, on: source, in: dialect, context))
         }
         var pairs = try definition.columns.map {
             Sides(source: try source.existingColumn($0.source), target: try target.existingColumn($0.target))

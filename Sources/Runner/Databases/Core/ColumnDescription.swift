@@ -65,6 +65,13 @@ package struct ColumnDescription: Sendable, Equatable {
         case (.json, _): return .json(value.text ?? "")
         case (.boolean, _): return try truth(value, in: dialect)
         case (.integer, .boolean), (.decimal, .boolean), (.float, .boolean): return .integer(value.integer ?? 0)
+        case (.integer, .text(let text)) where NumberText.isAmbiguous(text, isInteger: true),
+            (.decimal, .text(let text)) where NumberText.isAmbiguous(text, isInteger: scale == 0),
+            (.float, .text(let text)) where NumberText.isAmbiguous(text, isInteger: false):
+            throw misfit(
+                "cannot read the number \(quoted(text)), which is ambiguous. "
+                    + "Give it a type and 'decimal' in 'schema', or convert it in 'map'"
+            )
         case (.integer, .number), (.integer, .text): return try whole(value, in: dialect)
         case (.decimal, .number(let text)), (.decimal, .text(let text)): return try exact(value, text, in: dialect)
         case (.float, .text(let text)) where dialect == .sqlite && Double(text)?.isInfinite == true:

@@ -63,6 +63,9 @@ package struct ConnectionZone: Sendable, Equatable {
         return reading(time) + Self.text(ofOffset: offset(at: time.localSeconds - own))
     }
 
+    /// An instant as this zone's clocks show it.
+    func shown(_ time: FEELDateTime) -> FEELDateTime? { time.atOffset(of: name, rules) }
+
     /// Like `+02:00`.
     static func text(ofOffset seconds: Int) -> String {
         let size = abs(seconds)

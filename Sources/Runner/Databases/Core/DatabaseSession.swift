@@ -4,8 +4,14 @@ import ProcessKit
 /// The rows of a query, fetched as they are read. It is valid until its session runs another statement.
 package protocol RowCursor: AnyObject {
     var columns: [String] { get }
+    /// One for each column, or none if all are plain.
+    var forms: [StoredForm] { get }
     /// Nil after the last row.
     func next() throws -> [SQLValue]?
+}
+
+extension RowCursor {
+    package var forms: [StoredForm] { [] }
 }
 
 package enum TransactionMode: Sendable {

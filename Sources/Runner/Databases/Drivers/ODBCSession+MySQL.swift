@@ -5,6 +5,7 @@ extension ODBCSession {
     /// Reads a temporary table whose first column numbers the rows.
     private final class Pages: RowCursor {
         private(set) var columns: [String] = []
+        private(set) var forms: [StoredForm] = []
         private let session: ODBCSession
         private var page: any RowCursor
         private var (start, last): (Int64, Int64) = (0, 0)
@@ -12,6 +13,7 @@ extension ODBCSession {
         init(_ session: ODBCSession) throws {
             (self.session, page) = (session, try Self.page(after: 0, session))
             columns = Array(page.columns.dropFirst())
+            forms = Array(page.forms.dropFirst())
         }
 
         private static func page(after last: Int64, _ session: ODBCSession) throws -> any RowCursor {

@@ -66,6 +66,11 @@ final class ODBCStatement: RowCursor {
         try describeColumns(handle)
     }
 
+    /// ODBC's codes 1 and -8 are `char` and `nchar`. It does not tell MySQL's `boolean` from another `tinyint`, -6.
+    var forms: [StoredForm] {
+        types.map { $0 == 1 || $0 == -8 ? .padded : $0 == -6 && session.dialect == .mysql ? .boolean : .plain }
+    }
+
     deinit { close() }
 
     func close() { if let handle = exchange(&handle, with: nil) { _ = session.odbc.freeHandle(3, handle) } }

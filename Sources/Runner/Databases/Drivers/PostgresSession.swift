@@ -26,6 +26,8 @@ final class PostgresSession: DatabaseSession {
             (self.session, result) = (session, first)
         }
 
+        var forms: [StoredForm] { types.map { $0 == PostgresText.paddedText ? .padded : .plain } }
+
         deinit { if let result { session.pq.clear(result) } }
 
         func next() throws -> [SQLValue]? {

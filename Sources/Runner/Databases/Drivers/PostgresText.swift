@@ -4,6 +4,8 @@ import JSON
 enum PostgresText {
     typealias Bytes = UnsafeBufferPointer<UInt8>
 
+    /// The OID of `char(n)`.
+    static let paddedText: UInt32 = 1_042
     private static let hexDigits = Array("0123456789abcdef".utf8)
     private static let nul = DatabaseError(.data, "PostgreSQL cannot store the character NUL in a text", state: "22021")
 

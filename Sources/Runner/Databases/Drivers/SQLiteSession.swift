@@ -7,8 +7,7 @@ final class SQLiteSession: DatabaseSession {
     /// A prepared statement with its values bound.
     private final class Cursor: RowCursor {
         var columns: [String]
-        /// SQLite stores booleans as 0 and 1.
-        var isBoolean: [Bool]
+        var forms: [StoredForm]
         let statement: OpaquePointer
         private let session: SQLiteSession
         var isDone = false
@@ -16,9 +15,9 @@ final class SQLiteSession: DatabaseSession {
         init(_ statement: OpaquePointer, _ session: SQLiteSession) {
             let places = 0..<sqlite3_column_count(statement)
             columns = places.map { place in sqlite3_column_name(statement, place).map { String(cString: $0) } ?? "" }
-            isBoolean = places.map { place in
+            forms = places.map { place in
                 let type = sqlite3_column_decltype(statement, place).map { String(cString: $0) }
-                return SQLiteSession.kind(of: type ?? "") == .boolean
+                return StoredForm(declared: SQLiteSession.kind(of: type ?? ""))
             }
             (self.statement, self.session) = (statement, session)
         }
@@ -41,7 +40,8 @@ final class SQLiteSession: DatabaseSession {
             case SQLITE_NULL: return .null
             case SQLITE_INTEGER:
                 let number = sqlite3_column_int64(statement, place)
-                return isBoolean[Int(place)] && (0...1).contains(number) ? .boolean(number == 1) : .integer(number)
+                let isBoolean = forms[Int(place)] == .boolean && (0...1).contains(number)
+                return isBoolean ? .boolean(number == 1) : .integer(number)
             case SQLITE_FLOAT: return SQLValue(numeral: String(sqlite3_column_double(statement, place)))
             case SQLITE_BLOB: return .blob(Array(bytes(sqlite3_column_blob(statement, place), at: place)))
             default:
@@ -145,7 +145,7 @@ final class SQLiteSession: DatabaseSession {
         _ = try execute("create temp table thalweg_rows (\(names: original.columns.indices.map { "c\($0)" }))")
         _ = try execute("insert into temp.thalweg_rows \(sql)")
         let copy = try prepare("select * from temp.thalweg_rows order by rowid")
-        (copy.columns, copy.isBoolean) = (original.columns, original.isBoolean)
+        (copy.columns, copy.forms) = (original.columns, original.forms)
         return copy
     }
 

@@ -7,6 +7,7 @@ package final class QueryReader: RowReader {
     package let columns: [String]
     /// Of the times that have no offset.
     let zone: ConnectionZone
+    package let view: any ColumnView
     private let cursor: any RowCursor
     private let layout: Layout
 
@@ -23,6 +24,7 @@ package final class QueryReader: RowReader {
         }
         columns = try cursor.distinctColumns()
         (layout, zone) = (Layout(columns), session.zone)
+        view = DatabaseView(Array(zip(columns, cursor.forms)), zone, session.dialect, isDeclaredFirst: false)
     }
 
     package func read(into row: Row) throws -> Bool {

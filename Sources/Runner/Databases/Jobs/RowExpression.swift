@@ -12,7 +12,7 @@ package final class RowExpression {
     private let row = Row()
     private let attempt: Attempt
 
-    package init(_ text: String, on table: TableDescription, _ context: JobContext) throws {
+    package init(_ text: String, on table: TableDescription, in dialect: Dialect, _ context: JobContext) throws {
         let names: [String]
         do {
             names = try FEELExpression(String(text.trimmingPrefix("="))).variableNames
@@ -25,6 +25,8 @@ package final class RowExpression {
         let arguments = try JobArguments(JSONValue(members: ["map": .string(text)]), path: "with")
         rules = try RowRules(arguments, zones: context.zones)
         try rules.addFunctions(context)
+        let forms = inputs.map { ($0.name, $0.storedForm) }
+        rules.view = DatabaseView(forms, table.columns.first?.zone ?? .utc, dialect, isDeclaredFirst: true)
         row.layout = Layout(inputs.map(\.name))
     }
 
@@ -32,7 +34,7 @@ package final class RowExpression {
     /// - Throws: a `DatabaseError` of the kind `data` if it fails for this row only.
     package func value(for values: [SQLValue], isBinary: Bool = false) throws -> SQLValue {
         row.reset()
-        for (column, value) in zip(inputs, values) { row.add(column.typed(value)) }
+        for value in values { row.add(value) }
         do {
             let result = try rules.apply(to: row, index: 1) { attempt.noteOnce("In \(quoted(source)): \($0)") }
             guard let result, !result.layout.isObject else {
@@ -43,26 +45,13 @@ package final class RowExpression {
             return try result.value(at: 0, for: column)
         } catch let fault as RowFault {
             try rules.checkFunctions()
-            guard !fault.text.hasPrefix("No variable found") else {
-                throw JobFailure.invalid(
-                    "\(fault.text.prefix { $0 != ";" }) in \(quoted(source)). Name a source column"
-                )
+            let unknown = "\(fault.text.prefix { $0 != ";" }) in \(quoted(source))"
+            if fault.text.hasPrefix(RowFault.unknownVariable) {
+                throw JobFailure.invalid("\(unknown). Name a source column")
             }
-            throw DatabaseError(.data, "\(quoted(source)) has failed: \(fault.text)")
-        }
-    }
-}
-
-extension ColumnDescription {
-    /// Gives a value of this column the type that the column declares. SQLite has only texts for times, and MySQL only
-    /// numbers for booleans.
-    package func typed(_ value: SQLValue) -> SQLValue {
-        switch (kind, value) {
-        case (.boolean, .integer(let number)) where number == 0 || number == 1: .boolean(number == 1)
-        case (.date, .text(let text)) where Timestamp(text + "T00:00") != nil: .date(text)
-        case (.timestamp, .text(let text)), (.zonedTimestamp, .text(let text)):
-            Timestamp(text).map { .timestamp($0.text) } ?? value
-        default: value
+            if fault.text.hasPrefix(RowFault.unknownFunction) { throw JobFailure.invalid("\(unknown). Correct it") }
+            let isNamed = fault.text.firstRange(of: "' has failed: ") != nil
+            throw DatabaseError(.data, isNamed ? fault.text : "\(quoted(source)) has failed: \(fault.text)")
         }
     }
 }

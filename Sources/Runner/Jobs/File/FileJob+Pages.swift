@@ -35,7 +35,7 @@ extension FileJob {
             for name in rows.missingColumns(of: rules.schema) {
                 attempt.note("There is no column for \(quoted(name)).")
             }
-            defer { if let note = rows.closingNote { attempt.note(note) } }
+            defer { for note in rows.closingNotes { attempt.note(note) } }
             return try pages(stamp: file.stamp) {
                 if rows.position % 8_192 == 8_191 { attempt.progress(rows.progress) }
                 return try next(rows)

@@ -86,6 +86,8 @@ struct TransformJob {
         guard skips || with["rejects"] == nil else { throw JobFailure.invalid("'with.rejects' needs onError: skip") }
         let errorLimit = skips ? try with.integer("maxErrors") ?? .max : 0
         let source = try openSource()
+        try source.expect(rules.schema, isStrict: source.reader is QueryReader)
+        rules.view = (source.reader as? QueryReader)?.view
         let rejects = try openRejects(for: source, beside: with.object("to"))
         for name in source.missingColumns(of: rules.schema) { attempt.note("There is no column for \(quoted(name)).") }
         rules.type = try type.map { RowType($0, readsText: try readsText()) }

@@ -64,7 +64,7 @@ package struct MailJob: Sendable {
         func isEmpty(_ value: JSONValue) -> Bool {
             value.isNull || value.stringValue?.allSatisfy(\.isWhitespace) == true
         }
-        let values = with[name].map { $0.arrayValue ?? [$0] } ?? []
+        let values = with[name].map { $0.arrayValue ?? [$0] } ?? (with.isNull(name) ? [.null] : [])
         // With an empty `to`, the step would succeed although only the copies were sent.
         return try values.filter { name == "to" || !isEmpty($0) }.map { value in
             if let address = value.stringValue.flatMap(MailAddress.init) { return address }

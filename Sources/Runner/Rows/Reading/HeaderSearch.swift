@@ -18,6 +18,9 @@ struct HeaderSearch {
     /// Whether blanks around names are insignificant. Without a schema, names are taken as they stand.
     var isLenient: Bool { isGuessing || format.columns == nil && !wanted.isEmpty }
 
+    /// Whether a header without rows may be an error message. A schema's names tell that for certain.
+    var doubtsLoneHeader: Bool { !isLenient && !format.allowsEmpty }
+
     /// Reads the first records that `skipRows` leaves. Empty ones are left out.
     ///
     /// - Returns: whether `skipRows` has skipped anything.

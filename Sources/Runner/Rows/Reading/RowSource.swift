@@ -14,6 +14,11 @@ package final class RowSource: @unchecked Sendable {
     private(set) var workbook: Workbook?
     private var size = 0
     private var xmlFields: XMLFields?
+    /// Nil for a table with a header.
+    private var census: FieldCensus?
+    /// Rows that were read for the census, and are yet to be passed on.
+    private var ahead: ArraySlice<Row> = []
+    private var isExhausted = false
 
     var table: TableReader? { reader as? TableReader }
 
@@ -88,13 +93,41 @@ package final class RowSource: @unchecked Sendable {
     }
 
     private func check(_ schema: RowSchema) throws {
-        guard let table, let layout = table.layout, table.headerLine != nil else { return }
+        guard let table else { return try expect(schema, isStrict: true) }
+        guard let layout = table.layout else { return }
         try schema.check(header: layout, sheets: workbook?.sheetNames ?? [])
+    }
+
+    /// Reads ahead until the rows have shown a schema's fields, so that none is written if the source is the wrong one.
+    ///
+    /// - Parameter isStrict: false only counts the fields, for the log. A list of a few rows may well lack any of them.
+    package func expect(_ schema: RowSchema, isStrict: Bool) throws {
+        guard !schema.fields.isEmpty, table == nil, self.census == nil else { return }
+        var census = FieldCensus(schema)
+        var size = 0
+        while isStrict, ahead.count < FieldCensus.lookAhead.rows, size < FieldCensus.lookAhead.bytes {
+            let row = Row()
+            isExhausted = try !reader.read(into: row)
+            if isExhausted { break }
+            ahead.append(row)
+            size += row.size
+            census.count(row)
+            if census.needed.isEmpty { break }
+        }
+        let needed = census.needed
+        guard needed.isEmpty else { throw census.failure(lacking: needed, inFirst: isExhausted ? nil : ahead.count) }
+        self.census = census
     }
 
     /// False after the last row.
     package func read(into row: Row) throws -> Bool {
-        guard try reader.read(into: row) else { return false }
+        if let first = ahead.popFirst() {
+            row.copy(from: first)
+            if ahead.isEmpty { ahead = [] }
+        } else {
+            guard !isExhausted, try reader.read(into: row) else { return false }
+            census?.count(row)
+        }
         position += 1
         if format.trims {
             for index in row.cells.indices where row.cells[index].kind == .text {
@@ -128,7 +161,11 @@ package final class RowSource: @unchecked Sendable {
     }
 
     /// For the log, once all rows have been read.
-    package var closingNote: String? {
+    package var closingNotes: [String] {
+        (census?.missing ?? []).map { "No row has the field \(quoted($0.name))." } + [formatNote].compactMap { $0 }
+    }
+
+    private var formatNote: String? {
         if let names = xmlFields?.dropped, !names.isEmpty {
             return "The attributes \(listed(names)) were left out. To keep one, add that name to the schema."
         }

@@ -37,6 +37,9 @@ final class TableReader: RowReader {
         sample = rows[(index.map { $0 + 1 } ?? 0)...]
         (headerLine, isRejects) = (header?.line, header.map(Rejects.isHeader) ?? false)
         if let header, let damage = header.damage { throw JobFailure.badContent("line \(header.line): \(damage)") }
+        if let header, rows.count == 1, !isRejects, search.doubtsLoneHeader {
+            try LoneHeader.check(header.texts, width: search.format.columns?.count)
+        }
         let widest = sample.map(\.count).max() ?? 0
         if let columns = search.format.columns, !isRejects {
             (layout, width) = (Layout(try Self.distinct(columns.map(\.name), in: "'columns'")), columns.count)

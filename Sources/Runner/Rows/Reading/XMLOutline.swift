@@ -49,7 +49,8 @@ struct XMLOutline {
 
     /// Call this at the end of a file without rows.
     func checkIsEmpty() throws {
-        guard likelyRow != nil || hasData && !hasEmptyList else { return }
+        let isError = ["error", "exception", "fault"].contains(names.first?.lowercased() ?? "")
+        guard isError || likelyRow != nil || hasData && !hasEmptyList else { return }
         throw JobFailure.badContent(
             "There is no element \(quoted(element)); the file has \(listed(names)). "
                 + "Set 'element' to the name of a row\(likelyRow.map { ", such as \(quoted($0))" } ?? ""). "

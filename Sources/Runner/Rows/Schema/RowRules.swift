@@ -20,6 +20,8 @@ package final class RowRules {
         /// The result of `decide`, once the row has one.
         var decided: FEELValue?
         var variables: FEELContext
+        var view: (any ColumnView)?
+        var isSecondReading = false
         /// The layout as it was read, before the schema respelled its names.
         private var original = Layout.scalar
         private var places: [(name: String, place: Place)] = []
@@ -34,12 +36,19 @@ package final class RowRules {
         func value(of name: String) -> FEELValue? {
             if let decided, name == RowDecision.variable { return decided }
             return switch places.first(where: { $0.name == name })?.place ?? find(name) {
+            case .row where view != nil && row.layout.isObject:
+                .context(FEELContext(zip(row.layout.names, row.cells.indices.map(cell))))
             case .row: row.feel
             case .index: .number(Decimal(Int64(index)))
             case .nowhere: nil
             case .constant(let value): value
-            case .cell(let position): row.feel(position)
+            case .cell(let position): cell(position)
             }
+        }
+
+        private func cell(_ position: Int) -> FEELValue {
+            guard let view, position < original.names.count else { return row.feel(position) }
+            return view.value(row.feel(position), of: original.names[position], isSecondReading: isSecondReading)
         }
 
         /// What the author named comes first: a file cannot hide it with a column.
@@ -69,6 +78,13 @@ package final class RowRules {
     package let schema: RowSchema
     /// What the rows must fit after all other rules.
     package var type: RowType?
+    /// For rows from a database.
+    package var view: (any ColumnView)? {
+        didSet {
+            scope.view = view
+            environment.localZone = view?.zone
+        }
+    }
     private let checks: [(field: Field, expression: FEELExpression)]
     private let condition: FEELExpression?
     private let mapping: FEELExpression?
@@ -142,9 +158,7 @@ package final class RowRules {
             }
         }
         if let decision, decidesFirst { scope.decided = try decision.evaluate(scope, environment, warn) }
-        if let condition {
-            guard case .boolean(true) = try evaluate(condition, warn) else { return nil }
-        }
+        if let condition, try !condition.holds(evaluate(condition, isCondition: true, warn)) { return nil }
         if let decision, !decidesFirst { scope.decided = try decision.evaluate(scope, environment, warn) }
         guard let mapping else {
             guard let decision, let result = scope.decided else { return row }
@@ -178,19 +192,21 @@ package final class RowRules {
         return new
     }
 
-    private func evaluate(_ expression: FEELExpression, _ warn: (String) -> Void) throws(RowFault) -> FEELValue {
-        if expression.usesRandomness { environment.randomSeed = .random(in: .min ... .max) }
-        let result: FEELResult
-        do {
-            result = try expression.evaluate(scope, environment: environment)
-        } catch {
-            throw RowFault(error.description)
+    private func evaluate(
+        _ expression: FEELExpression,
+        isCondition: Bool = false,
+        _ warn: (String) -> Void
+    ) throws(RowFault) -> FEELValue {
+        func mistakes(_ result: FEELResult) -> Int {
+            result.errorCount + (isCondition && (try? expression.holds(result.value)) == nil ? 1 : 0)
         }
-        // FEEL takes an unknown name for null, so a typo would empty a column or drop every row.
-        if let unknown = result.warnings.first(where: { $0.hasPrefix("No variable found") }) {
-            throw RowFault("\(unknown); correct it, or name it in 'schema' if rows may lack it")
+        var result = try expression.result(onRow: scope, environment)
+        if view?.hasSecondReading == true, mistakes(result) > 0 {
+            scope.isSecondReading = true
+            defer { scope.isSecondReading = false }
+            let second = try expression.result(onRow: scope, environment)
+            if mistakes(second) < mistakes(result) { result = second }
         }
-        if let warning = result.warnings.first { warn(warning) }
-        return result.value
+        return try result.rowValue(warn)
     }
 }

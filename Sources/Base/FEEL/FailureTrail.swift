@@ -1,0 +1,225 @@
+/// Follows the nulls that failures have left in the values of an evaluation, to tell which of them reach its result.
+///
+/// It is a stack. An operation notes `count` before it evaluates its operands, so the entries since that mark are
+/// about them, and then says what it has made of the operands. While nothing has failed, that is one comparison.
+struct FailureTrail {
+    typealias Step = FEELFailure.Step
+
+    private struct Entry {
+        let kind: FEELFailure.Kind
+        let reason: String
+        /// Where in the value the null is.
+        var path: [Step] = []
+        /// True once a function has rearranged the value: the null is somewhere below `path`, if it is still there.
+        var isLoose = false
+        /// The key that a loose null had.
+        var name: String?
+        /// The slot whose value is the part at the first step of `path`.
+        var slot: Int?
+
+        mutating func loosen() {
+            if !self.isLoose, case .key(let key)? = self.path.last { self.name = key }
+            self.path = []
+            self.isLoose = true
+        }
+    }
+
+    /// Bounds the cost of each operation. Missing names get only half, so that they cannot crowd out an error.
+    private static let limit = 64
+    /// How many entries of each kind a loop keeps.
+    private static let loopLimit = 4
+
+    private var entries: [Entry] = []
+    private(set) var errorCount = 0
+
+    @inline(__always) var count: Int { self.entries.count }
+
+    /// The value that is being computed is null for this reason.
+    mutating func raise(_ kind: FEELFailure.Kind, _ reason: @autoclosure () -> String) {
+        if kind == .error { self.errorCount += 1 }
+        if self.hasRoom(for: kind) { self.entries.append(Entry(kind: kind, reason: reason())) }
+    }
+
+    private func hasRoom(for kind: FEELFailure.Kind) -> Bool {
+        self.count < (kind == .error ? FailureTrail.limit : FailureTrail.limit / 2)
+    }
+
+    /// Changes the entries since a mark, and drops those for which `keep` is false.
+    private mutating func revise(since mark: Int, _ keep: (inout Entry) -> Bool) {
+        var end = mark
+        for var entry in self.entries[mark...] {
+            guard keep(&entry) else { continue }
+            self.entries[end] = entry
+            end += 1
+        }
+        self.entries.removeLast(self.count - end)
+    }
+
+    // MARK: - What operations make of their operands
+
+    @inline(__always)
+    mutating func drop(_ range: Range<Int>) {
+        if !range.isEmpty { self.entries.removeSubrange(range) }
+    }
+
+    /// The operands were used up for a result. One that can hold no null has handled their failures.
+    @inline(__always)
+    mutating func settle(_ result: FEELValue, since mark: Int) {
+        if self.count > mark { self.settleEntries(result, since: mark) }
+    }
+
+    private mutating func settleEntries(_ result: FEELValue, since mark: Int) {
+        self.revise(since: mark) { entry in
+            if result.isNull { entry = Entry(kind: entry.kind, reason: entry.reason) } else { entry.loosen() }
+            return result.mayHoldNull
+        }
+    }
+
+    /// The operand has become a part of a list or context.
+    ///
+    /// - Parameter slot: where later operands can read it.
+    @inline(__always)
+    mutating func nest(at step: @autoclosure () -> Step, slot: Int? = nil, since mark: Int) {
+        if self.count > mark { self.nestEntries(at: step(), slot: slot, since: mark) }
+    }
+
+    private mutating func nestEntries(at step: Step, slot: Int?, since mark: Int) {
+        for index in mark..<self.count {
+            self.entries[index].path.insert(step, at: 0)
+            self.entries[index].slot = slot
+        }
+    }
+
+    /// One part was taken out of the operand. A key of a list takes that entry out of each element.
+    mutating func select(_ step: Step, giving part: FEELValue, since mark: Int) {
+        self.revise(since: mark) { entry in
+            var position = 0
+            if case .key = step, case .index? = entry.path.first { position = 1 }
+            guard position < entry.path.count else {
+                guard entry.isLoose, part.isNull else { return part.mayHoldNull }
+                return entry.name.map { step == .key($0) } ?? true
+            }
+            return entry.path.remove(at: position) == step
+        }
+    }
+
+    /// Keeps a loop that fails in every turn from filling the trail.
+    @inline(__always)
+    mutating func thin(since mark: Int) {
+        if self.count > mark + FailureTrail.loopLimit { self.thinEntries(since: mark) }
+    }
+
+    private mutating func thinEntries(since mark: Int) {
+        var counts: [FEELFailure.Kind: Int] = [:]
+        self.revise(since: mark) { entry in
+            counts[entry.kind, default: 0] += 1
+            return counts[entry.kind, default: 0] <= FailureTrail.loopLimit
+        }
+    }
+
+    /// A built-in function has used its arguments, which were nested at their positions in the call.
+    mutating func settle(
+        _ result: FEELValue,
+        of function: String,
+        _ arguments: [FEELValue],
+        positions: [Int],
+        since mark: Int
+    ) {
+        func given(_ parameter: Int) -> Int { positions.firstIndex(of: parameter) ?? parameter }
+        switch function {
+        case "get or else":
+            self.select(.index(given(arguments[given(0)].isNull ? 1 : 0)), giving: result, since: mark)
+        case "context put" where !result.isNull, "put" where !result.isNull:
+            guard case .string(let key) = arguments[given(1)] else { return self.settle(result, since: mark) }
+            self.revise(since: mark) { entry in
+                guard !entry.path.isEmpty else { return false }
+                guard entry.path.removeFirst() == .index(given(2)) else { return entry.path.first != .key(key) }
+                entry.path.insert(.key(key), at: 0)
+                return true
+            }
+        case "context" where !result.isNull:
+            guard case .context(let context) = result else { return }
+            self.revise(since: mark) { entry in
+                if entry.path.count >= 3, case .index(let index) = entry.path[1], index < context.count {
+                    entry.path.replaceSubrange(..<3, with: [.key(context.entries[index].key)])
+                } else {
+                    entry.loosen()
+                }
+                return true
+            }
+        default: self.settle(result, since: mark)
+        }
+    }
+
+    // MARK: - Names
+
+    /// A slot now has the part of an operand at a step. What another part had left in the slot is forgotten.
+    mutating func bind(_ range: Range<Int>, at step: Step, to slot: Int) {
+        for index in range {
+            if self.entries[index].path.first ?? step == step {
+                self.entries[index].slot = slot
+            } else if self.entries[index].slot == slot {
+                self.entries[index].slot = nil
+            }
+        }
+    }
+
+    @inline(__always)
+    mutating func unbind(since mark: Int) {
+        for index in mark..<self.count { self.entries[index].slot = nil }
+    }
+
+    /// A slot was read, so its failures are also those of the value that is being computed.
+    mutating func recall(_ slot: Int, _ value: FEELValue) {
+        guard value.mayHoldNull else { return }
+        for var entry in self.entries where entry.slot == slot && self.hasRoom(for: entry.kind) {
+            entry.path = Array(entry.path.dropFirst())
+            entry.slot = nil
+            self.entries.append(entry)
+        }
+    }
+
+    // MARK: - The result
+
+    /// Takes the entries since a mark, and returns those whose nulls are in the result of an expression.
+    @inline(__always)
+    mutating func conclude(_ result: FEELValue, of source: String, since mark: Int) -> [FEELFailure] {
+        self.count > mark ? self.concludeEntries(result, of: source, since: mark) : []
+    }
+
+    private mutating func concludeEntries(_ result: FEELValue, of source: String, since mark: Int) -> [FEELFailure] {
+        var failures: [FEELFailure] = []
+        for entry in self.entries[mark...] {
+            guard let path = FailureTrail.locate(entry, in: result) else { continue }
+            let failure = FEELFailure(kind: entry.kind, reason: entry.reason, source: source, path: path)
+            if !failures.contains(failure) { failures.append(failure) }
+        }
+        self.drop(mark..<self.count)
+        return failures
+    }
+
+    private static func locate(_ entry: Entry, in result: FEELValue) -> [Step]? {
+        var value = result
+        for (depth, step) in entry.path.enumerated() {
+            switch (value, step) {
+            case (.null, _): return Array(entry.path[..<depth])
+            case (.list(let elements), .index(let index)) where index < elements.count: value = elements[index]
+            case (.context(let context), .key(let key)):
+                guard let part = context[key] else { return nil }
+                value = part
+            default: return nil
+            }
+        }
+        if value.isNull { return entry.path }
+        return entry.isLoose ? value.pathToNull(named: entry.name).map { entry.path + $0 } : nil
+    }
+}
+
+extension FEELValue {
+    var mayHoldNull: Bool {
+        switch self {
+        case .null, .list, .context, .range: true
+        default: false
+        }
+    }
+}

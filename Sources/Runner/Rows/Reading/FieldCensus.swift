@@ -1,0 +1,52 @@
+import JobKit
+
+/// Finds out which fields of a schema no row has. It gives the formats whose rows name their own fields the checks that
+/// a header allows in CSV.
+struct FieldCensus {
+    /// How far a source reads ahead for the fields, before the first row is passed on.
+    static let lookAhead = (rows: 1_000, bytes: 16 << 20)
+
+    private let schema: RowSchema
+    /// The positions of the fields that no row has had yet.
+    private var unseen: [Int]
+    /// The first of the names that the rows do have.
+    private var found: [String] = []
+    private var last: Layout?
+    private var hadAbsent = false
+
+    init(_ schema: RowSchema) {
+        self.schema = schema
+        unseen = Array(schema.fields.indices)
+    }
+
+    /// Empty until there is a row that is an object.
+    var missing: [Field] { last == nil ? [] : unseen.map { schema.fields[$0] } }
+
+    mutating func count(_ row: Row) {
+        guard !unseen.isEmpty, row.layout !== last || hadAbsent, row.layout.isObject else { return }
+        last = row.layout
+        hadAbsent = !row.absent.isEmpty
+        let names = row.layout.names.enumerated().filter { !row.absent.contains($0.offset) }.map(\.element)
+        for name in names where found.count <= 20 && !found.contains(name) { found.append(name) }
+        // Where two columns match one field, the row is a bad one, but the field is there.
+        let lacking = (try? schema.bind(Layout(names)))?.missing ?? []
+        unseen.removeAll { !lacking.contains($0) }
+    }
+
+    /// The fields without which no row could be right.
+    var needed: [Field] {
+        let missing = missing
+        return missing.count == schema.fields.count ? missing : missing.filter(\.isRequired)
+    }
+
+    /// - Parameter rows: how many were looked at, if there may be more.
+    func failure(lacking fields: [Field], inFirst rows: Int?) -> JobFailure {
+        JobFailure(
+            "BAD_ROW",
+            "\(rows.map { "None of the first \($0) rows" } ?? "No row") has \(listed(fields.map(\.name))); "
+                + "they have \(found.isEmpty ? "no fields" : listed(found)). "
+                + "Correct the schema or the source, or name a field in the schema that the rows do have",
+            isFinal: true
+        )
+    }
+}
