@@ -907,7 +907,7 @@ let targets: [Target] = [
     .clang("Features/Schedules/Console", named: "CSchedulesConsole", exclude: ["assets"]),
     .library(
         "Features/Schedules/DropFolders",
-        uses: ["Gateway", "Hashing", "Logs", "Outcomes", "Schedules", "StateMachine"]
+        uses: ["Gateway", "Hashing", "Logs", "Outcomes", "ProcessKit", "Schedules", "StateMachine"]
     ),
     .library(
         "Features/Schedules/Model",

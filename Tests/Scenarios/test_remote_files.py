@@ -318,6 +318,13 @@ class SFTP(EveryProtocol, UnreadableNames, Interruptions, Case):
         self.assertEqual(arrivals(thalweg, schedule, 1)[0]["content"], "{broken")
         await_error(schedule, "5 GiB")
 
+    def test_a_file_that_the_pattern_misses_by_letter_case_is_shown(self):
+        self.server.put("capitals/MAY.CSV", b"may")
+        self.server.put("capitals/june.csv", b"june")
+        schedule = self.watch("capitals", path="capitals", pattern="*.csv")
+        self.assertEqual(arrivals(thalweg, schedule, 1)[0]["content"], "june")
+        await_error(schedule, "misses 'MAY.CSV' only by letter case")
+
     def test_duplicates_by_content(self):
         for name, content in (("a", b"same"), ("a (1)", b"same"), ("b", b"other")):
             self.server.put(f"copies/{name}", content)

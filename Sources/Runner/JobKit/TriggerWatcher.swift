@@ -27,6 +27,7 @@ package protocol WatchChannel: Sendable {
     func deliver(id: String, trigger: JSONValue, cursor: JSONValue?) async throws -> Bool
     func save(cursor: JSONValue) async throws
     func markHealthy()
+    func show(note: String?)
 }
 
 /// One schedule's trigger, for as long as this runner holds it.
@@ -87,6 +88,9 @@ package final class Watch: Sendable {
 
     /// Call this after each successful poll of the outside system. It clears the error on the schedule, and is free.
     package func markHealthy() { channel.markHealthy() }
+
+    /// Shows something on the schedule that is no error, until the next call.
+    package func show(note: String?) { channel.show(note: note) }
 
     /// Stores a stream as an object of the schedule's tenant. Storing the same content under the same name again gives
     /// the same version, so an event may be prepared twice.

@@ -116,10 +116,12 @@ package struct RemoteFileWatcher: TriggerWatcher {
     ///
     /// - Returns: the matching files by name, and one that cannot be fetched because of its name.
     private func listFiles() throws -> ([String: FileObservation], RemoteFile?) {
-        let matching = try client.list(folder).filter { file in
-            file.matches(pattern) && !file.name.hasPrefix(".")
-                && !Self.unfinished.contains(where: file.name.lowercased().hasSuffix)
+        let finished = try client.list(folder).filter { file in
+            !file.name.hasPrefix(".") && !Self.unfinished.contains(where: file.name.lowercased().hasSuffix)
         }
+        let matching = finished.filter { $0.matches(pattern) }
+        let missed = finished.map(\.name).filter { NearMisses.has($0, for: pattern) }
+        watch.show(note: NearMisses.note(missed, for: pattern))
         let files = matching.filter(\.isUsable)
         guard files.count <= Self.fileLimit || moveTo != nil else {
             throw JobFailure.tooLarge(

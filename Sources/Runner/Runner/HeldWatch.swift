@@ -13,6 +13,7 @@ final class HeldWatch: WatchChannel {
         var failure: JobFailure?
         var healthySince: Int64?
         var sequence = 0
+        var note: String?
     }
 
     /// A watcher that connects and then fails on the same event each time must not look as if it had recovered.
@@ -42,6 +43,8 @@ final class HeldWatch: WatchChannel {
     var hasEnded: Bool { self.state.withLock { $0.hasEnded } }
     /// Nil if it was stopped, or has lost its lease.
     var failure: JobFailure? { self.state.withLock { $0.failure } }
+
+    var note: String? { self.state.withLock { $0.note } }
 
     var isHealthy: Bool {
         self.state.withLock { $0.healthySince }.map { Attempt.now - $0 >= Self.provingMilliseconds } ?? false
@@ -118,6 +121,8 @@ final class HeldWatch: WatchChannel {
     func save(cursor: JSONValue) async throws { _ = try await self.send("events", self.numbered(cursor)) }
 
     func markHealthy() { self.state.withLock { $0.healthySince = $0.healthySince ?? Attempt.now } }
+
+    func show(note: String?) { self.state.withLock { $0.note = note.map(TerminalText.sanitized) } }
 
     /// The paths of objects stay as they are: with stars in them, the run could not read its own content.
     private func masked(_ value: JSONValue) -> JSONValue {

@@ -95,7 +95,9 @@ struct WatchSupervisor {
     private func request(types: [String]) -> APIRequest {
         func list(_ texts: some Sequence<String>) -> JSONValue { .array(texts.map { .string($0) }) }
         let (lease, now) = (self.settings.leaseDuration, Attempt.now)
-        let failures = self.errors.map { JSONValue(members: ["watchToken": .string($0), "error": .string($1)]) }
+        // For a watch that is running, the text is only a note. Releases up to 0.3.0 ignore it.
+        let texts = self.errors.merging(self.watches.compactMapValues(\.note)) { error, _ in error }
+        let failures = texts.map { JSONValue(members: ["watchToken": .string($0), "error": .string($1)]) }
         let body = JSONValue(members: [
             "runner": .string(self.name), "lease": .int(Int64(lease.wholeMilliseconds)), "types": list(types),
             "running": list(self.watches.keys), "healthy": list(self.watches.filter { $1.isHealthy }.keys),

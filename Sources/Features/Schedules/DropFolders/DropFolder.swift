@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import Hashing
+import ProcessKit
 import Schedules
 
 /// Why a folder cannot be used now.
@@ -109,6 +110,12 @@ final class DropFolder: Sendable {
         try Self.files(in: inbox, nameLimit: Self.nameLimit) {
             FileSettling.isCandidate($0) && fnmatch(pattern, $0, 0) == 0
         }
+    }
+
+    /// Names the files that a pattern misses only by letter case; nil if there are none.
+    func nearMisses(of pattern: String) throws -> String? {
+        let names = try Self.files(in: inbox) { FileSettling.isCandidate($0) && NearMisses.has($0, for: pattern) }
+        return NearMisses.note(Array(names.found.keys), for: pattern)
     }
 
     /// The oldest first.

@@ -19,6 +19,8 @@ struct FolderPoller {
     private static let claimLimit = 200
     /// For how long a problem may last before the schedule counts as broken.
     private static let patience = Duration.seconds(60)
+    /// Looking for them lists the folder once more.
+    private static let nearMissInterval = Duration.seconds(3)
 
     private let subject: Subject
     private let path: String
@@ -32,6 +34,8 @@ struct FolderPoller {
     private var offers: [DropFolder.Claim: OfferFile] = [:]
     /// The files in `.work` that the last scan could not read or move. They do not count towards `claimLimit`.
     private var stuckCount = 0
+    /// About files that the pattern nearly matches, and when they were looked for.
+    private var nearMisses: (note: String?, at: ContinuousClock.Instant)?
     /// The problem that was last reported to the schedule.
     private var reported: (problem: String, at: ContinuousClock.Instant)?
 
@@ -53,7 +57,8 @@ struct FolderPoller {
                 trouble = "\(error)"
                 logger.warning("cannot process a drop folder", metadata: ["folder": "\(path)", "error": "\(error)"])
             } catch {}
-            await report(trouble.map { "in \(path): \($0)" }, isLasting: .now - lastWorked >= Self.patience)
+            let problem = trouble ?? nearMisses?.note
+            await report(problem.map { "in \(path): \($0)" }, isLasting: .now - lastWorked >= Self.patience)
         } while (try? await Task.sleep(for: .seconds(1))) != nil
     }
 
@@ -84,6 +89,9 @@ struct FolderPoller {
             let now = Int64((ContinuousClock.now - began) / .milliseconds(1))
             var room = Self.claimLimit + stuckCount - claimed.count
             failure = waiting.failure
+            if nearMisses.map({ .now - $0.at >= Self.nearMissInterval }) ?? true {
+                nearMisses = (try await blocking { try folder.nearMisses(of: trigger.pattern) }, .now)
+            }
             for name in settling.settled(waiting.found, for: trigger, now: now) where room > 0 {
                 do {
                     try await blocking { try folder.claim(name) }

@@ -31,7 +31,7 @@ extension LiveSchedule {
         guard !isPaused else { return }
         let brokenAt = watch.downSince.map { $0 + Self.watchPatience }
         progress.state = brokenAt.map { $0 <= now } == true ? .broken : .active
-        progress.reason = isUp ? nil : watch.problem ?? Self.waiting(for: watch)
+        progress.reason = isUp ? watch.note : watch.problem ?? Self.waiting(for: watch)
         let times: [GroupTime?] = [brokenAt, watch.holder == nil ? nil : watch.leaseEnd]
         progress.wakesAt = times.compactMap { $0 }.filter { $0 > now }.min()
     }
@@ -56,6 +56,7 @@ extension LiveSchedule {
         var watch = earlier ?? WatchRecord(key: row.key, tenantID: row.tenantID)
         (watch.type, watch.connection, watch.definedAt) = (trigger.workType, trigger.access.connection, now)
         (watch.problem, watch.downSince) = (nil, nil)
+        watch.note = nil
         if watch.holder != nil { watch.state = .revoked }
         try settle(watch)
     }

@@ -28,7 +28,8 @@ package struct PollWatches: CommandKind, FieldCoded {
     /// The tokens of the watchers that are running, and of those among them that work.
     package var running: [String] = []
     package var healthy: [String] = []
-    /// The tokens of the watchers that have failed, and their errors in the same order.
+    /// The tokens of the watchers that have failed, and their errors in the same order. For a watcher that is
+    /// still running, the text is a note.
     package var failed: [String] = []
     package var errors: [String] = []
     /// The revisions that it does not want now.
@@ -105,6 +106,9 @@ package struct PollWatches: CommandKind, FieldCoded {
                 if watch.leaseEnd > now { watch.state = .revoked }
             } else if healthy.contains(watch.token) {
                 watch.problem = nil
+                if transaction.featureLevel >= 4 {
+                    watch.note = failures[watch.token].map { String($0.unicodeScalars.prefix(Self.problemLength)) }
+                }
             }
             let isRenewed = renews && isCurrent && watch.holder != nil
             guard isRenewed || watch != stored || watch.leaseEnd <= now else { continue }

@@ -32,6 +32,8 @@ package struct WatchRecord: Hashable, Sendable {
     var problem: String?
     /// Since when it has not been working.
     var downSince: GroupTime?
+    /// What its holder has to say although it works.
+    var note: String?
 
     /// The token by which its holder refers to it.
     var token: String { "\(key)-\(epoch)" }
@@ -64,6 +66,7 @@ extension WatchRecord: Record {
         try visitor.field("connectionSavedAt", &connectionSavedAt)
         try visitor.field("problem", &problem)
         try visitor.field("downSince", &downSince)
+        try visitor.field("note", &note, since: 4)
     }
 }
 
