@@ -152,6 +152,7 @@ class Site(Nodes):
         files["guarded.bpmn"] = (MODELS / "guarded.bpmn").read_text().replace('"guarded-work"', '"=kind"')
         files["built-in.bpmn"] = (MODELS / "built-in.bpmn").read_text()
         files["instant.bpmn"] = process("instant", flows("start", "end"))
+        files["faulty.bundle.yaml"] = '{name: faulty, steps: [{id: a, set: "=1 / 0"}]}'
         files["ruled.bpmn"] = ceremony("ruled", rules=RULES.replace("group:sales", "*"), region=True)
         files |= {"guests.schema.json": '{"type": "integer"}', "restaurant.service.yaml": RESTAURANTS}
         body = b"".join(form("resources", *file)[0].removesuffix(b"--part--\r\n") for file in files.items())
@@ -176,6 +177,7 @@ class Site(Nodes):
         for collection in self.makers():
             self.parameter(collection, "name")
         self.post(f"{OWN}/schedules/sample/runs")
+        self.post("/v2/process-instances", processDefinitionId="faulty")
         for name in (
             "jobKey",
             "decisionEvaluationKey",

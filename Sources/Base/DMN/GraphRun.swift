@@ -53,7 +53,7 @@ struct GraphRun {
             var record = self.isTraced ? self.record(index) : nil
             defer {
                 if let record { self.trace.append(record) }
-                if !feel.failures.isEmpty { feel.attributeFailures(to: self.graph.nodes[index].id) }
+                feel.attributeFailures(to: self.graph.nodes[index].id)
             }
             let value = try self.decide(index, &record, &feel)
             record?.output = value

@@ -104,7 +104,14 @@ package struct FEELEvaluation {
         self.evaluator.keep([FEELFailure(kind: .error, reason: reason, source: source)])
     }
 
-    /// Names the part of the host's model for the failures that have none yet.
+    /// Names the part for the failures since the last one, or since the last owner.
+    package mutating func attributeFailures(toPart part: @autoclosure () -> String) {
+        for index in self.evaluator.failures.indices where self.evaluator.failures[index].owner == nil {
+            if self.evaluator.failures[index].part == nil { self.evaluator.failures[index].part = part() }
+        }
+    }
+
+    /// Names the owner for the failures that have none yet.
     package mutating func attributeFailures(to owner: String) {
         for index in self.evaluator.failures.indices where self.evaluator.failures[index].owner == nil {
             self.evaluator.failures[index].owner = owner

@@ -21,8 +21,9 @@ package struct FEELFailure: Sendable, Equatable {
     package let source: String
     /// Where in the result the null is; empty if the result itself is null.
     package var path: [Step] = []
-    /// The part of the host's model that has the expression, such as a decision.
+    /// What in the host's model has the expression, such as a decision, and where in that it is.
     package var owner: String?
+    package var part: String?
 
     /// The path as FEEL writes it, like `lines[2].price`.
     package var place: String {

@@ -46,6 +46,7 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(UndoValueRecord(key: Sample.key(242), elementInstanceKey: Sample.key(101), value: Array("1".utf8)))
     try state.insert(NodeOverrideRecord(key: Sample.key(243), processInstanceKey: Sample.key(100)))
     try state.insert(ProviderHealthRecord.blank)
+    try state.insert(FailedExpressionRecord(key: Sample.key(244), processInstanceKey: Sample.key(100)))
     try state.insert(TypeArrivalRecord.blank)
     try state.insert(AuthorizationDecisionRecord(key: Sample.key(121), processInstanceKey: Sample.key(100)))
     try state.insert(BatchAuthorRecord(operationKey: Sample.key(116)))

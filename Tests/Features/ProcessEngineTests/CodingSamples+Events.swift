@@ -31,6 +31,7 @@ extension CodingSamples {
             )
         ),
         ("evaluationDeleted", EvaluationDeleted(key: key)),
+        ("expressionFailed", ExpressionFailed(FailedExpressionRecord(key: key, decisionID: text, reason: text))),
         ("typeArrived", TypeArrived(.make { ($0.id, $0.arrivalKey) = (key, key) })),
         (
             "serviceBindingAdded",

@@ -40,13 +40,13 @@ tests:
         - {fail: The carrier is down, times: 2}
         - {variables: {trackingNumber: T-2}}
     steps:
-      - message: payment-received
+      - {message: payment-received, variables: {paymentId: P-1}}
     expect: {variables: {trackingNumber: T-2}}
 
   - name: a rejected order is refunded
     start: {total: 1500}
     steps:
-      - message: payment-received
+      - {message: payment-received, variables: {paymentId: P-1}}
       - {task: Task_ApproveOrder, variables: {approved: false}}
     expect:
       sent: {refund-payment: {amount: 1500}, ship-goods: 0}
@@ -55,5 +55,5 @@ tests:
     jobs:
       ship-goods: {error: OUT_OF_STOCK}
     steps:
-      - message: payment-received
+      - {message: payment-received, variables: {paymentId: P-1}}
     expect: {path: [Task_ShipGoods, Task_RefundPayment]}

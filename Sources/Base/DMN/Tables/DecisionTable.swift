@@ -96,9 +96,11 @@ final class DecisionTable: Sendable {
     ) throws(FEELEvaluationError) -> FEELValue {
         var values: [FEELValue] = []
         values.reserveCapacity(self.inputs.count)
+        feel.attributeFailures(toPart: "")
         for input in self.inputs {
             let raw = try graph.evaluate(input.expression, scope, &feel)
             let checked = try graph.check(raw, input.type, &feel)
+            feel.attributeFailures(toPart: "input \(quoted(input.title))")
             guard let checked else { return .null }
             if record != nil { try feel.checkSize(of: checked) }
             record?.inputs.append(EvaluatedInput(id: input.id, name: input.title, value: checked))
@@ -111,6 +113,7 @@ final class DecisionTable: Sendable {
         var hits: [Hit] = []
         for rule in matches {
             hits.append((rule, try self.evaluate(outputs: self.rules[rule].outputs, scope, graph, &feel)))
+            feel.attributeFailures(toPart: "output of rule \(rule + 1)")
         }
         try self.select(&hits, &feel)
         var rows = hits.map { self.row($0.values) }
@@ -153,6 +156,7 @@ final class DecisionTable: Sendable {
                 let reason = "\(DecisionEvaluation.textWarning) \(quoted(self.inputs[column].title))"
                 feel.warn("\(reason): \(quoted(text))")
                 feel.fail(reason, in: self.inputs[column].text)
+                feel.attributeFailures(toPart: "")
             }
         }
         try feel.step(count: self.index.blockCount * max(columns.count / 4, 1))
@@ -182,6 +186,7 @@ final class DecisionTable: Sendable {
     ) throws(FEELEvaluationError) -> Bool {
         var scope = scope
         if let alias = self.inputs[column].alias { scope = Scope(values: FEELContext([(alias, value)]), outer: scope) }
+        defer { feel.attributeFailures(toPart: "rule \(rule + 1), input \(quoted(self.inputs[column].title))") }
         return try feel.test(value, against: self.rules[rule].tests[column], in: scope) == true
     }
 

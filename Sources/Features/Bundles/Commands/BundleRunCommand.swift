@@ -174,6 +174,11 @@ struct BundleRun {
         document["outputs"] = outputs ?? .null
         document["failure"] = failure ?? .null
         document["incidents"] = .array(incidents)
+        let failed = try await FailedExpressions(ofInstance: self.key, self.session.connection)
+        if !failed.items.isEmpty { document["failedExpressions"] = .array(failed.items) }
+        for line in failed.lines where !self.session.isJSON {
+            Console.note("warning: an expression has failed, and gave null: \(line)")
+        }
         try self.session.show(document.value) {
             outputs.map { [TerminalText.sanitizedLines(String(decoding: $0.serializedPretty(), as: UTF8.self))] } ?? []
         }

@@ -3,7 +3,7 @@ import HTTPMessages
 import JSON
 import ProcessEngine
 
-/// Evaluates FEEL expressions on request.
+/// Evaluates FEEL expressions on request, and finds those that have failed.
 enum ExpressionRoutes {
     static let routes: [Route] = [
         Route(
@@ -18,7 +18,8 @@ enum ExpressionRoutes {
                 "referencedSecrets": [.anything],
             ],
             handler: evaluate
-        )
+        ),
+        Route.search("/thalweg/v1/failed-expressions/search", .failedExpression, needs: .login),
     ]
 
     @Sendable

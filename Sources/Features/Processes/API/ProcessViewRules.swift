@@ -10,7 +10,7 @@ enum ProcessViewRules {
         .authorizationDecision,
         .processInstance, .elementInstance, .job, .incident, .variable, .timer, .messageSubscription,
         .correlatedSubscription, .signalSubscription, .conditionSubscription, .serviceBinding,
-        .region, .variableLock,
+        .region, .variableLock, .failedExpression,
     ]
 
     private static let others: [ViewRule] = [

@@ -8,8 +8,8 @@ struct InstanceCommand: AsyncParsableCommand {
         abstract: "Show the details of one process instance.",
         discussion: """
             Shows its state, element instances (indented by scope), the path taken, what it is waiting for, variables, \
-            incidents, jobs and user tasks. An exclamation mark after a state means an open incident. With --watch, \
-            the output is refreshed on every change until the instance ends.
+            incidents, failed expressions, jobs and user tasks. An exclamation mark after a state means an open \
+            incident. With --watch, the output is refreshed on every change until the instance ends.
 
             Examples:
               thalweg instance 2251799813685252
@@ -17,7 +17,8 @@ struct InstanceCommand: AsyncParsableCommand {
 
             With --json one JSON document is printed, with the fields processInstance, elementInstances, variables, \
             incidents, jobs, userTasks, messageSubscriptions, signalSubscriptions, timers, conditionSubscriptions, \
-            regions, locks and calledInstances, each as the server returns it; with --watch one per line.
+            regions, locks, calledInstances and failedExpressions, each as the server returns it; with --watch one \
+            per line.
             """
     )
 
@@ -102,7 +103,8 @@ struct InstanceCommand: AsyncParsableCommand {
             ),
             waits: instance.text("endDate").isEmpty
                 ? try await self.waits(connection, hasLocks: !regions.isEmpty) : InstanceWaits(),
-            regions: regions
+            regions: regions,
+            failedExpressions: try await FailedExpressions(ofInstance: key, connection)
         )
     }
 
@@ -192,6 +194,7 @@ struct InstanceDetails: Equatable, Sendable {
     let userTasks: SearchPage
     var waits = InstanceWaits()
     var regions: [JSONValue] = []
+    var failedExpressions = FailedExpressions()
 
     /// Everything as one JSON document.
     var document: JSONValue {
@@ -209,6 +212,7 @@ struct InstanceDetails: Equatable, Sendable {
         fields["regions"] = .array(self.regions)
         fields["locks"] = .array(self.waits.locks)
         fields["calledInstances"] = .array(self.waits.calls)
+        fields["failedExpressions"] = .array(self.failedExpressions.items)
         return fields.value
     }
 
@@ -233,6 +237,8 @@ struct InstanceDetails: Equatable, Sendable {
         if !self.regions.isEmpty { lines += ["", style.strong("Regions")] + regions.map { "  " + $0 } }
         lines += self.section("Variables", self.variables, .variables, width, style)
         lines += self.section("Incidents", self.incidents, .incidents, width, style)
+        let failed = self.failedExpressions.lines
+        if !failed.isEmpty { lines += ["", style.strong("Failed expressions")] + failed.map { "  " + $0 } }
         lines += self.section("Jobs", self.jobs, .jobs, width, style)
         lines += self.section("User tasks", self.userTasks, .userTasks, width, style)
         return lines

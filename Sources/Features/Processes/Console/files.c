@@ -80,6 +80,9 @@ static const void *const files[] = {
     "assets/pages/comparison.mjs", (const unsigned char[]){
 #embed "assets/pages/comparison.mjs"
     , 0},
+    "assets/pages/failed-expressions.mjs", (const unsigned char[]){
+#embed "assets/pages/failed-expressions.mjs"
+    , 0},
     "assets/pages/incidents.mjs", (const unsigned char[]){
 #embed "assets/pages/incidents.mjs"
     , 0},

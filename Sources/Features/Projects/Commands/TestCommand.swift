@@ -128,7 +128,9 @@ package struct TestCommand: AsyncParsableCommand {
                     let start = ContinuousClock.now
                     let lines = try await bench.run(test)
                     let seconds = (ContinuousClock.now - start) / .seconds(1)
-                    try add(TestResult(file: file, name: test.name, seconds: seconds, lines: lines), to: &report)
+                    var result = TestResult(file: file, name: test.name, seconds: seconds, lines: lines)
+                    result.warnings = bench.warnings
+                    try add(result, to: &report)
                 }
             }
             report.coverage += bench.coverage.subjects

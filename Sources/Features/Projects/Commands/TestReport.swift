@@ -10,12 +10,16 @@ struct TestResult {
     /// Why it has failed; empty if it has passed.
     let lines: [String]
     var isInvalid = false
+    /// They do not change the outcome.
+    var warnings: [String] = []
 
     var outcome: String { isInvalid ? "ERROR" : lines.isEmpty ? "PASS" : "FAIL" }
 
     func text(_ style: TextStyle) -> [String] {
         let title = TerminalText.sanitized(name.isEmpty ? file : "\(file): \(name)")
-        let details = lines.flatMap { $0.split(separator: "\n") }.map { "    " + TerminalText.sanitized(String($0)) }
+        let details = (lines + warnings.map { "warning: \($0)" }).flatMap { $0.split(separator: "\n") }.map {
+            "    " + TerminalText.sanitized(String($0))
+        }
         return ["\(lines.isEmpty ? style.good(outcome) : style.bad(outcome)) \(title)"] + details
     }
 }
@@ -70,7 +74,7 @@ struct TestReport {
         let tests = results.map {
             JSONValue(members: [
                 "file": .string($0.file), "name": .string($0.name), "outcome": .string($0.outcome),
-                "details": list($0.lines),
+                "details": list($0.lines), "warnings": list($0.warnings),
             ])
         }
         let subjects = coverage.map {
@@ -100,7 +104,7 @@ struct TestReport {
                     test.name.isEmpty ? file : test.name.markupEscaped, test.isInvalid ? "error" : "failure"
                 )
                 let message = test.lines.prefix(3).joined(separator: " ").markupEscaped
-                let details = test.lines.map(\.markupEscaped).joined(separator: "\n")
+                let details = (test.lines + test.warnings).map(\.markupEscaped).joined(separator: "\n")
                 lines.append(
                     "    <testcase classname=\"\(file)\" name=\"\(name)\" time=\"\(Self.decimal(test.seconds))\">"
                         + (test.lines.isEmpty ? "" : "<\(tag) message=\"\(message)\">\(details)</\(tag)>")

@@ -1,4 +1,5 @@
 import BPMNModel
+import BuiltInJobs
 import ClusterState
 import Identifiers
 import JSON
@@ -25,6 +26,7 @@ final class Sandbox {
 
     let state: SQLiteState
     let environment: EngineEnvironment
+    let failedExpressions = FailedExpressions()
     private(set) var now = GroupTime(TestCase.standardTime)
     private let machine: GroupMachine
     private var keyCounter: Int64 = 0
@@ -36,7 +38,10 @@ final class Sandbox {
     init(_ resources: [DeploymentResource], variables: JSONObject) throws {
         let catalogue = Catalogue([.processEngine, .services, .clusterState])
         var modules = ModuleEnvironment()
-        environment = EngineEnvironment(modelReader: ParsedModels(bpmnModelReader), timeZoneRules: SystemTimeZones())
+        var engine = EngineEnvironment(modelReader: ParsedModels(bpmnModelReader), timeZoneRules: SystemTimeZones())
+        engine.requiredArguments = BuiltInJobs.requiredArguments
+        engine.onFailedExpression = { [failedExpressions] in failedExpressions.add($0, source: $1) }
+        environment = engine
         modules[EngineEnvironment.self] = environment
         state = try SQLiteState.inMemory(schema: Schema(catalogue))
         machine = GroupMachine(group: EngineGroups.instances, catalogue: catalogue, environment: modules)

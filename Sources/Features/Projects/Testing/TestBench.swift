@@ -19,6 +19,8 @@ package final class TestBench {
     let decisionFiles: [DMNFile]
     let decisions: [Decision]
     package private(set) var coverage: Coverage
+    /// The expressions that have failed in the last test, and gave null.
+    package private(set) var warnings: [String] = []
 
     /// - Parameter resources: with bundles compiled.
     package init(_ resources: [DeploymentResource], variables: JSONObject) throws {
@@ -56,6 +58,7 @@ package final class TestBench {
             lines = ["An error occurred in \(run.activity): \(error)"]
         }
         if !lines.isEmpty { lines += try Observation(sandbox, root: run.root).whereabouts }
+        warnings = sandbox.failedExpressions.take()
         try coverage.add(sandbox)
         return lines
     }

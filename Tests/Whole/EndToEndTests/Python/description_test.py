@@ -203,6 +203,10 @@ def walk_services():
     assert step("POST /thalweg/v1/services/listing", {})["items"]
     assert step("POST /thalweg/v1/services/selection", {"service": "a", "rule": "services[price = 1]"})["provider"]
     assert step("POST /thalweg/v1/service-bindings/search", {})["items"]
+    faulty = '{name: faulty, steps: [{id: a, set: "=1 / 0"}]}'
+    call("POST", "/v2/deployments", files=[("resources", ("faulty.bundle.yaml", faulty))])
+    call("POST", "/v2/process-instances", {"processDefinitionId": "faulty"})
+    assert step("POST /thalweg/v1/failed-expressions/search", {})["items"]
 
 
 def walk_inbox():

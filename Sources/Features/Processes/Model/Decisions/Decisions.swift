@@ -43,6 +43,7 @@ struct Decisions: EnginePart, EmitsEvents, UsesTransaction, UsesExpressions, Use
             }
             try emit(DecisionEvaluated(instances[place]))
         }
+        try expressions.note(ofDecision: evaluation.failedExpressions, at: element)
         return (failure == nil ? evaluation.output : .null, instances)
     }
 

@@ -139,7 +139,8 @@ struct AdHocSubProcesses: EnginePart, EmitsEvents, QueuesSteps, UsesExpressions,
         let chain = try scopeChain(active.record)
         defer { outputCollections.previewResult(nil) }
         if let output = definition.output {
-            let result = VariableConversion.json(of: try expressions.evaluate(output.element, in: active, chain: chain))
+            let value = try expressions.evaluateNotingFailures(output.element, in: active, chain: chain)
+            let result = VariableConversion.json(of: value)
             try loops.checkResult(result, addedTo: loop, of: active)
             pass.added = LoopInstanceRecord(key: newKey(), loopKey: scope, result: result)
             outputCollections.previewResult(pass.added)

@@ -73,6 +73,7 @@ extension Joins {
                 overlay: [TextID("activationCount"): .number(Decimal(count))]
             )
             if case .boolean(true) = value { return true }
+            try expressions.noteErrorsOfCondition(at: gateway)
         } catch let failure as StepFailure {
             // The gateway has no instance yet, so the scope gets the incident. Resolving it evaluates the condition
             // again.

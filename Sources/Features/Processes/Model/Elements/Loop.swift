@@ -193,7 +193,7 @@ struct Loops: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressi
         defer { outputCollections.previewResult(nil) }
         if let output = definition.output {
             completion.result = VariableConversion.json(
-                of: try expressions.evaluate(output.element, in: active, chain: chain)
+                of: try expressions.evaluateNotingFailures(output.element, in: active, chain: chain)
             )
             try checkResult(completion.result, addedTo: loop, of: active)
             outputCollections.previewResult(

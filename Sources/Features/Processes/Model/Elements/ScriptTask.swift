@@ -10,7 +10,12 @@ struct ScriptTaskBehavior: ElementBehavior {
         }
         var active = active
         let triggers = try execution.triggers.prepareTriggers(active.element.boundaryEvents, for: active, chain: chain)
-        let value = try execution.expressions.evaluate(script.expression, in: active, chain: chain)
+        let value = try execution.expressions.evaluateNotingFailures(
+            script.expression,
+            into: script.resultVariable,
+            in: active,
+            chain: chain
+        )
         let result = try execution.mappings.result(of: active, setting: script.resultVariable, to: value, chain: chain)
         if !triggers.isEmpty { try execution.lifecycle.enterActivated(&active) }
         try execution.lifecycle.complete(active, result: result)

@@ -12,7 +12,7 @@ extension Expressions {
         chain: [Key]
     ) throws -> String? {
         guard let expression else { return nil }
-        switch try evaluate(expression, in: active, chain: chain) {
+        switch try evaluateNotingFailures(expression, in: active, chain: chain) {
         case .null: return nil
         case .string(let text): return text.isEmpty ? nil : text
         case let other: throw unexpected(other, what, "a STRING", of: active)
@@ -37,7 +37,7 @@ extension Expressions {
         chain: [Key]
     ) throws -> [String]? {
         guard let expression else { return nil }
-        let value = try evaluate(expression, in: active, chain: chain)
+        let value = try evaluateNotingFailures(expression, in: active, chain: chain)
         switch value {
         case .null: return nil
         case .string(let text):
@@ -59,7 +59,7 @@ extension Expressions {
         chain: [Key]
     ) throws -> (dateTime: FEELDateTime, time: GroupTime)? {
         guard let expression else { return nil }
-        let value = try evaluate(expression, in: active, chain: chain)
+        let value = try evaluateNotingFailures(expression, in: active, chain: chain)
         let dateTime: FEELDateTime?
         switch value {
         case .null: return nil

@@ -59,7 +59,7 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
 
     struct Memory {
         /// The expression that was evaluated last, with its warnings; nil if it was plain text.
-        fileprivate var lastEvaluation: (source: String, warnings: [String])?
+        fileprivate var lastEvaluation: (source: String, warnings: [String], failures: [FEELFailure])?
     }
 
     /// Evaluates an expression as the element instance sees it.
@@ -91,7 +91,7 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
                 throw StepFailure(type: .extractValue, message: "The expression '\(source)' was stopped: \(error)")
             }
             if let failure = lookup.failure { throw failure }
-            memory.expressions.lastEvaluation = (source, result.warnings)
+            memory.expressions.lastEvaluation = (source, result.warnings, result.failures)
             return result.value
         }
     }
@@ -101,9 +101,12 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
 
     /// Names the expression that was evaluated last and what it lacked, such as a variable; empty for plain text.
     var lastOrigin: String {
-        guard let (source, warnings) = memory.expressions.lastEvaluation else { return "" }
-        return " from \(Self.quoted(source))" + (warnings.first.map { ": \($0.prefix(200))" } ?? "")
+        guard let (source, warnings, failures) = memory.expressions.lastEvaluation else { return "" }
+        let reason = warnings.first ?? failures.first?.reason
+        return " from \(Self.quoted(source))" + (reason.map { ": \($0.prefix(200))" } ?? "")
     }
+
+    var lastFailures: [FEELFailure] { memory.expressions.lastEvaluation?.failures ?? [] }
 
     /// None of the flows out of an element can be taken.
     func noFlow(outOf active: ActiveElement) -> StepFailure {

@@ -102,7 +102,13 @@ struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, Us
     ) throws -> FEELValue {
         guard let source = mapping.source else { return .null }
         do {
-            return try expressions.evaluate(source, in: active, chain: chain, overlay: overlay)
+            return try expressions.evaluateNotingFailures(
+                source,
+                into: mapping.target,
+                in: active,
+                chain: chain,
+                overlay: overlay
+            )
         } catch let failure as StepFailure {
             throw StepFailure(type: .ioMapping, message: failure.message)
         }

@@ -89,6 +89,7 @@ struct ConditionalEvent: AwaitedEvent, ResumableEvent {
         if case .boolean(true) = try execution.expressions.evaluate(definition.condition, in: active, chain: chain) {
             return true
         }
+        try execution.expressions.noteErrorsOfCondition(at: active)
         return false
     }
 

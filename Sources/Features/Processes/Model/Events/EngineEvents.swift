@@ -18,5 +18,5 @@ package enum EngineEvents {
         + eventParts + runtimeInstructions + regions + undo
         + work + transfers + conditions + gateways + loops + compensations + migrations + suspensions
         + stateChanges
-        + batches + instanceDeletions + deliveries + layouts + settings + slots + decisions
+        + batches + instanceDeletions + deliveries + layouts + settings + slots + decisions + expressions
 }

@@ -19,7 +19,7 @@ package enum EngineRecords {
         ClusterVariableRecord.self, GlobalListenerRecord.self, EngineOptionsRecord.self,
         SlotTableRecord.self, SlotMoveRecord.self, SlotLockRecord.self, WatchedNameRecord.self, TypeArrivalRecord.self,
         DecisionInstanceRecord.self, LeaseSecretRecord.self, UndoRecord.self, UndoValueRecord.self,
-        ProviderHealthRecord.self,
+        ProviderHealthRecord.self, FailedExpressionRecord.self,
     ]
 
     /// The searchable views of these records.
@@ -29,6 +29,6 @@ package enum EngineRecords {
         .region, .variableLock,
         .authorizationDecision, .ruleMigration,
         .batchOperation, .batchItem, .timer, .file, .fileContent, .clusterVariable, .globalListener, .engineOptions,
-        .resourceVersion, .decisionRequirements, .decisionDefinition, .decisionInstance,
+        .resourceVersion, .decisionRequirements, .decisionDefinition, .decisionInstance, .failedExpression,
     ]
 }

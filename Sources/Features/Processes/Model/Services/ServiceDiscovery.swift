@@ -94,7 +94,12 @@ struct ServiceNodes: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesD
             (search.binding.service, search.givenInputs) = (String(member.service.prefix(256)), member.inputs)
         }
         for (name, value) in search.node.parameters {
-            search.parameters[name] = try expressions.evaluate(value, in: active, chain: chain)
+            search.parameters[name] = try expressions.evaluateNotingFailures(
+                value,
+                into: [name],
+                in: active,
+                chain: chain
+            )
         }
         let json = VariableConversion.json(of: .context(search.parameters))
         guard json.count <= Self.parameterBytes else {

@@ -13,6 +13,7 @@ import { mayOnInstances } from '../rights.mjs';
 import { linkTo, linkWith } from '../route.mjs';
 import { t } from '../text.mjs';
 import { editorLink } from './bundles.mjs';
+import { failedExpressions, loadFailedExpressions } from './failed-expressions.mjs';
 import { resolveIncident } from './resolution.mjs';
 import { loadLog, logCard } from './run-log.mjs';
 import { askToRetry } from './run-retry.mjs';
@@ -39,6 +40,7 @@ async function load(reader, console) {
         log: loadLog(reader, console, run),
         latest: latestVersion(reader, run),
         incidents: run.endDate ? [] : reader.search(incidents, { state: 'ACTIVE' }).then(found => found.items),
+        failed: loadFailedExpressions(reader, { processInstanceKey: key }),
         waiting: run.state === 'ACTIVE' ? loadWaiting(reader, console, key) : [],
         good: console.data?.good ?? (query.compare && loadGoodRun(reader, run)),
     });
@@ -146,6 +148,7 @@ function view(console) {
     return [
         head(console, data.run),
         data.incidents.slice(0, shownIncidents).map(incident => failure(console, incident)),
+        failedExpressions(console, data.failed),
         data.waiting.slice(0, shownIncidents).map(waiting => explanation(console, waiting)),
         h(
             'nav',

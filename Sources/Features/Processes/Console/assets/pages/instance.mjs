@@ -14,6 +14,7 @@ import { auditTable } from './audit.mjs';
 import { bindings } from './bindings.mjs';
 import { askToMigrate, askToModify } from './changes.mjs';
 import { decisions, loadDecisions } from './instance-decisions.mjs';
+import { failedExpressions, loadFailedExpressions } from './failed-expressions.mjs';
 import { forecast, refreshForecast } from './forecast.mjs';
 import {
     changes,
@@ -93,6 +94,7 @@ async function load(reader, console) {
         bindings: reader.search('/thalweg/v1/service-bindings/search', chosen, newest('bindingKey')),
         changes: loadChanges(reader, key),
         decisions: loadDecisions(reader, console, history),
+        failed: loadFailedExpressions(reader, chosen),
         regions: loadRegions(reader, key),
         waiting: instance.state === 'ACTIVE' ? loadWaiting(reader, console, key) : [],
         waits: !instance.endDate && loadWaits(reader, chosen),
@@ -264,6 +266,7 @@ function view(console) {
         chosen && chosenBar(console, data),
         chosen && data.inner && calledDrawing(console, data.inner),
         incidents(console, data),
+        failedExpressions(console, data.failed, data.drawn.model),
         data.waiting.map(waiting => explanation(console, waiting)),
         forecast(console),
         regions(data),

@@ -1,0 +1,124 @@
+import BPMNModel
+import FEEL
+import Identifiers
+import Records
+
+/// Records the expressions that have failed where null is accepted. Where it is not, an incident has the reason.
+extension Expressions {
+    /// For each instance.
+    private static let recordLimit = 20
+    private static let textLimit = 300
+
+    /// Evaluates an expression whose result may be null.
+    ///
+    /// - Parameter target: the variable that gets the result.
+    func evaluateNotingFailures(
+        _ expression: ModelExpression,
+        into target: [String] = [],
+        in active: ActiveElement,
+        chain: [Key],
+        overlay: [TextID: FEELValue] = [:]
+    ) throws -> FEELValue {
+        let value = try evaluate(expression, in: active, chain: chain, overlay: overlay)
+        let failures = lastFailures
+        guard !failures.isEmpty else { return value }
+        let isArguments = active.model.isBundle && active.element.job != nil && target == ["with"]
+        if isArguments { try checkArguments(value, failures, of: active) }
+        for failure in failures where Self.isWorthNoting(failure, in: active.model) {
+            var record = FailedExpressionRecord(processInstanceKey: active.instance.key, elementID: active.element.id)
+            let path = Self.place(of: failure)
+            let separator = path.isEmpty || path.hasPrefix("[") || target.isEmpty ? "" : "."
+            record.place = isArguments ? path : target.joined(separator: ".") + separator + path
+            record.expression = isArguments ? "" : failure.source[...].trimmingSpaces()
+            try note(record, failure)
+        }
+        return value
+    }
+
+    /// After a condition that is asked again and again, while its variables may still be missing.
+    func noteErrorsOfCondition(at active: ActiveElement) throws {
+        guard let failure = lastFailures.first(where: { $0.kind == .error }) else { return }
+        var record = FailedExpressionRecord(processInstanceKey: active.instance.key, elementID: active.element.id)
+        record.expression = failure.source[...].trimmingSpaces()
+        try note(record, failure)
+    }
+
+    /// - Parameter element: nil for an evaluation that a client asks for.
+    func note(ofDecision failures: [FEELFailure], at element: ElementInstanceRecord?) throws {
+        guard !failures.isEmpty else { return }
+        let model = try element.map { try instance($0.processInstanceKey).process.model }
+        for failure in failures where model.map({ Self.isWorthNoting(failure, in: $0) }) ?? true {
+            var record = FailedExpressionRecord(decisionID: failure.owner, place: failure.part ?? "")
+            record.processInstanceKey = element?.processInstanceKey ?? Key(0)
+            record.elementID = element?.elementID ?? ""
+            try note(record, failure)
+        }
+    }
+
+    /// In a bundle, the compiler has checked the names, so what is missing is the result of a step that was skipped.
+    private static func isWorthNoting(_ failure: FEELFailure, in model: ProcessModel) -> Bool {
+        failure.kind == .error || !model.isBundle
+    }
+
+    /// As far as the expression itself names the keys. Further ones may come from values.
+    private static func place(of failure: FEELFailure) -> String {
+        var named = failure
+        named.path = Array(
+            failure.path.prefix { step in
+                if case .key(let key) = step { failure.source.firstRange(of: key) != nil } else { true }
+            }
+        )
+        return named.place
+    }
+
+    /// Stores a failure unless the instance has it already, so that a loop adds nothing after its first turn.
+    private func note(_ subject: FailedExpressionRecord, _ failure: FEELFailure) throws {
+        func short(_ text: String) -> String {
+            let start = String(text.unicodeScalars.prefix(Self.textLimit))
+            return start.utf8.count < text.utf8.count ? start + "…" : start
+        }
+        var record = subject
+        record.place = short(record.place)
+        record.expression = short(record.expression)
+        record.reason = short(failure.reason)
+        record.time = now
+        environment.onFailedExpression?(record, failure.source)
+        guard transaction.featureLevel >= ExpressionFailed.since, record.processInstanceKey != Key(0) else { return }
+        let known = try state.rows(FailedExpressionRecord.self)
+            .scan(FailedExpressionRecord.process, [.key(record.processInstanceKey)], limit: Self.recordLimit)
+        guard known.count < Self.recordLimit, !known.contains(where: record.repeats) else { return }
+        record.key = newKey()
+        try emit(ExpressionFailed(record))
+    }
+
+    /// Keeps a bundle's job from running without an argument that it needs.
+    private func checkArguments(_ arguments: FEELValue, _ failures: [FEELFailure], of active: ActiveElement) throws {
+        // Only the type of a file job is computed, and its variants have the same arguments.
+        var kind = "file"
+        if case .literal(let type)? = active.element.job?.type, !type.hasPrefix("thalweg:file-") {
+            kind = String(type.drop { $0 != ":" }.dropFirst().prefix { $0 != "@" })
+        }
+        for failure in failures where failure.kind == .error {
+            var subject = "arguments of '\(active.element.id)' have"
+            if case .key(let name)? = failure.path.first, case .context(let given) = arguments {
+                let isRequired = environment.requiredArguments[kind]?.contains { choices in
+                    choices.contains(name) && choices.prefix { $0 != name }.allSatisfy { given[$0] ?? .null == .null }
+                }
+                guard isRequired == true else { continue }
+                subject = "argument '\(Self.place(of: failure))' of '\(active.element.id)' has"
+            }
+            throw StepFailure(
+                type: .ioMapping,
+                message: "The \(subject) failed: \(failure.reason). Correct the expression, or the values that it reads"
+            )
+        }
+    }
+}
+
+extension FailedExpressionRecord {
+    /// The position in a list does not count.
+    fileprivate func repeats(_ other: FailedExpressionRecord) -> Bool {
+        elementID == other.elementID && decisionID == other.decisionID && expression == other.expression
+            && reason == other.reason && place.prefix { $0 != "[" } == other.place.prefix { $0 != "[" }
+    }
+}
