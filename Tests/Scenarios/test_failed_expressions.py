@@ -3,6 +3,7 @@ run without an argument that it needs."""
 
 import json
 import unittest
+from itertools import pairwise
 
 from harness import start_thalweg, wait_for
 from projects import Folder, run_tests
@@ -25,7 +26,7 @@ def script(name, expression, more=""):
 def process(name, **tasks):
     """The tasks run in their order."""
     ids = ["start", *tasks]
-    flows = "".join(f'<sequenceFlow id="to_{b}" sourceRef="{a}" targetRef="{b}"/>' for a, b in zip(ids, ids[1:]))
+    flows = "".join(f'<sequenceFlow id="to_{b}" sourceRef="{a}" targetRef="{b}"/>' for a, b in pairwise(ids))
     return f"""<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" id="d" targetNamespace="tests"
         xmlns:zeebe="http://camunda.org/schema/zeebe/1.0">
       <process id="{name}" isExecutable="true"><startEvent id="start"/>{"".join(tasks.values())}{flows}</process>

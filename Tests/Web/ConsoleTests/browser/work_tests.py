@@ -70,6 +70,18 @@ class WorkTests(BrowserTest):
         expect(page.locator("tr", has_text="a lock on")).to_contain_text("restaurant, blocked by Booking")
         self.picture(page, "region")
 
+    def test_a_failed_expression_is_shown(self):
+        script = '<extensionElements><z:script expression="=price * 1.19" resultVariable="gross"/></extensionElements>'
+        flow = '<startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="t"/>'
+        self.api.deploy(model("taxed", f'{flow}<scriptTask id="t" name="Add tax">{script}</scriptTask>'))
+
+        page = self.open(self.node, f"instance/{self.api.start('taxed', price='ten')}")
+
+        row = page.locator("tr", has_text="price * 1.19")
+        expect(row).to_contain_text("Add tax")
+        expect(row).to_contain_text("Can't apply '*' to string and number")
+        self.picture(page, "failed-expression")
+
     def test_an_incident_is_resolved_after_a_variable_was_changed(self):
         page = self.open(self.node, f"instance/{self.with_incident()}")
         expect(page.locator(".message", has_text=MARKUP).first).to_be_visible()

@@ -11,29 +11,29 @@ export const loadFailedExpressions = (reader, filter) =>
     reader.search('/thalweg/v1/failed-expressions/search', filter, { limit, sort: { field: 'failureKey' } });
 
 const placeOf = ({ decisionDefinitionId: id, place }) =>
-    [id && t('failed-expression.decision', { id }), place].filter(Boolean).join(', ');
+    [id && t('expression.decision', { id }), place].filter(Boolean).join(', ');
 
 export const failedExpressions = ({ now }, { items }, model) =>
     items.length > 0 &&
     card(
-        t('failed-expression.title'),
-        h('p', { class: 'message late' }, t('failed-expression.text')),
+        t('expression.title'),
+        h('p', { class: 'message late' }, t('expression.text')),
         table({
-            title: t('failed-expression.title'),
+            title: t('expression.title'),
             items,
             key: item => item.failureKey,
             columns: [
                 {
-                    title: t('failed-expression.element'),
+                    title: t('expression.element'),
                     cell: item => model?.elements.get(item.elementId)?.name ?? item.elementId,
                 },
-                { title: t('failed-expression.place'), cell: placeOf },
+                { title: t('expression.place'), cell: placeOf },
                 {
-                    title: t('failed-expression.expression'),
+                    title: t('expression.expression'),
                     cell: item => item.expression && h('code', null, item.expression),
                 },
-                { title: t('failed-expression.reason'), cell: item => item.reason },
-                { title: t('failed-expression.time'), cell: item => moment(item.failureDate, now) },
+                { title: t('expression.reason'), cell: item => item.reason },
+                { title: t('expression.time'), cell: item => moment(item.failureDate, now) },
             ],
         }),
     );
