@@ -6,6 +6,8 @@ import SQLite
 package struct WaitingWork: Sendable {
     /// Job types that are counted.
     private static let typeLimit = 10_000
+    /// These jobs wait in the inbox, for people.
+    private static let userTaskType = "io.camunda.zeebe:userTask"
 
     /// A failure is reported for a minute even if a later run completes at once, or no count would ever see it.
     private static func failedRunsQuery(now: GroupTime) -> String {
@@ -40,15 +42,18 @@ package struct WaitingWork: Sendable {
     package let lostRuns: Int64
     /// For each schedule, the runs that wait at an incident and that no completed run has followed.
     package private(set) var failedRuns: [(schedule: String, tenant: String, count: Int64, instance: Int64)] = []
-    /// Jobs that can be activated, for each tenant's type, and since when the first of them can.
+    package let lapses: [Lapse]
+    /// Jobs that a worker would get, for each tenant's type, and since when the first of them waits.
     package private(set) var jobs: [(type: String, count: Int64, since: GroupTime)] = []
     /// The types of jobs that workers hold, or have just failed.
     package private(set) var typesInWork: Set<String> = []
 
     /// Counts over indexes, on its own connection. Blocks.
     ///
-    /// - Parameter shouldContinue: polled periodically.
-    package init(in file: StateFile, now: GroupTime, shouldContinue: @escaping () -> Bool) throws {
+    /// - Parameters:
+    ///   - admitsJobs: whether this is the group that applies job limits for all.
+    ///   - shouldContinue: polled periodically.
+    package init(in file: StateFile, now: GroupTime, admitsJobs: Bool, shouldContinue: @escaping () -> Bool) throws {
         let database = try file.openReader(cacheBytes: 256 << 10)
         database.setProgressHandler(every: 10_000, shouldContinue)
         openIncidents = try database.int64("SELECT count(*) FROM incident WHERE state = 0") ?? 0
@@ -65,6 +70,7 @@ package struct WaitingWork: Sendable {
                 WHERE state IN (4, 6) AND endDate > \(now + -3_600_000)
                 """
             ) ?? 0
+        lapses = try Self.lapses(in: database, now: now)
         let failed = try database.prepare(Self.failedRunsQuery(now: now))
         let elsewhere = try database.int64("SELECT count(incidentDate) FROM schedule_remote_run") ?? 0
         while openIncidents + elsewhere > 0, try failed.step() {
@@ -87,5 +93,11 @@ package struct WaitingWork: Sendable {
             """
         )
         while try held.step() { typesInWork.insert(held.text(0)) }
+        if admitsJobs {
+            let limited = try Self.limitedJobs(in: database, now: now)
+            jobs += limited.waiting
+            typesInWork.formUnion(limited.inWork)
+        }
+        jobs.removeAll { $0.type == Self.userTaskType }
     }
 }

@@ -57,6 +57,7 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(WatchRecord.blank)
     try state.insert(WatchCursorRecord.blank)
     try state.insert(RemoteRunRecord.blank)
+    try state.insert(ExpectationRecord.blank)
     try state.insert(ObjectEntryRecord.blank)
     try state.insert(ObjectLockRecord.blank)
     try state.insert(ArrivalRecord.blank)

@@ -159,6 +159,14 @@ import Testing
         "run-failed:schedule-export": {
             $0[2].facts.backlog?.failedRuns = [.init(schedule: "export", tenant: nil, count: 2, latestInstance: 7)]
         },
+        "run-overdue:schedule-a run-slow:schedule-a runs-skipped:schedule-b": {
+            $0[2].facts.backlog?.lapses = [
+                .init(schedule: "a", tenant: nil, kind: .overdue(seconds: 90_001, isPaused: false)),
+                .init(schedule: "a", tenant: nil, kind: .slow(seconds: 7_201, run: "a@1")),
+                .init(schedule: "a", tenant: nil, kind: .skipped(count: 2)),
+                .init(schedule: "b", tenant: nil, kind: .skipped(count: 3)),
+            ]
+        },
         "file-damage:node-2 file-damage:node-3 single-copy:cluster": {
             for node in [2, 3] { $0[node].facts.fileDamage = "a page is wrong" }
         },

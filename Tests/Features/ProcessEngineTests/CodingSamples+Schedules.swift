@@ -101,6 +101,8 @@ extension CodingSamples {
         ("watchCursorSaved", WatchCursorSaved(WatchCursorRecord(key: key, epoch: 1, sequence: 2, value: [0x31]))),
         ("remoteRunSaved", RemoteRunSaved(RemoteRunRecord(key: key, incidentAt: 1))),
         ("remoteRunRemoved", RemoteRunRemoved(key)),
+        ("expectationSaved", ExpectationSaved(ExpectationRecord(key: key, awaitedSince: 1, successDueAt: 2))),
+        ("expectationRemoved", ExpectationRemoved(key)),
     ]
 
     /// What groups tell each other about the instances that schedules and start events start.

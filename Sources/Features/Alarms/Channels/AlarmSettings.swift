@@ -57,6 +57,7 @@ package struct AlarmSettings: Sendable {
         policy.openIncidents = try object.number("openIncidents", in: 0...1_000_000_000) ?? policy.openIncidents
         policy.timerDelaySeconds = try object.number("timerDelaySeconds") ?? policy.timerDelaySeconds
         policy.jobWaitSeconds = try object.number("jobWaitSeconds") ?? policy.jobWaitSeconds
+        policy.skippedRuns = try object.number("skippedRuns") ?? policy.skippedRuns
         policy.backupAgeSeconds = try object.number("backupAgeSeconds") ?? policy.backupAgeSeconds
         policy.backupLogAgeSeconds = try object.number("backupLogAgeSeconds") ?? policy.backupLogAgeSeconds
         let list = try object.take("channels", "a list of at most \(AlarmRegistry.channelLimit) channels") { value in

@@ -7,14 +7,22 @@ struct AlarmList: Sendable {
 
     var items: [JSONValue] { document.member("items")?.arrayValue ?? [] }
 
+    var isWithoutQuorum: Bool { document.member("noQuorum")?.boolValue == true }
+
+    /// In place of an empty list.
+    var absence: String {
+        isWithoutQuorum
+            ? "This node cannot tell which alarms are open. See 'thalweg cluster status'." : "No open alarms."
+    }
+
     func lines(width: Int?, style: TextStyle) -> [String] {
         var lines: [String] = []
-        if document.member("noQuorum")?.boolValue == true {
+        if isWithoutQuorum {
             lines += [style.bad("No quorum: this is only this node's view."), ""]
         }
         lines +=
             items.isEmpty
-            ? ["No open alarms."] : Array(items.map { Self.block($0, width, style) }.joined(separator: [""]))
+            ? [absence] : Array(items.map { Self.block($0, width, style) }.joined(separator: [""]))
         var table = Table([.key("SILENCED"), .time("FROM"), .time("UNTIL"), .message("COMMENT")])
         for silence in document.member("silences")?.arrayValue ?? [] {
             let times = ["startsAt", "endsAt"].map { TerminalText.timestamp(silence.text($0)) }

@@ -36,7 +36,7 @@ struct AlarmsCommand: AsyncParsableCommand {
         @Flag(help: "Keep running, and print each change.")
         var watch = false
 
-        @Flag(help: "Exit with 1 if an alarm is raised that is neither acknowledged nor silenced.")
+        @Flag(help: "Exit with 1 if an alarm is neither acknowledged nor silenced, or the node has no quorum.")
         var strict = false
 
         @OptionGroup var common: CommonOptions
@@ -52,7 +52,7 @@ struct AlarmsCommand: AsyncParsableCommand {
                 try session.show(list.document) {
                     list.lines(width: session.terminal.width, style: session.terminal.style)
                 }
-                if strict, list.items.contains(where: { $0.text("state") == "raised" }) {
+                if strict, list.isWithoutQuorum || list.items.contains(where: { $0.text("state") == "raised" }) {
                     throw ClientFailure.refused("")
                 }
             }

@@ -54,7 +54,7 @@ struct TopPage: Sendable {
         let rest = alarms.items.count - Self.alarmLimit
         if rest > 0 { open.append("And \(rest) more: see 'thalweg alarms'.") }
         let tables = [nodeTable, groupTable(rates)].map { $0.lines(fitting: width) }
-        return Array(([[title]] + tables + [open.isEmpty ? ["No open alarms."] : open]).joined(separator: [""]))
+        return Array(([[title]] + tables + [open.isEmpty ? [alarms.absence] : open]).joined(separator: [""]))
     }
 
     private var nodeTable: Table {

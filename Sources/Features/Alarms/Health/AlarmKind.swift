@@ -30,6 +30,9 @@ package enum AlarmKind: String, CaseIterable, Sendable {
     case schedulesOverdue = "schedules-overdue"
     case runsMissed = "runs-missed"
     case runFailed = "run-failed"
+    case runsSkipped = "runs-skipped"
+    case runOverdue = "run-overdue"
+    case runSlow = "run-slow"
     case jobsUnattended = "jobs-unattended"
     case subscriptionLag = "subscription-lag"
     case subscriptionFailing = "subscription-failing"
@@ -53,6 +56,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .oldCopy: 0
         case .quorumLost, .incidents, .held: 2_000
         case .schedulesOverdue, .runsMissed, .runFailed, .subscriptionLag, .subscriptionFailing: 2_000
+        case .runsSkipped, .runOverdue, .runSlow: 2_000
         case .linkDown, .noLeader, .singleCopy, .clockSkew, .clockJump: 5_000
         case .lakeStalled, .objectStore: 5_000
         case .replicaLag, .memoryHigh: 30_000
@@ -97,6 +101,8 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .schedulesOverdue: "Run 'thalweg schedules' and look for broken ones; else check the leader's load."
         case .runsMissed: "Run 'thalweg schedules runs --state missed,failed', and back-fill what is needed."
         case .runFailed: "Run 'thalweg incidents', fix the cause, then resolve the incident or cancel the run."
+        case .runsSkipped, .runSlow: "Run 'thalweg schedules runs --state running', and see what that run waits for."
+        case .runOverdue: "Run 'thalweg schedules runs NAME', and see whether runs start and how they end."
         case .jobsUnattended: "Start a worker for this job type, or check the type's spelling."
         case .subscriptionLag: "Run 'thalweg subscriptions show', and start or repair the subscriber."
         case .subscriptionFailing: "Run 'thalweg subscriptions show', fix the cause, then replay the dead letters."

@@ -8,6 +8,8 @@ package struct AlarmPolicy: Hashable, Sendable {
     package var openIncidents: Int64 = 10
     package var timerDelaySeconds: Int64 = 60
     package var jobWaitSeconds: Int64 = 600
+    /// So many runs of a schedule that are skipped in a row raise an alarm.
+    package var skippedRuns: Int64 = 3
     package var backupAgeSeconds: Int64 = 26 * 3_600
     package var backupLogAgeSeconds: Int64 = 300
     package var routes: [AlarmRoute] = []

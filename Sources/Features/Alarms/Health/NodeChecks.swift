@@ -112,6 +112,7 @@ extension NodeFacts.Backlog {
                 + (runs.count > 1 ? " Earlier failed runs: \(runs.count - 1)." : "")
             found.append(AlarmKind.runFailed.finding(.warning, "schedule-\(name)", text))
         }
+        found += lapses.compactMap { $0.finding(policy, beside: failedRuns) }
         let unattended = jobs.filter { !$0.value.isWorkedOn && $0.value.oldestSeconds > policy.jobWaitSeconds }
         for (type, queue) in unattended.sorted(by: { $0.key < $1.key }) {
             let text =

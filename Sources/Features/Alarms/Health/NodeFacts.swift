@@ -39,6 +39,7 @@ package struct NodeFacts: Sendable {
         /// Runs in the last hour that were missed, could not be started, or ended as failed.
         package var lostRuns: Int64 = 0
         package var failedRuns: [FailedRuns] = []
+        package var lapses: [ScheduleLapse] = []
         /// By job type.
         package var jobs: [String: JobQueue] = [:]
         /// What other features on this node have found.

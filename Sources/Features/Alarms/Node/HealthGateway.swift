@@ -6,7 +6,7 @@ package import Outcomes
 /// The alarms as one node has them at one moment.
 package struct AlarmSnapshot: Sendable {
     package var registry: AlarmRegistry
-    /// Whether the node keeps them on its own.
+    /// Whether they are only what this node knows or keeps on its own.
     package var isWithoutQuorum: Bool
     package var now: GroupTime
     package var runbook: String

@@ -139,6 +139,7 @@ extension AlarmKind {
         switch self {
         case .recoveryKitStale: false
         case .process, .jobsUnattended, .runFailed, .subscriptionLag, .subscriptionFailing: true
+        case .runsSkipped, .runOverdue, .runSlow: true
         case .held: false
         case .nodeDown, .nodeAway, .linkDown, .siteLost, .quorumLost, .noLeader, .singleCopy, .replicaLag: false
         case .oldCopy: false

@@ -83,11 +83,13 @@ final class HealthRunner: Sendable {
     func receive(_ heartbeat: Heartbeat, from node: NodeID) { arrived.withLock { $0[node] = (heartbeat, now) } }
 
     var board: AlarmSnapshot {
-        let own = monitor.withLock { $0.ownRegistry }
+        let (own, hasQuorum) = monitor.withLock { ($0.ownRegistry, $0.picture.hasQuorum) }
+        // A node that starts alone raises nothing while the others may be starting, but its list proves nothing.
+        let isAlone = base.link != nil && hasQuorum != true
         let settings = notifier.withLock { $0.settings }
         return AlarmSnapshot(
             registry: own ?? shared.registry,
-            isWithoutQuorum: own != nil,
+            isWithoutQuorum: own != nil || isAlone,
             now: GroupTime(by: now),
             runbook: settings.runbook,
             channels: settings.policy.routes.map { $0.channel }

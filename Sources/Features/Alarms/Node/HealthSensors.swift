@@ -166,7 +166,7 @@ final class HealthSensors: Sendable {
         func age(_ time: GroupTime) -> Int64 { now.rawValue / 1_000 - time.rawValue / 1_000 }
         let led = Set(groups)
         for (group, file) in base.savedStates where led.contains(group) {
-            let work = try WaitingWork(in: file, now: now) { [signal] in !signal.isStopping }
+            let work = try WaitingWork(in: file, now: now, admitsJobs: group == 1) { [signal] in !signal.isStopping }
             backlog.openIncidents += work.openIncidents
             backlog.dueTimers += work.dueTimers
             backlog.timerDelaySeconds = max(backlog.timerDelaySeconds, age(work.earliestTimer ?? now))
@@ -182,6 +182,7 @@ final class HealthSensors: Sendable {
                     latestInstance: run.instance
                 )
             }
+            backlog.lapses += work.lapses.map { Self.lapse($0, age: age) }
             inWork.formUnion(work.typesInWork)
             for (type, count, since) in work.jobs {
                 var queue = backlog.jobs[type] ?? NodeFacts.JobQueue()
@@ -190,8 +191,22 @@ final class HealthSensors: Sendable {
                 backlog.jobs[type] = queue
             }
         }
-        if base.hold.isHeld { backlog.scheduleDelaySeconds = 0 }
+        if base.hold.isHeld {
+            backlog.scheduleDelaySeconds = 0
+            backlog.lapses = []
+        }
         for type in inWork { backlog.jobs[type]?.isWorkedOn = true }
         return backlog
+    }
+
+    private static func lapse(_ found: WaitingWork.Lapse, age: (GroupTime) -> Int64) -> ScheduleLapse {
+        let kind: ScheduleLapse.Kind =
+            switch found.kind {
+            case .skipped(let count): .skipped(count: count)
+            case .overdue(let since, let isPaused): .overdue(seconds: age(since), isPaused: isPaused)
+            case .slow(let since, let run): .slow(seconds: age(since), run: run)
+            }
+        let tenant = found.tenant == defaultTenantID ? nil : found.tenant
+        return ScheduleLapse(schedule: found.schedule, tenant: tenant, kind: kind)
     }
 }

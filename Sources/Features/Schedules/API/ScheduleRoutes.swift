@@ -20,7 +20,7 @@ enum ScheduleRoutes {
         "misfire?": .words(["none", "last", "all"]), "jitter? lateAfter? catchUpWithin?": .name,
         "catchUpLimit?": .integer(in: 1...600),
         "overlap?": .words(["skip", "queue-one", "queue-all", "cancel-other", "allow"]),
-        "onFailure?": .words(["hold", "continue"]),
+        "onFailure?": .words(["hold", "continue"]), "expect?": ["successEvery? finishWithin?": .name],
         "maxRunning? keepRuns?": .integer(in: 1...1_000), "maxQueued?": .integer(in: 0...1_000),
         "webhook?": ["secret?": .name], "message?": ["name": .name],
         "file?": [

@@ -10,14 +10,14 @@ extension Module {
         eventNumbers: 1_500...1_599,
         records: [
             ScheduleRecord.self, CalendarRecord.self, RunRecord.self, DeliveryRecord.self, WatchRecord.self,
-            WatchCursorRecord.self, RemoteRunRecord.self,
+            WatchCursorRecord.self, RemoteRunRecord.self, ExpectationRecord.self,
         ],
         views: [.schedule, .calendar, .scheduleRun],
         events: [
             ScheduleSaved.self, ScheduleAdvanced.self, ScheduleRemoved.self, RunSaved.self, RunRemoved.self,
             CalendarSaved.self, CalendarFollowed.self, CalendarRemoved.self, DeliverySaved.self, DeliveryRemoved.self,
             WatchSaved.self, WatchRenewed.self, WatchRemoved.self, WatchCursorSaved.self, WatchCursorRemoved.self,
-            RemoteRunSaved.self, RemoteRunRemoved.self,
+            RemoteRunSaved.self, RemoteRunRemoved.self, ExpectationSaved.self, ExpectationRemoved.self,
         ],
         commands: [
             SaveSchedule.self, DeleteSchedule.self, PauseSchedule.self, RunSchedule.self, BackfillSchedule.self,
@@ -71,15 +71,21 @@ package final class Scheduler: ExpiringRuntime {
 
     /// - Throws: a rejection if the zone or the calendar is not there.
     func timetable(_ timing: Timing, tenantID: String, in state: any GroupState) throws -> Timetable {
-        guard let name = timing.calendar else { return try Timetable(timing, calendar: nil, rules: rules) }
+        let calendar = try timing.calendar.map { try self.calendar($0, tenantID: tenantID, in: state) }
+        return try Timetable(timing, calendar: calendar, rules: rules)
+    }
+
+    func zone(_ name: String) throws -> Zone { try Zone(name, rules: rules) }
+
+    func calendar(_ name: String, tenantID: String, in state: any GroupState) throws -> WorkCalendar {
         guard let row = try state.calendar(name, tenantID: tenantID) else {
             throw Rejection(.notFound, "There is no calendar '\(name)' in tenant '\(tenantID)'. Create it first")
         }
-        if calendars[row.key]?.definition != row.definition {
-            if calendars.count >= Self.cachedCalendars { calendars.removeAll() }
-            calendars[row.key] = (row.definition, try WorkCalendar(row.definition))
-        }
-        return try Timetable(timing, calendar: calendars[row.key]?.calendar, rules: rules)
+        if let known = calendars[row.key], known.definition == row.definition { return known.calendar }
+        if calendars.count >= Self.cachedCalendars { calendars.removeAll() }
+        let calendar = try WorkCalendar(row.definition)
+        calendars[row.key] = (row.definition, calendar)
+        return calendar
     }
 
     // MARK: What happens by itself

@@ -62,7 +62,7 @@ package struct SaveSchedule: ScheduleCommand {
         let schedule = LiveSchedule(row, in: transaction)
         row.processID = try checkedProcess(wanted, isNewTime: hasOtherTimes, in: transaction)
         (row.definition, row.summary, row.limits) = (text, wanted.summary, wanted.limits)
-        (row.calendar, row.changedAt) = (wanted.timing?.calendar, transaction.now)
+        (row.calendar, row.changedAt) = (wanted.calendar, transaction.now)
         if let trigger = wanted.trigger { try check(trigger, in: transaction.state) }
         try wanted.trigger?.install(tenantID: tenantID, in: transaction)
         row.source = wanted.trigger?.source
@@ -80,6 +80,7 @@ package struct SaveSchedule: ScheduleCommand {
         try schedule.redefineWatch(as: wanted.trigger as? any WatchedTrigger, earlierSource: earlier?.source)
         try schedule.subscribe(for: wanted.trigger as? EventTrigger, earlierSource: earlier?.source)
         try schedule.replan()
+        try schedule.reviseExpectation()
         try schedule.save()
         return .content(ScheduleAnswer(key: row.key, outcome: earlier == nil ? .created : .changed))
     }
@@ -112,7 +113,11 @@ package struct SaveSchedule: ScheduleCommand {
                 "There is no \(version)process '\(processID)' in tenant '\(tenantID)'. Deploy it first"
             )
         }
-        guard let timing = wanted.timing else { return processID }
+        guard let timing = wanted.timing else {
+            _ = try wanted.zone.map(scheduler.zone)
+            _ = try wanted.calendar.map { try scheduler.calendar($0, tenantID: tenantID, in: state) }
+            return processID
+        }
         let timetable = try scheduler.timetable(timing, tenantID: tenantID, in: state)
         if isNewTime, case .once = timing.rule, timetable.next(after: transaction.now.seconds) == nil {
             throw Rejection.invalid("'at' must be in the future. To start a run now, use 'run'")
@@ -151,6 +156,7 @@ package struct DeleteSchedule: ScheduleCommand {
             try transaction.emit(RunRemoved(run.key))
         }
         try schedule.removeWatch()
+        try schedule.removeExpectation()
         try schedule.subscribe(for: nil, earlierSource: schedule.row.source)
         try HaltSchedule.lift(key, in: transaction)
         try transaction.emit(ScheduleRemoved(key))

@@ -66,7 +66,8 @@ struct FollowCalendar: InternalCommandKind, FieldCoded {
         let rows = try transaction.state.schedules(following: calendar, after: last, limit: Self.page)
         for row in rows where transaction.work < 4 * Self.page {
             let schedule = LiveSchedule(row, in: transaction)
-            try schedule.replan()
+            if row.source == nil { try schedule.replan() }
+            try schedule.reviseExpectation()
             try schedule.save()
             transaction.work += 1
             last = row.key

@@ -19,7 +19,7 @@ struct ScheduleDefinition {
     private static let causes = Timing.rules + Triggers.all.map { $0.kind }
     private static let properties =
         ["description", "processDefinitionId", "processDefinitionVersion", "variables"] + causes + timeOptions
-        + RunLimits.options + ["rememberFor", "onFailure"]
+        + RunLimits.options + ["rememberFor", "onFailure", "expect"]
 
     /// Nil will do for a preview.
     let processID: String?
@@ -32,6 +32,10 @@ struct ScheduleDefinition {
     let misfire: Misfire
     let limits: RunLimits
     let onFailure: FailurePolicy
+    let expectation: Expectation?
+    /// A trigger has these only for its expectation.
+    let calendar: String?
+    let zone: String?
     /// What every node must support before the definition may be stored.
     let featureLevel: FeatureLevel
     /// The rule in a few words, for lists.
@@ -51,7 +55,10 @@ struct ScheduleDefinition {
         self.variables = variables
         timing = try Timing(given)
         trigger = try Triggers.read(cause, in: given)
-        try given.refuse(Self.timeOptions, unless: timing != nil, needing: "'cron', 'every' or 'at'")
+        expectation = try Expectation(given)
+        calendar = try given.name("calendar")
+        zone = try given.text("timeZone", limit: 64)
+        if timing == nil { try Self.checkTimeOptions(of: given, countsDays: expectation?.successEvery != nil) }
         let mayRepeat = trigger.map { type(of: $0).detectsDuplicates } ?? false
         try given.refuse(["rememberFor"], unless: mayRepeat, needing: Self.repeatingTriggers)
         memory = try given.seconds("rememberFor", atMost: DeliveryRecord.longestMemory) ?? 7 * Zone.day
@@ -59,8 +66,21 @@ struct ScheduleDefinition {
         jitter = try given.seconds("jitter", atMost: Zone.day) ?? 0
         limits = try RunLimits(given, losesNone: trigger != nil)
         onFailure = try given.word("onFailure") ?? FailurePolicy.hold
-        featureLevel = given.object["onFailure"] == nil ? trigger?.featureLevel ?? .first : 2
+        let levels: [FeatureLevel?] = [
+            trigger?.featureLevel, given.object["onFailure"].map { _ in 2 }, given.object["expect"].map { _ in 4 },
+        ]
+        featureLevel = levels.compactMap { $0 }.max() ?? .first
         summary = trigger?.source ?? "\(cause) \(given[cause]?.stringValue ?? "") \(timing?.zone ?? "")"
+    }
+
+    /// For a trigger.
+    private static func checkTimeOptions(of given: Properties, countsDays: Bool) throws(Rejection) {
+        let rules = "'cron', 'every' or 'at'"
+        let hasCalendar = given["calendar"] != nil
+        try given.refuse(["calendar"], unless: countsDays, needing: rules + ", or with 'expect.successEvery'")
+        let unused = timeOptions.filter { !hasCalendar || $0 != "calendar" && $0 != "timeZone" }
+        try given.refuse(unused, unless: false, needing: rules)
+        if hasCalendar, given["timeZone"] == nil { throw given.mismatch("timeZone", Timing.zoneExpectation) }
     }
 
     static func check(_ variables: JSONObject) throws(Rejection) {

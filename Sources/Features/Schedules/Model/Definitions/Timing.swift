@@ -27,6 +27,7 @@ struct Timing: Hashable {
         case both
     }
 
+    static let zoneExpectation = "a time zone like 'Europe/Berlin' or 'UTC'"
     static let rules = ["cron", "every", "at"]
     static let options = ["timeZone", "calendar", "onHoliday", "skippedTime", "repeatedTime", "startsAt", "endsAt"]
 
@@ -51,7 +52,7 @@ struct Timing: Hashable {
             return nil
         }
         guard let zone = try given.text("timeZone", limit: 64) else {
-            throw given.mismatch("timeZone", "a time zone like 'Europe/Berlin' or 'UTC'")
+            throw given.mismatch("timeZone", Self.zoneExpectation)
         }
         self.zone = zone
         calendar = try given.name("calendar")

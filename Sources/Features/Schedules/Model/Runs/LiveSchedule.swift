@@ -93,6 +93,7 @@ final class LiveSchedule {
         guard try hasRoom else {
             // An event that does not fit into the queue is lost, which deserves an alarm.
             let hasQueue = row.limits.queued > 0
+            // The alarm about skipped runs looks for these reasons.
             let reason = hasQueue ? "the queue is full" : "an earlier run has not ended"
             try leaveOut(run, as: hasQueue && row.source != nil ? .missed : .skipped, reason: reason)
             return nil
@@ -212,6 +213,7 @@ final class LiveSchedule {
         var run = run
         (run.state, run.reason, run.endedAt, run.variables) = (outcome, reason ?? run.reason, now, [])
         try transaction.emit(RunSaved(run))
+        if outcome == .completed { try noteSuccess() }
         try announceEnd(of: run)
     }
 

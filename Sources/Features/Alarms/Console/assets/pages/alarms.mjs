@@ -134,7 +134,7 @@ function view(console) {
         }),
         noQuorum && h('p', { class: 'problem', key: 'quorum' }, t('alarms.no-quorum')),
         items.length === 0
-            ? nothing(t('alarms.none'))
+            ? !noQuorum && nothing(t('alarms.none'))
             : h(
                   'ul',
                   { class: 'cause-list alarm-list' },

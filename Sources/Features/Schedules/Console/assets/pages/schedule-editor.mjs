@@ -30,14 +30,17 @@ const isTimed = ({ kind }) => rules.includes(kind);
 const chosen = (values, name) => JSON.parse(values[`declared ${name}`] || 'null');
 const overlap = values => chosen(values, 'overlap') ?? (isTimed(values) ? 'skip' : 'allow');
 const isRemote = values => values.kind !== 'file' || Boolean(values['declared file.connection']);
+const countsDays = values => isTimed(values) || Boolean(values['declared expect.successEvery']?.trim());
 
 /** The server refuses a setting that has no effect. */
 const conditions = {
     ...Object.fromEntries(rules.map(rule => [rule, ({ kind }) => kind === rule])),
     ...Object.fromEntries(
-        ['timeZone', 'calendar', 'startsAt', 'endsAt', 'misfire', 'jitter', 'lateAfter'].map(name => [name, isTimed]),
+        ['startsAt', 'endsAt', 'misfire', 'jitter', 'lateAfter'].map(name => [name, isTimed]),
     ),
     ...Object.fromEntries(['runner', 'pollEvery', 'path', 'moveTo', 'collection'].map(name => [name, isRemote])),
+    calendar: countsDays,
+    timeZone: values => isTimed(values) || (countsDays(values) && Boolean(values['declared calendar'])),
     onHoliday: values => values.kind === 'cron' && Boolean(values['declared calendar']),
     skippedTime: ({ kind }) => kind === 'cron',
     repeatedTime: ({ kind }) => kind === 'cron',
@@ -70,6 +73,17 @@ function described(schema, kind, suggestions) {
     };
     const isPlain = ({ name, type }) => !own.includes(name) && type !== 'object';
     return declarationsOf(schema).filter(isPlain).map(declaration);
+}
+
+/** The fields of `expect`, which every kind has. */
+function expectationForm(schema, expect) {
+    const declarations = declarationsOf(schema).map(one => ({
+        ...one,
+        label: t(`setting.${one.name}`),
+        description: t(`meaning.${one.name}`),
+        isShown: values => Boolean(values.isComplete || values[`declared expect.${one.name}`]),
+    }));
+    return declaredForm(declarations, asGiven(expect), 'expect.');
 }
 
 /** The settings of each plug-in's trigger, or JSON for one that is not enabled. */
@@ -119,7 +133,8 @@ export async function declaredInputs(reader, { processDefinitionId, tenantId }, 
  * @returns {{fields: object[], read: (values: object) => object}} `read` gives the new definition
  */
 export function definitionForm({ schema, inputs, triggers, suggestions }, definition) {
-    const triggerKinds = Object.keys(schema.properties).filter(name => schema.properties[name].properties);
+    const isTrigger = name => name !== 'expect' && schema.properties[name].properties;
+    const triggerKinds = Object.keys(schema.properties).filter(isTrigger);
     const kinds = [...rules, ...triggerKinds];
     const starting = { cron: '0 2 * * *', timeZone: timeZone(), ...definition };
     const general = described(schema, undefined, suggestions);
@@ -132,6 +147,7 @@ export function definitionForm({ schema, inputs, triggers, suggestions }, defini
         }),
     );
     const plugin = pluginSettings(triggers, definition.plugin);
+    const expectation = expectationForm(schema.properties.expect, definition.expect);
     const variables = variablesForm(inputs, definition.variables);
     const options = kinds.map(kind => [kind, hasText(`fires.${kind}`) ? t(`fires.${kind}`) : kind]);
     const secret = field => (field.name.endsWith('.secret') ? { ...field, type: 'password' } : field);
@@ -144,6 +160,7 @@ export function definitionForm({ schema, inputs, triggers, suggestions }, defini
             ...settings.fields.slice(0, usual.length),
             { name: 'isComplete', label: t('schedules.all-settings'), type: 'checkbox' },
             ...settings.fields.slice(usual.length),
+            ...expectation.fields,
             inputs?.length > 0 && { name: 'inputs', label: t('runs.inputs'), type: 'heading' },
             ...variables.fields,
         ],
@@ -151,10 +168,12 @@ export function definitionForm({ schema, inputs, triggers, suggestions }, defini
             const { kind } = values;
             const trigger = { ...parts.get(kind)?.read(values), ...(kind === 'plugin' && plugin.read(values)) };
             const given = variables.read(values);
+            const expect = expectation.read(values);
             return {
                 processDefinitionId: values.process.trim(),
                 ...settings.read(values),
                 ...(parts.has(kind) && { [kind]: trigger }),
+                ...(Object.keys(expect).length > 0 && { expect }),
                 variables: given instanceof JSONText || Object.keys(given ?? {}).length > 0 ? given : undefined,
             };
         },

@@ -68,7 +68,7 @@ async function saveSecret(schedule, secret) {
 }
 
 /** Whether it fires at times, and not on events. */
-export const isTimed = ({ definition }) => definition.timeZone !== undefined;
+export const isTimed = ({ definition }) => ['cron', 'every', 'at'].some(rule => definition[rule]);
 
 export function actions(console, schedule) {
     const { name, processDefinitionId: process } = schedule;

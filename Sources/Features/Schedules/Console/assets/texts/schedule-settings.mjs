@@ -82,6 +82,13 @@ export const scheduleSettingTexts = {
     'meaning.maxQueued': ['Up to 1,000', 'Bis zu 1.000'],
     'setting.keepRuns': ['Runs to list', 'Läufe in der Liste'],
     'meaning.keepRuns': ['Up to 1,000. By default, 100', 'Bis zu 1.000. Vorgabe: 100'],
+    'setting.successEvery': ['Expect a success every', 'Erfolg erwarten alle'],
+    'meaning.successEvery': [
+        'Otherwise an alarm is raised. Such as 25h; the calendar’s days off do not count',
+        'Sonst gibt es einen Alarm. Etwa 25h; freie Tage des Kalenders zählen nicht',
+    ],
+    'setting.finishWithin': ['Expect a run to end within', 'Ende eines Laufs erwarten nach'],
+    'meaning.finishWithin': ['Otherwise an alarm is raised. Such as 2h', 'Sonst gibt es einen Alarm. Etwa 2h'],
     'setting.rememberFor': ['Remember events for', 'Ereignisse merken für'],
     'meaning.rememberFor': [
         'A repeated event starts no run. By default, seven days',

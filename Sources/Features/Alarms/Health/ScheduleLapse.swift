@@ -1,0 +1,42 @@
+import Alarms
+
+/// A schedule or trigger whose work does not happen as it should.
+package struct ScheduleLapse: Hashable, Sendable {
+    package enum Kind: Hashable, Sendable {
+        case skipped(count: Int64)
+        /// `expect.successEvery` is broken.
+        case overdue(seconds: Int64, isPaused: Bool)
+        /// `expect.finishWithin` is broken.
+        case slow(seconds: Int64, run: String)
+    }
+
+    let schedule: String
+    let tenant: String?
+    let kind: Kind
+
+    /// - Parameter tenant: nil for the default tenant.
+    package init(schedule: String, tenant: String?, kind: Kind) {
+        self.schedule = schedule
+        self.tenant = tenant
+        self.kind = kind
+    }
+
+    func finding(_ policy: AlarmPolicy, beside failed: [NodeFacts.FailedRuns]) -> Finding? {
+        let name = (tenant.map { "\($0)/" } ?? "") + schedule
+        let source = "schedule-\(name)"
+        switch kind {
+        case .skipped(let count):
+            // The alarm about a failed run says more.
+            let hasFailed = failed.contains { $0.schedule == schedule && $0.tenant == tenant }
+            guard count >= policy.skippedRuns, !hasFailed else { return nil }
+            let text = "Schedule '\(name)' skips its runs, because an earlier one has not ended: \(count) in a row."
+            return AlarmKind.runsSkipped.finding(.warning, source, text)
+        case .overdue(let seconds, let isPaused):
+            let text = "Schedule '\(name)' has had no successful run for \(spoken(seconds: seconds))."
+            return AlarmKind.runOverdue.finding(.warning, source, text + (isPaused ? " It is paused." : ""))
+        case .slow(let seconds, let run):
+            let text = "Run '\(run)' of schedule '\(name)' has not ended after \(spoken(seconds: seconds))."
+            return AlarmKind.runSlow.finding(.warning, source, text)
+        }
+    }
+}

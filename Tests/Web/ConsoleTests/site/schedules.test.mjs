@@ -1,0 +1,40 @@
+// What the form of a schedule makes of a definition. Run with: node --test Tests/Web/ConsoleTests/site/
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { load } from './site.mjs';
+
+const { serialized } = await load('json.mjs');
+const { definitionForm } = await load('pages/schedule-editor.mjs');
+
+const texts = (...names) => Object.fromEntries(names.map(name => [name, { type: 'string' }]));
+const object = (...names) => ({ type: 'object', properties: texts(...names) });
+const properties = {
+    ...texts('cron', 'timeZone', 'calendar'),
+    expect: object('successEvery', 'finishWithin'),
+    message: object('name'),
+};
+
+function saved(definition, typed = {}) {
+    const form = definitionForm({ schema: { properties }, triggers: new Map(), suggestions: {} }, definition);
+    const values = Object.fromEntries(form.fields.filter(Boolean).map(({ name, value }) => [name, value ?? '']));
+    return JSON.parse(serialized(form.read({ ...values, ...typed })));
+}
+
+const trigger = { processDefinitionId: 'p', message: { name: 'm' } };
+const days = { calendar: 'c', timeZone: 'Europe/Berlin' };
+const expect = { successEvery: '25h', finishWithin: 'PT2H' };
+
+test('a schedule or trigger keeps its expectation', () => {
+    const timed = { processDefinitionId: 'p', cron: '0 2 * * *', ...days };
+    const expecting = [timed, trigger, { ...trigger, ...days }].map(one => ({ ...one, expect }));
+    for (const definition of [timed, trigger, ...expecting]) {
+        assert.deepEqual(saved(definition), definition);
+    }
+});
+
+test('a trigger’s calendar goes with the expectation that it serves', () => {
+    const emptied = { 'declared expect.successEvery': '', 'declared expect.finishWithin': '' };
+    assert.deepEqual(saved({ ...trigger, ...days, expect }, emptied), trigger);
+});
