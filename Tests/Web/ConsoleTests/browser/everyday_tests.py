@@ -71,6 +71,13 @@ class EverydayTests(BrowserTest):
         answer(page, "Retry with version 2")
         expect(page.locator("dialog h2")).to_have_text("2 of 2 runs were retried")
 
+    def test_a_run_that_has_ended_as_failed_shows_its_error(self):
+        file = self.file.with_name("stop.bundle.yaml")
+        file.write_text("name: stop\nsteps: [fail: {code: STALE, message: No new rates, end: true}]")
+        self.api.deploy(file)
+        page = self.open(self.node, f"run/{self.api.start('stop')}")
+        expect(page.locator(".run-failure")).to_contain_text("No new rates")
+
     def test_a_trigger_is_made_from_fields_and_editing_keeps_the_rest(self):
         page = self.open(self.node, "schedules", color_scheme="dark")
         press(page, "Add a schedule")

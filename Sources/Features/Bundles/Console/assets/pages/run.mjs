@@ -76,6 +76,14 @@ function failure(console, incident) {
     );
 }
 
+/** The error with which a `fail` step has ended the run. */
+function ending({ run, trace }) {
+    const error = run.state === 'TERMINATED' && trace.values.get('_failure');
+    if (!error) return false;
+    const title = h('h2', null, t('runs.ended-failed'));
+    return h('section', { class: 'card is-bad run-failure', key: 'ending' }, title, codeBlock('_failure', spread(error)));
+}
+
 function actions(console, run) {
     const mayCancel = !run.endDate && !run.parentProcessInstanceKey && allows(console, 'CANCEL');
     const termination = `/thalweg/v1/process-instances/${run.processInstanceKey}/termination`;
@@ -147,6 +155,7 @@ function view(console) {
     };
     return [
         head(console, data.run),
+        ending(data),
         data.incidents.slice(0, shownIncidents).map(incident => failure(console, incident)),
         failedExpressions(console, data.failed),
         data.waiting.slice(0, shownIncidents).map(waiting => explanation(console, waiting)),

@@ -66,6 +66,7 @@ export const runTexts = {
     'runs.diagram': ['Diagram', 'Diagramm'],
     'runs.caller': ['Calling run', 'Aufrufender Lauf'],
     'runs.called': ['Open the called run', 'Aufgerufenen Lauf öffnen'],
+    'runs.ended-failed': ['The run has ended as failed', 'Der Lauf wurde als fehlgeschlagen beendet'],
     'runs.failed-at': ['Step {step} has failed', 'Schritt {step} ist fehlgeschlagen'],
     'runs.fix': ['Edit the bundle', 'Bundle bearbeiten'],
     'runs.retry': ['Retry step', 'Schritt wiederholen'],
