@@ -1051,6 +1051,10 @@ let targets: [Target] = [
     ),
     .tests("Features/SettingLayersTests", uses: ["CommandParsing", "FeatureKit", "SettingLayers"]),
     .tests(
+        "Features/MessageOrderTests",
+        uses: ["BPMNModel", "BPMNParsing", "Identifiers", "ProcessEngine", "Records", "StateStore", "TestCatalogue"]
+    ),
+    .tests(
         "Features/NodeServiceTests",
         uses: [
             "ClusterCertificates", "Gateway", "Identifiers", "IdentityFeature", "InstalledFeatures", "InstanceRecords",

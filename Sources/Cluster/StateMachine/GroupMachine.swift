@@ -14,6 +14,7 @@ package final class GroupMachine {
     package let catalogue: Catalogue
     private let runtimes: [any ModuleRuntime]
     private let observer: (any EventObserver)?
+    private let answerKeeper: (any AnswerKeeper)?
     /// The quarantined items, by subject.
     private var quarantined: [TextID: QuarantineRecord] = [:]
     /// The feature level stored in the state, which all members support.
@@ -33,6 +34,8 @@ package final class GroupMachine {
         self.catalogue = catalogue
         self.runtimes = runtimes
         observer = runtimes.compactMap { $0 as? any EventObserver }.first
+        answerKeeper = runtimes.compactMap { $0 as? any AnswerKeeper }.first
+        answerKeeper?.catalogue = catalogue
     }
 
     // MARK: Caches
@@ -112,7 +115,11 @@ package final class GroupMachine {
             transaction.traceParent = request.command.traceParent
             transaction.request = request.id
             answer = try request.command.content.execute(in: transaction, as: request.id)
-            if request.id.lane != .local, let receipt = transaction.receipt ?? answer?.receipt {
+            let receipt = request.id.lane == .local ? nil : transaction.receipt ?? answer?.receipt
+            if let ready = answer, try answerKeeper?.withholds(ready, from: request.id, in: transaction) == true {
+                answer = nil
+            }
+            if let receipt {
                 let hash = CommandHash.of(request.command)
                 try transaction.emit(
                     RequestAnswered(
@@ -187,6 +194,9 @@ package final class GroupMachine {
             } catch let rejection as Rejection where rejection.code == .notFound {
                 // The request itself may have removed its target.
             }
+        }
+        if try answerKeeper?.withholdsAnswer(to: request.id, in: state) == true {
+            return .pending(awaitedInstance: nil)
         }
         let transaction = transaction(on: state, now: now, keyCounter: 0)
         transaction.request = request.id

@@ -132,6 +132,17 @@ package protocol ExpiringRuntime: ModuleRuntime {
     var mayExpire: Bool { get set }
 }
 
+/// A runtime that can keep a command's answer until other groups have done their part. It then sends it as an effect.
+package protocol AnswerKeeper: ModuleRuntime {
+    /// For reading stored answers. Set by the machine.
+    var catalogue: Catalogue? { get set }
+
+    /// Offers the answer of the command that has just been executed.
+    func withholds(_ answer: Answer, from request: RequestID, in transaction: Transaction) throws -> Bool
+    /// Whether a retry has to wait too.
+    func withholdsAnswer(to request: RequestID, in state: any GroupState) throws -> Bool
+}
+
 /// The rest of a chain of steps that was too long for one command.
 package struct Continuation: Hashable, Sendable {
     package var key: Key

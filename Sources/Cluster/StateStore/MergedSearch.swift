@@ -70,16 +70,19 @@ extension SearchRequest {
     /// A key that the filter requires of all rows, their own or their process instance's, so that one group has them
     /// all. Nil if there is none.
     package var keeper: Key? {
-        guard self.view.hasInstances else { return nil }
+        guard self.view.isBesideInstances else { return nil }
         return self.keeper(self.filter)
     }
+
+    /// A called process runs in the group of its caller.
+    private static let instanceKeys = ["processInstanceKey", "parentProcessInstanceKey", "rootProcessInstanceKey"]
 
     private func keeper(_ filter: SearchFilter) -> Key? {
         switch filter {
         case .all(let filters): return filters.lazy.compactMap { self.keeper($0) }.first
         case .compare(let field, .equal, let values):
             guard self.view.fields.indices.contains(field), case .integer(let key)? = values.first else { return nil }
-            return field == 0 || self.view.fields[field].name == "processInstanceKey" ? Key(key) : nil
+            return field == 0 || Self.instanceKeys.contains(self.view.fields[field].name) ? Key(key) : nil
         case .inside(let key): return key
         case .compare, .any, .related, .element, .tag: return nil
         }

@@ -118,6 +118,8 @@ extension CodingSamples {
             .receive(.slots(.moved(slotMove.result)), sourceGroup: 2, sequence: 5),
             .receive(.slots(.watch([slot])), sourceGroup: 1, sequence: 6),
             .receive(.slots(.published(message)), sourceGroup: 2, sequence: 7),
+            .receive(.slots(.change(.asks(lookup), epoch: 1)), sourceGroup: 2, sequence: 8),
+            .receive(.slots(.found(LookupResult(lookupKey: key, messages: [message]))), sourceGroup: 2, sequence: 9),
             .receive(
                 .message(
                     .init(deliveryKey: key, subscriptionKey: other, messageKey: key, variables: variables)

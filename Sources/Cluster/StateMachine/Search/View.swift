@@ -19,6 +19,7 @@ package struct View: Sendable {
     package let allowsAlternatives: Bool
     /// Whether the first group of instances has all rows, so that no other has to be asked.
     package let isAllInFirstGroup: Bool
+    private var isInGroupOfInstance = false
 
     package init(
         _ name: String,
@@ -44,6 +45,16 @@ package struct View: Sendable {
 
     /// Whether rows belong to a process instance.
     package var hasInstances: Bool { table.owner != .none }
+
+    /// Whether each row is in the group of its process instance.
+    package var isBesideInstances: Bool { hasInstances || isInGroupOfInstance }
+
+    /// For a table whose rows are in the group of their instance, but never move to the history with it.
+    package func besideInstances() -> View {
+        var view = self
+        view.isInGroupOfInstance = true
+        return view
+    }
 
     /// The position of a field that is known to exist.
     package func position(_ name: String) -> Int {

@@ -40,7 +40,7 @@ struct ClusterGroupsCommand: ParsableCommand {
             discussion: """
                 New groups receive all definitions, then their share of new instances and of the message slots, with \
                 the messages in them. Running instances stay where they are. All nodes must be running. You cannot go \
-                back to one group.
+                back to one group, so first read "What differs with several groups" in docs/guides/scaling.md.
 
                 \(example("groups add --total 6"))
                 """

@@ -10,7 +10,7 @@ enum ProcessViewRules {
         .authorizationDecision,
         .processInstance, .elementInstance, .job, .incident, .variable, .timer, .messageSubscription,
         .correlatedSubscription, .signalSubscription, .conditionSubscription, .serviceBinding,
-        .region, .variableLock, .failedExpression,
+        .region, .variableLock, .failedExpression, .messageLookup,
     ]
 
     private static let others: [ViewRule] = [

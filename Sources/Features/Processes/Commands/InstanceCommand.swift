@@ -102,7 +102,7 @@ struct InstanceCommand: AsyncParsableCommand {
                 andAllWith: ("state", .string("CREATED"))
             ),
             waits: instance.text("endDate").isEmpty
-                ? try await self.waits(connection, hasLocks: !regions.isEmpty) : InstanceWaits(),
+                ? try await self.waits(connection, of: instance, hasLocks: !regions.isEmpty) : InstanceWaits(),
             regions: regions,
             failedExpressions: try await FailedExpressions(ofInstance: key, connection)
         )
@@ -110,8 +110,21 @@ struct InstanceCommand: AsyncParsableCommand {
 
     private func regions(_ connection: ServerConnection) async throws -> [JSONValue] {
         var search = SearchRequest(collection: "/regions", subject: "the regions of process instance \(self.key)")
-        search.root = APIRequest.ownRoot
         search.filter["processInstanceKey"] = .string(self.key.text)
+        return try await self.ownItems(connection, search)
+    }
+
+    private func lookups(_ connection: ServerConnection, of instance: JSONValue) async throws -> [JSONValue] {
+        var search = SearchRequest(collection: "/message-lookups", subject: "what instance \(self.key) waits for")
+        let root = instance.text("rootProcessInstanceKey")
+        search.filter["rootProcessInstanceKey"] = .string(root.isEmpty ? self.key.text : root)
+        search.filter["state"] = .string("WAITING")
+        return try await self.ownItems(connection, search)
+    }
+
+    private func ownItems(_ connection: ServerConnection, _ search: SearchRequest) async throws -> [JSONValue] {
+        var search = search
+        search.root = APIRequest.ownRoot
         do {
             return try await self.page(connection, search).items
         } catch let failure as ClientFailure where failure.code == .refused {
@@ -120,7 +133,11 @@ struct InstanceCommand: AsyncParsableCommand {
         }
     }
 
-    private func waits(_ connection: ServerConnection, hasLocks: Bool) async throws -> InstanceWaits {
+    private func waits(
+        _ connection: ServerConnection,
+        of instance: JSONValue,
+        hasLocks: Bool
+    ) async throws -> InstanceWaits {
         func search(_ collection: String, by field: String = "processInstanceKey") -> SearchRequest {
             var search = SearchRequest(collection: collection, subject: "what process instance \(self.key) waits for")
             search.filter[field] = .string(self.key.text)
@@ -138,6 +155,7 @@ struct InstanceCommand: AsyncParsableCommand {
             timers: try await items("/timers", root: APIRequest.ownRoot),
             conditions: try await items("/condition-subscriptions", root: APIRequest.ownRoot),
             locks: hasLocks ? try await items("/variable-locks", root: APIRequest.ownRoot) : [],
+            lookups: try await self.lookups(connection, of: instance),
             calls: try await self.latest(connection, calls, andAllWith: ("endDate", Self.absent)).items,
             limits: try await self.limits(connection, of: search("/jobs"))
         )
@@ -211,6 +229,7 @@ struct InstanceDetails: Equatable, Sendable {
         fields["conditionSubscriptions"] = .array(self.waits.conditions)
         fields["regions"] = .array(self.regions)
         fields["locks"] = .array(self.waits.locks)
+        fields["messageLookups"] = .array(self.waits.lookups)
         fields["calledInstances"] = .array(self.waits.calls)
         fields["failedExpressions"] = .array(self.failedExpressions.items)
         return fields.value

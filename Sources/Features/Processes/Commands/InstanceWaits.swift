@@ -9,6 +9,8 @@ struct InstanceWaits: Equatable, Sendable {
     var conditions: [JSONValue] = []
     /// Locks on variables, held or waited for.
     var locks: [JSONValue] = []
+    /// What it, or another instance of its tree, has asked another group.
+    var lookups: [JSONValue] = []
     /// Instances that were called from here.
     var calls: [JSONValue] = []
     /// The limits that keep jobs waiting, by the job's key.
@@ -17,6 +19,11 @@ struct InstanceWaits: Equatable, Sendable {
     /// One line for each, in the order of the elements.
     func table(jobs: [JSONValue], userTasks: [JSONValue], elements: [JSONValue]) -> Table {
         var waits: [(element: String, text: String)] = []
+        waits += self.lookups.map { item in
+            let since = TerminalText.timestamp(item.text("startDate"))
+            let text = "group \(item.digits("groupId")), which buffers message \(item.text("messageName"))"
+            return (item.text("elementId"), "\(text), since \(since); see 'thalweg cluster status'")
+        }
         waits += self.messages.map { item in
             let key = item.text("correlationKey")
             return (item.text("elementId"), "message \(item.text("messageName"))" + (key.isEmpty ? "" : ", key \(key)"))

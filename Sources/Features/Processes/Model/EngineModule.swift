@@ -17,7 +17,7 @@ extension Module {
         ],
         metrics: EngineCounters.all,
         migrations: [LeaseSecretRecord.migration, UserTaskRecord.migration],
-        featureLevel: 3,
+        featureLevel: 4,
         runtime: { _, environment in Engine(environment: environment.required(EngineEnvironment.self)) }
     )
 }

@@ -3,7 +3,7 @@ import BPMNModel
 /// Activates, completes and terminates element instances, and moves tokens between them.
 struct Lifecycle: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesAdHocSubProcesses, UsesCompensations,
     UsesConditions, UsesDataTypes, UsesExecutionListeners, UsesExpressions, UsesIncidents, UsesInstanceAuthorization,
-    UsesJoins, UsesLoops, UsesMappings, UsesPlacements, UsesRegions, UsesRemoteStarts, UsesRewinds,
+    UsesJoins, UsesLoops, UsesMappings, UsesMessageWaits, UsesPlacements, UsesRegions, UsesRemoteStarts, UsesRewinds,
     UsesRuntimeInstructions, UsesServiceNodes, UsesSlots, UsesSuspensions, UsesTriggers, UsesUndo, UsesUndoLog,
     UsesUserTasks, UsesVariables
 {

@@ -27,6 +27,12 @@ extension Lifecycle {
                 try variables.setAllLocal(result, of: active)
             }
         }
+        // A job or user task is done, but a buffered message may yet interrupt its element.
+        if order != nil, active.record.waitsFor != nil, !active.isNew,
+            try messageWaits.holdsSteps(ofTree: active.instance.record.rootInstanceKey)
+        {
+            return enqueue(.complete(active.key))
+        }
         try complete(active)
     }
 

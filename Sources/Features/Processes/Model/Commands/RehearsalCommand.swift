@@ -53,7 +53,7 @@ extension Command.RehearseChange: CommandKind, FieldCoded {
         let incident = operation.kind == .resolveIncident ? key : nil
         let instance = try incident.flatMap { try state.incident($0)?.processInstanceKey } ?? key
         let before = try Execution(transaction).placements.activeElements(of: instance).records
-        try Execution.run(in: transaction) { execution in
+        try Execution.run(in: transaction, isRehearsal: true) { execution in
             if let modification {
                 try execution.authorization.authorize(modification)
                 _ = try execution.modifications.modify(modification)

@@ -7,7 +7,7 @@ extension EngineCommands {
         ReceiveTransfer.self, AcknowledgeTransfer.self, ReturnJob.self, TriggerTimer.self, PutOffTimer.self,
         ExpireJob.self, ExpireMessage.self, ContinueSteps.self, QuarantineCommand.self,
         ActOnBatchItem.self, FailBatchItem.self, CancelBatchItems.self, RemoveBatchItems.self,
-        ForgetDeletions.self, PassOverGroup.self,
+        ForgetDeletions.self, PassOverGroup.self, EndOverdueWaits.self,
     ]
 }
 

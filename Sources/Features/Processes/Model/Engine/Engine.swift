@@ -18,6 +18,11 @@ package final class Engine: ExpiringRuntime {
     /// The element whose input mappings are being stored. It may not be in the state yet.
     var mappingElement: (key: Key, process: CompiledProcess, index: Int)?
     let jobLimits = JobLimitCache()
+    /// What the current request has left unfinished in other groups.
+    var unsettled: [Unsettled] = []
+    /// When this leader first published a message without a time to live.
+    var firstPublication: GroupTime?
+    package var catalogue: Catalogue?
     package var mayExpire = true
 
     package init(environment: EngineEnvironment) { self.environment = environment }
@@ -28,6 +33,7 @@ package final class Engine: ExpiringRuntime {
         services.hasChanged = false
         slots.begin()
         messageCursors.begin()
+        if !unsettled.isEmpty { unsettled = [] }
     }
 
     package var hasUncommitted: Bool {
@@ -44,6 +50,7 @@ package final class Engine: ExpiringRuntime {
         slots.removeAll()
         changes.mayHaveReentries = nil
         messageCursors.removeAll()
+        firstPublication = nil
         jobLimits.isInUse = nil
     }
 
@@ -67,12 +74,14 @@ package final class Engine: ExpiringRuntime {
         if endsLeases { found += try schedule.dueJobs(now: now, limit: limit).map { .expireJob($0) } }
         found += try schedule.expiredMessages(now: now, limit: limit).map { .expireMessage($0) }
         found += try BatchSchedule(limits: environment.limits, mayExpire: mayExpire).due(state, now: now, limit: limit)
+        if let time = try nextOverdueTime(state), time <= now { found.append(InternalCommand(EndOverdueWaits())) }
         return found
     }
 
     package func nextDueTime(_ state: any GroupState) throws -> GroupTime? {
         let batches = BatchSchedule(limits: environment.limits, mayExpire: mayExpire)
-        return [try schedule(of: state).nextDueTime(), try batches.nextDueTime(state)].compactMap { $0 }.min()
+        return try [schedule(of: state).nextDueTime(), batches.nextDueTime(state), nextOverdueTime(state)]
+            .compactMap { $0 }.min()
     }
 
     package func continuations(_ state: any GroupState, after key: Key, limit: Int) throws -> [Continuation] {

@@ -68,6 +68,9 @@ package struct EngineLimits: Hashable, Sendable {
     package var subscriptionsPerMessage = 1_000
     /// Messages of one name and correlation key that are held for one process.
     package var heldMessages = 1_000
+    /// How long a reply waits for the effects of its input in other groups, in milliseconds. It outlasts a fail-over,
+    /// and is half of a request's time limit.
+    package var replyPatience: Int64 = 5_000
     /// Rows that one step of a move of slots examines, and their bytes.
     package var slotRowsPerStep = 1_000
     package var slotBytesPerStep = 512 << 10

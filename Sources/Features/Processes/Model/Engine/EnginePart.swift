@@ -45,6 +45,7 @@ extension EnginePart {
     var group: GroupID { core.execution.group }
     var now: GroupTime { core.execution.now }
     var expressionSteps: Int { core.execution.expressionSteps }
+    var order: MessageOrder? { core.execution.order }
     var memory: PartMemory {
         _read { yield core.execution.memory }
         nonmutating _modify { yield &core.execution.memory }
@@ -87,6 +88,8 @@ extension EmitsEvents {
 protocol QueuesSteps: EnginePart {}
 
 extension QueuesSteps {
+    var pendingSteps: ArraySlice<Step> { core.execution.pendingSteps }
+
     func enqueue(_ step: Step) { core.execution.enqueue(step) }
     func enqueueNext(_ next: [Step]) { core.execution.enqueueNext(next) }
     func dropPendingEntries(into scope: Key) -> Int32 { core.execution.dropPendingEntries(into: scope) }

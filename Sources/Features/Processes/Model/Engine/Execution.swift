@@ -32,6 +32,8 @@ package final class Execution {
     private var stepCount = 0
     private(set) var expressionSteps = 0
     var memory = PartMemory()
+    /// Nil with one group of instances, and before the cluster has the feature level for it.
+    private(set) var order: MessageOrder?
     /// Transfers that follow all others of this command, however its steps end.
     private var closingTransfers: [(target: GroupID, content: Transfer)] = []
     private var haveIncidentsChanged = false
@@ -62,7 +64,13 @@ package final class Execution {
     }
 
     /// Runs `body`, then the steps that follow from it.
-    static func run<Value>(in transaction: Transaction, _ body: (Execution) throws -> Value) throws -> Value {
+    ///
+    /// - Parameter isRehearsal: whether it will be rolled back, and so cannot wait for other groups.
+    static func run<Value>(
+        in transaction: Transaction,
+        isRehearsal: Bool = false,
+        _ body: (Execution) throws -> Value
+    ) throws -> Value {
         let execution = try Execution(transaction)
         // A rejected command has cost work too.
         defer {
@@ -74,6 +82,9 @@ package final class Execution {
         }
         do {
             let firstEvent = transaction.events.count
+            if try execution.slots.hasSlots(), transaction.featureLevel >= MessageOrder.since, !isRehearsal {
+                execution.order = MessageOrder(firstEvent: firstEvent)
+            }
             let value = try body(execution)
             try execution.run()
             try execution.jobTickets.follow(eventsFrom: firstEvent)
@@ -96,12 +107,14 @@ package final class Execution {
         }
     }
 
-    func release(_ effect: Effect) { transaction.release(effect) }
+    func release(_ effect: Effect) { if order == nil || !replies.defers(effect) { transaction.release(effect) } }
 
     private var quarantined: [TextID: QuarantineRecord] {
         get { transaction.quarantined }
         set { transaction.quarantined = newValue }
     }
+
+    var pendingSteps: ArraySlice<Step> { steps[nextStep...] }
 
     func enqueue(_ step: Step) { steps.append(step) }
 
@@ -141,7 +154,7 @@ package final class Execution {
     }
 
     private func run() throws {
-        try runSteps()
+        repeat { try runSteps() } while try order != nil && messageWaits.advance()
         if !held.isEmpty { try storeHeld() }
         if haveIncidentsChanged { try remoteStarts.reportIncidents() }
         for (target, content) in closingTransfers { try transfers.send(target, content) }
@@ -154,6 +167,7 @@ package final class Execution {
             if hasReachedLimit { return try storeContinuations() }
             let step = steps[nextStep]
             nextStep += 1
+            if order != nil, try messageWaits.postpones(step, ofTree: try root(of: step)) { continue }
             stepCount += 1
             try perform(step)
             try conditions.askConditions()
@@ -200,6 +214,7 @@ package final class Execution {
             if rest[owner] == nil { owners.append(owner) }
             rest[owner, default: []].append(step)
         }
+        nextStep = steps.count
         for owner in owners {
             var left = (rest[owner] ?? [])[...]
             while !left.isEmpty {

@@ -78,6 +78,12 @@ extension UsesMappings { var mappings: Mappings { part() } }
 protocol UsesMessageDeliveries: PartUser {}
 extension UsesMessageDeliveries { var messageDeliveries: MessageDeliveries { part() } }
 
+protocol UsesMessageLookups: PartUser {}
+extension UsesMessageLookups { var messageLookups: MessageLookups { part() } }
+
+protocol UsesMessageWaits: PartUser {}
+extension UsesMessageWaits { var messageWaits: MessageWaits { part() } }
+
 protocol UsesMessages: PartUser {}
 extension UsesMessages { var messages: Messages { part() } }
 
@@ -113,6 +119,9 @@ extension UsesRegions { var regions: Regions { part() } }
 
 protocol UsesRemoteStarts: PartUser {}
 extension UsesRemoteStarts { var remoteStarts: RemoteStarts { part() } }
+
+protocol UsesReplies: PartUser {}
+extension UsesReplies { var replies: Replies { part() } }
 
 protocol UsesRewinds: PartUser {}
 extension UsesRewinds { var rewinds: Rewinds { part() } }
@@ -191,5 +200,5 @@ extension Execution: UsesAdHocSubProcesses, UsesAddedGroups, UsesBatchOperations
     UsesServiceData,
     UsesServiceNodes, UsesServiceSelector, UsesSharedSettings, UsesSignals, UsesSlots, UsesStartTriggers,
     UsesSuspensions, UsesTimers, UsesTransfers, UsesTriggers, UsesUndo, UsesUndoLog, UsesUserTasks, UsesVariableLocks,
-    UsesVariables, UsesJobAdmission, UsesJobTickets
+    UsesVariables, UsesJobAdmission, UsesJobTickets, UsesMessageLookups, UsesMessageWaits, UsesReplies
 {}

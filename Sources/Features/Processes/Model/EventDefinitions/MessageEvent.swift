@@ -51,7 +51,8 @@ struct MessageEvent: AwaitedEvent, ResumableEvent {
         }
     }
 
-    /// Checks whether a buffered message matches a new subscription. The key may also be that of a turn in a queue.
+    /// Checks whether a buffered message matches a new subscription. The key may also be that of a turn in a queue,
+    /// of a lookup, or of a tree with postponed events.
     static func resume(_ key: Key, in execution: Execution) throws {
         if try !execution.messages.takeTurn(key) { try execution.messages.correlateBuffered(key) }
     }
@@ -111,6 +112,7 @@ extension SubscriptionRecord: EventSubscription {
 
     func hasEnded(in execution: Execution) throws {
         guard try execution.slots.hasSlots() else { return }
+        try execution.messageLookups.drop(ofSubscription: key)
         try execution.slots.updateSlot(.waitsNoMore(key, Slot(of: correlationKey, tenantID: tenantID)))
     }
 

@@ -110,7 +110,8 @@ struct SignalEvent: AwaitedEvent, ResumableEvent {
 }
 
 /// Broadcasts and delivers signals.
-struct Signals: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesMessages, UsesRemoteStarts, UsesTransfers,
+struct Signals: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesMessages, UsesMessageWaits, UsesRemoteStarts,
+    UsesTransfers,
     UsesTriggers
 {
     let core: Core<Self>
@@ -189,12 +190,9 @@ struct Signals: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesMessage
         else { return try remoteStarts.start(subscription, variables: variables, origin: origin) }
         guard try messages.isRunnable(instance) else { return try keep(variables, for: subscription, of: instance) }
         if subscription.isInterrupting { try emit(SignalSubscriptionClosed(subscription.key)) }
-        try triggers.trigger(
-            subscription.elementID,
-            host: elementInstance,
-            variables: variables,
-            part: subscription.key
-        )
+        let (id, part) = (subscription.elementID, subscription.key)
+        if try messageWaits.postponesTrigger(id, host: elementInstance, variables: variables, part: part) { return }
+        try triggers.trigger(id, host: elementInstance, variables: variables, part: part)
     }
 
     /// Keeps a signal for a suspended instance, if the operator has asked for that.

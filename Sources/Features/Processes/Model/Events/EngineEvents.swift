@@ -11,7 +11,8 @@
 /// 760 to 769: regions and aborts.
 /// 870 to 879: permissions, lease tokens, rewinds and migrations by rule.
 /// 540 to 559: parallel events, linked resources, runtime instructions, options of suspensions, business ids.
-/// 560 to 569: settings of the cluster. 700 to 719: decisions. 720 to 729: data types.
+/// 560 to 569: settings of the cluster. 580 to 599: the order of messages between groups.
+/// 700 to 719: decisions. 720 to 729: data types.
 package enum EngineEvents {
     package static let all: [any EventKind.Type] =
         definitions + instances + elements + variables + incidents + jobs + userTasks + timers + messages + signals
@@ -19,4 +20,5 @@ package enum EngineEvents {
         + work + transfers + conditions + gateways + loops + compensations + migrations + suspensions
         + stateChanges
         + batches + instanceDeletions + deliveries + layouts + settings + slots + decisions + expressions
+        + messageOrder
 }

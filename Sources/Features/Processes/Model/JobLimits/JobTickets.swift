@@ -38,6 +38,7 @@ struct JobTickets: EnginePart, EmitsEvents, UsesTransaction, UsesJobAdmission, U
     private static func changedJob(_ event: Event) -> Key? {
         event.as(JobCreated.self)?.row.key ?? event.as(JobActivated.self)?.key ?? event.as(JobEnded.self)?.key
             ?? event.as(JobChanged.self)?.row.key ?? event.as(JobHeld.self)?.key ?? event.as(JobReleased.self)?.key
+            ?? event.as(JobWithheld.self)?.key
     }
 
     /// Whether a job must not be handed out. That is only so for one which the sweep has not reached yet.

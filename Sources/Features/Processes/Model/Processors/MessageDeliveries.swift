@@ -4,7 +4,7 @@ import Records
 /// Correlates messages with instances in other groups (`docs/internals/groups.md`). A slot's group buffers its messages
 /// and tracks its subscriptions. Other groups announce their subscriptions to it, and it sends them matching messages.
 struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesMessageCursors, UsesMessages,
-    UsesSlots, UsesTransfers
+    UsesMessageWaits, UsesReplies, UsesSlots, UsesTransfers
 {
     let core: Core<Self>
 
@@ -26,12 +26,15 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
     /// A message has arrived for a subscription of this group, which may have ended meanwhile.
     ///
     /// - Parameter mayTake: false for one that crashed the server when it was taken.
-    func takeMessage(_ sent: MessageTransfer, from keeper: GroupID, mayTake: Bool) throws {
+    func takeMessage(_ sent: MessageTransfer, from keeper: GroupID, mayTake: Bool, mayPostpone: Bool = true) throws {
         let known = try state.subscription(sent.subscriptionKey)
         guard mayTake, let subscription = known, try messages.isRunnable(subscription.processInstanceKey) else {
             // It subscribes again when it is resumed, and must not be sent a newer message before that.
             if let known, try isSuspended(known) { try known.hasEnded(in: execution) }
-            return try transfers.send(keeper, .messageTaken(sent.deliveryKey, by: nil, ended: nil))
+            return try report(to: keeper, sent.deliveryKey, takenBy: nil, ended: nil)
+        }
+        if mayPostpone, try messageWaits.postpones(message: sent.messageKey, for: subscription) {
+            return try messageWaits.postpone(sent, from: keeper)
         }
         let message = MessageRecord(
             key: sent.messageKey,
@@ -44,9 +47,19 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
         let endsByAnswer = try subscription.isInterrupting && slots.elsewhere(message.slot)?.group == keeper
         try messages.trigger(subscription, with: message, updatesSlot: !endsByAnswer)
         let ended: Key? = endsByAnswer ? subscription.key : nil
-        let answer = Transfer.messageTaken(sent.deliveryKey, by: subscription.processInstanceKey, ended: ended)
+        let taker = subscription.processInstanceKey
         // The reply releases the next message, so the slot must know by then whether the instance has subscribed again.
-        sendLast(keeper, answer)
+        if let order {
+            order.replies.append(.taken(keeper: keeper, delivery: sent.deliveryKey, by: taker, ended: ended))
+        } else {
+            sendLast(keeper, .messageTaken(sent.deliveryKey, by: taker, ended: ended))
+        }
+    }
+
+    /// Ends a delivery, which this group may keep itself.
+    func report(to keeper: GroupID, _ delivery: Key, takenBy taker: Key?, ended: Key?) throws {
+        guard keeper != group else { return try messageTaken(delivery, by: taker, ended: ended, mayOffer: true) }
+        try transfers.send(keeper, .messageTaken(delivery, by: taker, ended: ended))
     }
 
     func isSuspended(_ subscription: SubscriptionRecord) throws -> Bool {
@@ -101,7 +114,40 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
             messageKey: delivery.messageKey,
             variables: VariableDocument()
         )
-        try transfers.send(target, .message(transfer))
+        try target == group ? messageWaits.postpone(transfer, from: group) : transfers.send(target, .message(transfer))
+    }
+
+    /// Whether a local subscription does not take a message at once: its tree waits, or an older one of its process is
+    /// in another group.
+    func yields(_ subscription: SubscriptionRecord, _ message: MessageRecord, declinedThrough: Key) throws -> Bool {
+        guard order != nil else { return false }
+        if try messageWaits.postpones(message: message.firstKey, for: subscription) { return true }
+        let remote = try waiters(for: message, of: subscription.processID, declinedThrough: declinedThrough).first
+        guard let remote, remote.key < subscription.key, let other = remote.subscriptionKey.group else { return false }
+        return try !replies.isStalled(other)
+    }
+
+    /// The subscriptions that a message has to be sent to, oldest first: those of other groups, and local ones whose
+    /// tree waits.
+    private func waiters(
+        for message: MessageRecord,
+        of processID: String? = nil,
+        declinedThrough declined: Key = Key(0)
+    ) throws -> [RemoteSubscriptionRecord] {
+        let isWanted = { (other: String) in processID?.hasSameBytes(as: other) != false }
+        var found = try messages.oldestWaiters(RemoteSubscriptionRecord.self, for: message, ofProcesses: isWanted) {
+            $0.key > declined
+        }
+        guard order != nil else { return found }
+        let local = try messages.oldestWaiters(SubscriptionRecord.self, for: message, ofProcesses: isWanted) {
+            try messages.isRunnable($0.processInstanceKey)
+        }
+        for subscription in local where try messageWaits.postpones(message: message.firstKey, for: subscription) {
+            var waiter = RemoteSubscriptionRecord(subscription)
+            waiter.key = subscription.key
+            found.append(waiter)
+        }
+        return found.sorted { $0.key < $1.key }
     }
 
     /// Sends a message to subscriptions in other groups, for each process that has not had it.
@@ -127,9 +173,10 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
             row.isHeld = true
             try messages.addToQueue(row)
         }
-        for subscription in try messages.oldestWaiters(RemoteSubscriptionRecord.self, for: message) {
+        for subscription in try waiters(for: message) {
             if let row = delivery(to: subscription.processID) { try send(row, to: subscription) }
         }
+        if !sent.isEmpty { order?.note(message: message.firstKey) }
         return sent
     }
 
@@ -178,17 +225,12 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
 
     /// Correlates a message to a local subscription, or else sends it to the next remote one.
     func offerToWaiting(_ delivery: MessageDeliveryRecord) throws -> Offer {
-        let message = delivery.message
-        if let instance = try messages.correlateHere(message, to: delivery.processID) {
+        if let instance = try messages.correlateHere(delivery) {
             try answerCorrelation(delivery, with: instance)
             return .taken
         }
-        let waiting = try messages.oldestWaiters(
-            RemoteSubscriptionRecord.self,
-            for: message,
-            ofProcesses: { $0.hasSameBytes(as: delivery.processID) },
-            where: { $0.key > delivery.remoteSubscriptionKey }
-        )
+        let declined = delivery.remoteSubscriptionKey
+        let waiting = try waiters(for: delivery.message, of: delivery.processID, declinedThrough: declined)
         guard let subscription = waiting.first else { return .declined }
         try send(delivery, to: subscription)
         return .sent

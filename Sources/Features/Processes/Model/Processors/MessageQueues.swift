@@ -1,8 +1,8 @@
 import Identifiers
 import Records
 
-/// Only one message per name and correlation key is in transit to a process at a time, so that a returned one is not
-/// overtaken. The order is: the head of the queue, buffered messages, held ones.
+/// Only one message per correlation key is in transit to a process at a time, so that none is overtaken. The order is:
+/// the head of the queue, buffered messages, held ones. Below feature level 4, each name has a queue of its own.
 extension Messages {
     // MARK: Joining a queue
 
@@ -11,7 +11,9 @@ extension Messages {
     /// - Throws: a rejection, for all processes, if the queue of one is full.
     func queuedProcesses(for message: MessageRecord) throws -> [String] {
         guard try slots.hasSlots() else { return [] }
-        let heads = try state.queueHeads(for: message)
+        var heads = try order == nil ? state.queueHeads(for: message) : state.queueHeads(ofKey: message)
+        // The limit is for each name.
+        for place in heads.indices { heads[place].messageName = message.name }
         let limit = environment.limits.heldMessages
         for head in heads where try state.heldCount(behind: head) >= limit {
             throw Rejection(
@@ -35,7 +37,7 @@ extension Messages {
     /// A local subscription may have requested buffered messages from the slot's former group, and the request may not
     /// have bounced back yet. A queue is then started, so that those messages precede the one just published.
     func queueBehindKept(_ message: MessageRecord) throws {
-        guard let run = try slots.slotTable()?.run(of: message.slot), run.epoch > 0 else { return }
+        guard order == nil, let run = try slots.slotTable()?.run(of: message.slot), run.epoch > 0 else { return }
         let waiting = try oldestWaiters(SubscriptionRecord.self, for: message)
         guard !waiting.isEmpty else { return }
         let values: [IndexValue] = [.text(message.name), .text(message.correlationKey), .text(message.tenantID)]
@@ -61,6 +63,7 @@ extension Messages {
 
     func removeFromQueue(_ row: MessageDeliveryRecord) throws {
         try emit(MessageArrived(row.key))
+        order?.note(message: row.messageKey)
         try mirrorDelivery(row, isThere: false)
     }
 
@@ -72,9 +75,10 @@ extension Messages {
     ///   later.
     func takeBack(_ delivery: MessageDeliveryRecord, mayAct: Bool) throws {
         var row = delivery
+        order?.note(message: row.messageKey)
         if row.isHeld {
             guard mayAct else { return }
-            guard try state.queueHeads(of: row).isEmpty else {
+            guard try (order == nil ? state.queueHeads(of: row) : state.queueHeads(ofKeyAndProcess: row)).isEmpty else {
                 try addToQueue(row)
                 return
             }
@@ -92,7 +96,7 @@ extension Messages {
     /// Queues a step that delivers the next message, if there may be one. Steps keep an entry small however long the
     /// queue is.
     private func continueQueue(with turn: MessageDeliveryRecord, isPutOff: Bool = false) throws {
-        if try state.firstHeld(behind: turn) == nil {
+        if try nextHeld(after: turn) == nil {
             guard let after = turn.keptAfter else { return }
             let kept = try state.messages(
                 name: turn.messageName,
@@ -106,9 +110,17 @@ extension Messages {
         let key = try addToQueue(turn)
         if isPutOff {
             try emit(ContinuationStored(ContinuationRecord(turn: key)))
+        } else if let order {
+            order.turns.append(key)
         } else {
             enqueue(.resume(event: MessageEvent.number, key))
         }
+    }
+
+    /// The held message that follows a turn, whatever its name; nil if another head is left to go on with it.
+    private func nextHeld(after turn: MessageDeliveryRecord) throws -> MessageDeliveryRecord? {
+        if try state.queueHeads(ofKeyAndProcess: turn).isEmpty { return try state.firstHeld(ofKeyAndProcess: turn) }
+        return order == nil ? try state.firstHeld(behind: turn) : nil
     }
 
     /// Delivers the next message of a queue.
@@ -155,11 +167,13 @@ extension Messages {
 
     /// A held message is offered even if it has expired since: it came in time.
     private func offerHeld(_ turn: MessageDeliveryRecord) throws {
-        guard var held = try state.firstHeld(behind: turn) else { return }
+        guard var held = try nextHeld(after: turn) else { return }
         try removeFromQueue(held)
         held.isHeld = false
-        held.remoteSubscriptionKey = turn.remoteSubscriptionKey
-        held.keptAfter = turn.keptAfter
+        // What a turn knows of subscriptions and buffered messages holds for its own name only.
+        let isSameName = held.messageName.hasSameBytes(as: turn.messageName)
+        held.remoteSubscriptionKey = isSameName ? turn.remoteSubscriptionKey : Key(0)
+        held.keptAfter = isSameName ? turn.keptAfter : nil
         if let next = try messageDeliveries.offerAgain(held) { try continueQueue(with: next) }
     }
 

@@ -4,7 +4,8 @@ import Records
 
 /// Publishes, buffers and correlates messages in this group.
 struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBehaviors, UsesInstances,
-    UsesMessageCursors, UsesMessageDeliveries, UsesSlots, UsesTransfers, UsesTriggers, UsesVariables
+    UsesMessageCursors, UsesMessageDeliveries, UsesMessageLookups, UsesMessageWaits, UsesSlots, UsesTransfers,
+    UsesTriggers, UsesVariables
 {
     let core: Core<Self>
 
@@ -46,6 +47,7 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
         let reached = try correlate(message)
         if command.timeToLiveMilliseconds <= 0 {
             try emit(MessageRemoved(message.key))
+            try messageLookups.keepIfMissed(message, besides: reached)
         } else {
             for processID in reached { try emit(MessageCorrelated(key: message.key, processID: processID)) }
             try slots.mirrorMessage(message)
@@ -109,9 +111,10 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
     /// Offers a message to one process again, after no remote subscription took it.
     ///
     /// - Returns: the instance that took it.
-    func correlateHere(_ message: MessageRecord, to processID: String) throws -> Key? {
+    func correlateHere(_ delivery: MessageDeliveryRecord) throws -> Key? {
         var reached: [(processID: String, instance: Key)] = []
-        try correlateToWaiting(message, only: processID, &reached)
+        let declined = delivery.remoteSubscriptionKey
+        try correlateToWaiting(delivery.message, only: delivery.processID, declinedThrough: declined, &reached)
         return reached.first?.instance
     }
 
@@ -137,9 +140,11 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
         }
     }
 
+    /// - Parameter declined: the last remote subscription that has been offered the message.
     private func correlateToWaiting(
         _ message: MessageRecord,
         only processID: String? = nil,
+        declinedThrough declined: Key = Key(0),
         besides others: [String] = [],
         _ reached: inout [(processID: String, instance: Key)]
     ) throws {
@@ -161,10 +166,19 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
                     looksAgain = true
                     continue
                 }
+                if try messageDeliveries.yields(subscription, message, declinedThrough: declined) { continue }
                 reached.append((subscription.processID, subscription.processInstanceKey))
                 try trigger(subscription, with: message)
+                noteTaken(message, by: subscription.processInstanceKey, of: subscription.processID)
             }
         }
+    }
+
+    private func noteTaken(_ message: MessageRecord, by instance: Key, of processID: String) {
+        guard let order else { return }
+        var delivery = MessageDeliveryRecord(message, processID: processID)
+        delivery.variables = VariableDocument()
+        order.taken.append((delivery, instance))
     }
 
     /// Whether an instance is neither quarantined nor suspended, and so can take messages.
@@ -194,6 +208,7 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
             message: message
         )
         try noteCorrelation(of: message, to: subscription.elementID, in: instance, subscription: subscription.key)
+        noteTaken(message, by: instance, of: processID)
         return instance
     }
 
@@ -261,7 +276,8 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
         )
         if subscription.isInterrupting {
             try emit(SubscriptionClosed(subscription.key))
-            if updatesSlot { try subscription.hasEnded(in: execution) }
+            try updatesSlot
+                ? subscription.hasEnded(in: execution) : messageLookups.drop(ofSubscription: subscription.key)
         }
         try triggers.trigger(
             subscription.elementID,
@@ -273,10 +289,13 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
 
     /// A new subscription takes the oldest buffered message that fits.
     func correlateBuffered(_ key: Key) throws {
-        guard let subscription = try state.subscription(key),
-            try !instance(subscription.processInstanceKey).isSuspended
-        else { return }
-        if try messageDeliveries.announce(subscription, isNew: true) || waitsForQueue(subscription) { return }
+        guard let subscription = try state.subscription(key) else { return try messageWaits.resume(key) }
+        if order != nil {
+            if try messageLookups.lookUp(for: subscription) { return }
+        } else {
+            guard try !instance(subscription.processInstanceKey).isSuspended else { return }
+            if try messageDeliveries.announce(subscription, isNew: true) || waitsForQueue(subscription) { return }
+        }
         let (messages, hasMore) = try keptMessages(for: subscription)
         for message in messages {
             try markTaken(message, by: subscription.processID)

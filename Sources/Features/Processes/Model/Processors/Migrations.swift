@@ -2,8 +2,8 @@ import BPMNModel
 import Records
 
 /// Moves an instance to another definition.
-struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCompensations, UsesModifications,
-    UsesNodeOverrides, UsesPlacements, UsesRegions, UsesRuntimeInstructions, UsesSlots, UsesTriggers
+struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCompensations, UsesMessageWaits,
+    UsesModifications, UsesNodeOverrides, UsesPlacements, UsesRegions, UsesRuntimeInstructions, UsesSlots, UsesTriggers
 {
     let core: Core<Self>
 
@@ -48,6 +48,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
             try self.compensations.migrateCompensations(in: record.key, by: compensations)
         }
         try runtimeInstructions.migrateInstructions(of: instance, by: plan)
+        try messageWaits.migrate(instance, by: plan)
         try nodeOverrides.migrate(instance, by: plan)
         let former = instance.process.definition
         if !former.processID.hasSameBytes(as: definition.processID) {
@@ -102,6 +103,12 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
                 case .terminating, .completed, .terminated: true
                 }
             guard isPending else { continue }
+            if let lookup = try messageWaits.openLookup(ofTree: instance.record.rootInstanceKey) {
+                return faults.add(
+                    "Process instance \(instance.key) is between two steps: it waits for group \(lookup.group), which "
+                        + "buffers message '\(lookup.messageName)'. Try again when that group has answered"
+                )
+            }
             faults.add(
                 "Process instance \(instance.key) must wait for something external, but '\(record.elementID)' is "
                     + "going on at this moment; try again"

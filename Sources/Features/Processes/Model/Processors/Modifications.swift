@@ -2,7 +2,7 @@ import BPMNModel
 import Records
 
 /// Activates and terminates elements of a running instance for an operator.
-struct Modifications: EnginePart, UsesLifecycle, UsesPlacements, UsesSuspensions, UsesVariables {
+struct Modifications: EnginePart, UsesLifecycle, UsesMessageWaits, UsesPlacements, UsesSuspensions, UsesVariables {
     let core: Core<Self>
 
     /// Modifies an instance: activations first, then terminations.
@@ -52,6 +52,7 @@ struct Modifications: EnginePart, UsesLifecycle, UsesPlacements, UsesSuspensions
             )
         }
         for document in placements.flatMap(\.variables) { try variables.checkNames(document.variables) }
+        messageWaits.exempt(instance)
         let endedKeys = Set(ended.map(\.key))
         for placement in placements { try self.placements.place(placement, in: instance, &elements, ended: endedKeys) }
         for key in try outermost(ended, elements, in: instance) { try lifecycle.terminate(key) }

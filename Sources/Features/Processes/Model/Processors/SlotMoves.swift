@@ -54,6 +54,7 @@ extension Slots {
         var changes: [SlotChange] = []
         while record.isCopying == present.isCopying, try scanTable(&record, &budget, &changes) {
             guard let next = SlotMoveRecord.Phase(rawValue: record.phase.rawValue + 1) else {
+                if try replies.defersAnswer(in: move.run) { break }
                 try changeSlots(by: SlotMoveEnded(record.id))
                 // Only now may the slots come back: no old row of theirs is left.
                 return try transfers.send(EngineGroups.cluster, .slots(.moved(move.result)))
@@ -136,6 +137,7 @@ extension Slots {
             return try visit(MessageDeliveryRecord.self, &record.cursor, &budget) { row in
                 // A queue head that this group sent stays until its delivery ends.
                 guard row.isHeld || row.isCopy, try clear(row.slot, by: MessageArrived(row.key)) else { return false }
+                order?.note(message: row.messageKey)
                 if row.awaitingRequest != nil { try messageDeliveries.returnToSlot(row) }
                 return true
             }
@@ -209,7 +211,7 @@ extension Slots {
         case .receipt(let event, _): try keep(event.request)
         case .queued(let row, let isThere): try messages.keep(row, isThere: isThere)
         // These have no rows.
-        case .returned, .start: break
+        case .returned, .start, .asks: break
         }
     }
 

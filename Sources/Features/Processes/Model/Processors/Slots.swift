@@ -4,7 +4,7 @@ import Records
 /// Routes correlation keys and business ids to the group that owns their slot, and moves slots
 /// (`docs/internals/groups.md`).
 struct Slots: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, UsesMessageCursors, UsesMessageDeliveries,
-    UsesMessages, UsesRemoteStarts, UsesSlotCache, UsesTransfers
+    UsesMessageLookups, UsesMessages, UsesRemoteStarts, UsesReplies, UsesSlotCache, UsesTransfers
 {
     let core: Core<Self>
 
@@ -115,6 +115,7 @@ struct Slots: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, UsesMessa
         case .copy(let changes): for change in changes { try keep(change) }
         case .handOver(let run), .moved(let run): try changeSlots(by: SlotsAssigned(run))
         case .watch(let hashes): for hash in hashes { try messages.watch(hash) }
+        case .found(let result): try messageLookups.receive(result, mayAct: mayAct)
         case .published(let message):
             if mayAct { try environment.observer?.messagePublished(message, in: transaction) }
         }
@@ -140,6 +141,7 @@ struct Slots: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, UsesMessa
                 return
             }
             try updateSlot(change, mayAct: mayAct)
+        case .asks(let lookup): try messageLookups.askAgain(lookup.key, mayAct: mayAct)
         case .message, .receipt, .returned, .queued, .start: try updateSlot(change, mayAct: mayAct)
         }
     }
@@ -168,6 +170,7 @@ struct Slots: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, UsesMessa
             try mirror(.receipt(event, slot))
         case .returned(let delivery): try messages.takeBack(delivery, mayAct: mayAct)
         case .start(let start): try remoteStarts.take(start, mayAct: mayAct)
+        case .asks(let lookup): try messageLookups.answer(lookup, mayAct: mayAct)
         // These arrive only as copies.
         case .message, .queued: break
         }

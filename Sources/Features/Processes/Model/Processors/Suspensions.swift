@@ -6,8 +6,8 @@ extension InstanceContext {
 }
 
 /// Suspends and resumes instances.
-struct Suspensions: EnginePart, EmitsEvents, QueuesSteps, UsesConditions, UsesMessages, UsesModifications,
-    UsesPlacements
+struct Suspensions: EnginePart, EmitsEvents, QueuesSteps, UsesConditions, UsesMessageLookups, UsesMessages,
+    UsesModifications, UsesPlacements
 {
     let core: Core<Self>
 
@@ -108,6 +108,7 @@ struct Suspensions: EnginePart, EmitsEvents, QueuesSteps, UsesConditions, UsesMe
             }
         }
         for step in takeHeld(of: instance.key) { arrivals.append((latest, step)) }
+        var subscriptions: [SubscriptionRecord] = []
         for element in try placements.activeElements(of: instance.key).records
         where !beforeEnd || element.state == .terminating {
             if let job = try state.awaitedJob(of: element), job.state == .held {
@@ -118,8 +119,10 @@ struct Suspensions: EnginePart, EmitsEvents, QueuesSteps, UsesConditions, UsesMe
             for subscription in try state.subscriptions(elementInstance: element.key) {
                 let oldest = try messages.keptMessages(for: subscription).messages.first?.key ?? latest
                 arrivals.append((oldest, .resume(event: MessageEvent.number, subscription.key)))
+                subscriptions.append(subscription)
             }
         }
+        if !beforeEnd { try messageLookups.peek(afterSuspension: subscriptions) }
         for arrival in arrivals.sorted(by: { $0.key < $1.key }) { enqueue(arrival.step) }
         try conditions.askHeldConditions(of: instance.key)
     }

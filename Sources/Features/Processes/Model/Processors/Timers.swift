@@ -2,7 +2,9 @@ import BPMNModel
 import Identifiers
 
 /// Fires timers and continues stored steps.
-struct Timers: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesRemoteStarts, UsesSuspensions, UsesTriggers {
+struct Timers: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesMessageWaits, UsesRemoteStarts,
+    UsesSuspensions, UsesTriggers
+{
     let core: Core<Self>
 
     /// Triggers a due timer.
@@ -31,7 +33,12 @@ struct Timers: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesRemote
         let repeats = index != host.index && !host.model.elements[index].isInterrupting
         if repeats { try scheduleNext(timer) }
         // A cycle has a new key each time.
-        try triggers.trigger(index, host: host, variables: VariableDocument(), part: repeats ? Key(0) : timer.key)
+        let part = repeats ? Key(0) : timer.key
+        if try messageWaits.postponesTrigger(timer.elementID, host: host.key, variables: VariableDocument(), part: part)
+        {
+            return
+        }
+        try triggers.trigger(index, host: host, variables: VariableDocument(), part: part)
     }
 
     /// The payer for the work that a timer causes.

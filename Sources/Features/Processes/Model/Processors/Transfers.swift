@@ -11,6 +11,9 @@ struct Transfers: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations,
     func send(_ target: GroupID, _ content: Transfer) throws {
         let sequence = try state.lastSequence(sentTo: target) + 1
         try emit(TransferQueued(OutboxRecord(targetGroup: target, sequence: sequence, content: content)))
+        if let order, content.isAcknowledgedWhenSettled {
+            order.sent.append(Unsettled(group: target, sequence: sequence))
+        }
         // A lost transfer is resent from the outbox.
         let sent = try content.withVariables(from: state)
         release(.forward(.receive(sent, sourceGroup: group, sequence: sequence), to: target))
@@ -100,7 +103,15 @@ struct Transfers: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations,
             }
             try emit(TransferReceived(sourceGroup: sourceGroup, sequence: sequence))
         }
-        release(.forward(.acknowledge(targetGroup: group, sequence: sequence), to: sourceGroup))
+        if let order, transfer.isAcknowledgedWhenSettled {
+            order.replies.append(.acknowledgement(to: sourceGroup, sequence: sequence))
+        } else {
+            acknowledge(sequence, to: sourceGroup)
+        }
+    }
+
+    func acknowledge(_ sequence: Int64, to source: GroupID) {
+        release(.forward(.acknowledge(targetGroup: group, sequence: sequence), to: source))
     }
 
     /// Whether a transfer crashed the server when it was applied.
@@ -112,6 +123,9 @@ struct Transfers: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations,
     func acknowledged(targetGroup: GroupID, sequence: Int64) throws {
         guard let record = try state.outboxRecord(targetGroup: targetGroup, sequence: sequence) else { return }
         try emit(TransferAcknowledged(targetGroup: targetGroup, sequence: sequence))
+        if record.content.isAcknowledgedWhenSettled {
+            order?.acknowledged.append(Unsettled(group: targetGroup, sequence: sequence))
+        }
         let retransmission = try transaction.runtime(Engine.self).retransmission
         for command in try retransmission.resume(after: sequence, to: targetGroup, from: group, in: state) {
             release(.forward(command, to: targetGroup))

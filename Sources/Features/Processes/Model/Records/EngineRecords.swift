@@ -19,14 +19,15 @@ package enum EngineRecords {
         ClusterVariableRecord.self, GlobalListenerRecord.self, EngineOptionsRecord.self,
         SlotTableRecord.self, SlotMoveRecord.self, SlotLockRecord.self, WatchedNameRecord.self, TypeArrivalRecord.self,
         DecisionInstanceRecord.self, LeaseSecretRecord.self, UndoRecord.self, UndoValueRecord.self,
-        ProviderHealthRecord.self, FailedExpressionRecord.self,
+        ProviderHealthRecord.self, FailedExpressionRecord.self, MessageLookupRecord.self, PostponedInputRecord.self,
+        DeferredReplyRecord.self, MissedMessageRecord.self,
     ]
 
     /// The searchable views of these records.
     package static let views: [View] = [
         .processDefinition, .processInstance, .elementInstance, .job, .incident, .variable, .userTask,
         .signalSubscription, .messageSubscription, .correlatedSubscription, .conditionSubscription, .processLayout,
-        .region, .variableLock,
+        .region, .variableLock, .messageLookup,
         .authorizationDecision, .ruleMigration,
         .batchOperation, .batchItem, .timer, .file, .fileContent, .clusterVariable, .globalListener, .engineOptions,
         .resourceVersion, .decisionRequirements, .decisionDefinition, .decisionInstance, .failedExpression,

@@ -2,8 +2,8 @@ package import Records
 
 /// A message in transit to a subscription in another group, which may have ended by the time it arrives.
 ///
-/// The rows of one name, correlation key and process form a queue. Its *head* is the message in transit, and all others
-/// are held. A head without a message is a *turn*: a step is due that delivers the next one.
+/// The rows of one correlation key and process form a queue. Its *head* is the message in transit, and all others are
+/// held. A head without a message is a *turn*: a step is due that delivers the next one.
 package struct MessageDeliveryRecord: Hashable, Sendable {
     package var key = Key(0)
     /// Of the message, which may be gone by now; 0 for a turn or a copy.
@@ -93,11 +93,15 @@ extension MessageDeliveryRecord: Record {
         "message_delivery_queue",
         ["messageName", "correlationKey", "tenantId", "isHeld", "processDefinitionId"]
     )
+    package static let queueOfKey = Index(
+        "message_delivery_key",
+        ["correlationKey", "tenantId", "isHeld", "processDefinitionId"]
+    )
     package static let table = Table(
         number: 55,
         name: "message_delivery",
         key: ["messageDeliveryKey"],
-        indexes: [message, queue]
+        indexes: [message, queue, queueOfKey]
     )
     package static let blank = MessageDeliveryRecord()
     package var id: Key { key }
@@ -132,7 +136,23 @@ extension RecordStore {
         )
     }
 
-    /// The head of a row's queue. One whose slot has left and come back has its copy beside it.
+    /// The same for all names.
+    func queueHeads(ofKey message: MessageRecord) throws -> [MessageDeliveryRecord] {
+        let values: [IndexValue] = [.text(message.correlationKey), .text(message.tenantID), .integer(0)]
+        return try rows(MessageDeliveryRecord.self).scan(MessageDeliveryRecord.queueOfKey, values)
+    }
+
+    func queueHeads(ofKeyAndProcess row: MessageDeliveryRecord) throws -> [MessageDeliveryRecord] {
+        let values = Array(row.queueValues(isHeld: false).dropFirst())
+        return try rows(MessageDeliveryRecord.self).scan(MessageDeliveryRecord.queueOfKey, values)
+    }
+
+    func firstHeld(ofKeyAndProcess row: MessageDeliveryRecord) throws -> MessageDeliveryRecord? {
+        let values = Array(row.queueValues(isHeld: true).dropFirst())
+        return try rows(MessageDeliveryRecord.self).scan(MessageDeliveryRecord.queueOfKey, values, limit: 1).first
+    }
+
+    /// The head of a row's queue that has its name. One whose slot has left and come back has its copy beside it.
     func queueHeads(of row: MessageDeliveryRecord) throws -> [MessageDeliveryRecord] {
         try rows(MessageDeliveryRecord.self).scan(MessageDeliveryRecord.queue, row.queueValues(isHeld: false))
     }

@@ -82,6 +82,7 @@ extension Transfer {
     /// The feature level that a group needs to store it.
     var neededLevel: FeatureLevel {
         switch self {
+        case .slots(.change(.asks, _)), .slots(.bounce(.asks, _)), .slots(.found): MessageOrder.since
         case .tickets: 3
         case .setting(let change) where change.setting.isJobLimit: 3
         case .files(let files, _) where files.contains(where: { $0.kind != nil || $0.imports != nil }): 2

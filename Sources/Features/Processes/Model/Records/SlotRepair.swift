@@ -28,6 +28,16 @@ package struct SlotRepair {
         for (group, _) in ordered { try repair.noteMove(of: group, in: states) }
         for (group, state) in ordered { try repair.repair(state, of: group) }
         try restartQueues(in: states)
+        for (_, state) in ordered { try repeatLookups(in: state) }
+    }
+
+    /// An instance would wait for ever for a lookup that is lost. If both are answered, the second gives back its
+    /// messages.
+    private static func repeatLookups(in state: any GroupState) throws {
+        for lookup in try state.rows(MessageLookupRecord.self).scan(limit: .max)
+        where try lookup.state == .open && state.continuation(lookup.key) == nil {
+            try ContinuationStored(ContinuationRecord(turn: lookup.key)).apply(to: state)
+        }
     }
 
     /// A queue of messages would wait for ever for an answer that is lost. Its head becomes a turn instead.
@@ -47,6 +57,12 @@ package struct SlotRepair {
                     told.insert(row.queueValues(isHeld: row.isHeld))
                 default: break
                 }
+            }
+            for input in try state.rows(PostponedInputRecord.self).scan(limit: .max) {
+                if case .message(let message, _)? = input.event { answered.insert(message.deliveryKey) }
+            }
+            for row in try state.rows(DeferredReplyRecord.self).scan(limit: .max) {
+                if case .taken(_, let delivery, _, _) = row.reply { answered.insert(delivery) }
             }
             for row in try state.rows(MessageDeliveryRecord.self).scan(limit: .max) where !row.isHeld {
                 heads.append((row, state))

@@ -17,6 +17,8 @@ package enum SlotTransfer: Hashable, Sendable {
     case watch([Slot])
     /// Such a message was published.
     case published(MessageRecord)
+    /// The answer to `SlotChange.asks`.
+    case found(LookupResult)
 }
 
 /// A change to the contents of a slot.
@@ -37,6 +39,8 @@ package enum SlotChange: Hashable, Sendable {
     case queued(MessageDeliveryRecord, isThere: Bool)
     /// An instance is to start in the slot's group.
     case start(RemoteStart)
+    /// A subscription was opened, and its instance waits to learn what is buffered for it.
+    case asks(MessageLookupRecord)
 
     var slot: Slot {
         switch self {
@@ -46,6 +50,7 @@ package enum SlotChange: Hashable, Sendable {
         case .lock(let lock, _): lock.slot
         case .returned(let delivery), .queued(let delivery, _): delivery.slot
         case .start(let start): start.slot
+        case .asks(let lookup): lookup.slot
         }
     }
 
@@ -54,7 +59,7 @@ package enum SlotChange: Hashable, Sendable {
         case .message(let message): message.variables.heldBytes
         case .returned(let delivery), .queued(let delivery, _): delivery.variables.heldBytes
         case .start(let start): start.creation.variables.heldBytes
-        case .waits, .waitsNoMore, .lock, .receipt: 0
+        case .waits, .waitsNoMore, .lock, .receipt, .asks: 0
         }
     }
 }
@@ -65,6 +70,7 @@ extension SlotTransfer {
         case .change(let change, _), .bounce(let change, _): change.heldBytes
         case .copy(let changes): changes.reduce(0) { $0 + $1.heldBytes }
         case .published(let message): message.variables.heldBytes
+        case .found(let result): result.messages.reduce(0) { $0 + $1.variables.heldBytes }
         case .handOver, .moved, .watch: 0
         }
     }
@@ -81,6 +87,12 @@ extension Transfer {
             }
             message.variables = delivery.variables
             return .message(message)
+        }
+        if case .slots(.change(.asks(let lookup), let epoch)) = self,
+            try state.subscription(lookup.subscriptionKey) == nil
+        {
+            // It has ended while the slot's group was down, and must not take messages from later subscriptions.
+            return .slots(.change(.waitsNoMore(lookup.subscriptionKey, lookup.slot), epoch: epoch))
         }
         guard case .slots(.copy(let changes)) = self else { return self }
         let complete = try changes.map { change -> SlotChange in
@@ -122,6 +134,7 @@ extension SlotTransfer: BinaryCodable {
             writer.write(UInt8(5))
             writer.write(list: hashes)
         case .published(let message): writer.writeCase(6, message)
+        case .found(let result): writer.writeCase(7, result)
         }
     }
 
@@ -134,6 +147,7 @@ extension SlotTransfer: BinaryCodable {
         case 4: self = .moved(try SlotRun(from: &reader))
         case 5: self = .watch(try reader.list { try Slot(from: &$0) })
         case 6: self = .published(try MessageRecord(from: &reader))
+        case 7: self = .found(try LookupResult(from: &reader))
         case let other: throw DecodingFailure("Unknown kind of transfer about slots: \(other)")
         }
     }
@@ -160,6 +174,7 @@ extension SlotChange: BinaryCodable {
             writer.writeCase(6, delivery)
             writer.write(isThere)
         case .start(let start): writer.writeCase(7, start)
+        case .asks(let lookup): writer.writeCase(8, lookup)
         }
     }
 
@@ -173,6 +188,7 @@ extension SlotChange: BinaryCodable {
         case 5: self = .returned(try MessageDeliveryRecord(from: &reader))
         case 6: self = .queued(try MessageDeliveryRecord(from: &reader), isThere: try reader.bool())
         case 7: self = .start(try RemoteStart(from: &reader))
+        case 8: self = .asks(try MessageLookupRecord(from: &reader))
         case let other: throw DecodingFailure("Unknown kind of change of a slot: \(other)")
         }
     }

@@ -46,8 +46,14 @@ export function incidents(console, data) {
 /** Everything that has the instance wait, what comes soonest first. */
 export function waits({ now }, data) {
     if (!data.waits) return undefined;
-    const { messages, signals, timers, tasks } = data.waits;
+    const { lookups, messages, signals, timers, tasks } = data.waits;
     const lines = [
+        ...lookups.items.map(lookup => [
+            lookup.messageLookupKey,
+            lookup.elementId,
+            t('waits.group', { group: lookup.groupId }),
+            [h('code', null, lookup.messageName), ', ', t('waits.asked'), ' ', moment(lookup.startDate, now)],
+        ]),
         ...lockWaits(data),
         ...timers.items.map(timer => [timer.timerKey, timer.elementId, t('waits.timer'), moment(timer.dueAt, now)]),
         ...data.jobs.items

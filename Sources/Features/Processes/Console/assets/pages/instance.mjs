@@ -34,14 +34,16 @@ import { explanation, loadWaiting } from './waiting.mjs';
 const shown = 50;
 
 /** What only instances have that still run. */
-async function loadWaits(reader, filter) {
-    const [messages, signals, timers, tasks] = await Promise.all([
+async function loadWaits(reader, filter, instance) {
+    const tree = { rootProcessInstanceKey: instance.rootProcessInstanceKey ?? instance.processInstanceKey };
+    const [lookups, messages, signals, timers, tasks] = await Promise.all([
+        reader.search('/thalweg/v1/message-lookups/search', { ...tree, state: 'WAITING' }, { limit: shown }),
         reader.search('/v2/message-subscriptions/search', filter, { limit: shown }),
         reader.search('/v2/signal-subscriptions/search', filter, { limit: shown }),
         reader.search('/thalweg/v1/timers/search', filter, { limit: shown, sort: { field: 'dueAt' } }),
         reader.search('/v2/user-tasks/search', { ...filter, state: 'CREATED' }, { limit: shown }),
     ]);
-    return { messages, signals, timers, tasks };
+    return { lookups, messages, signals, timers, tasks };
 }
 
 /** An instance on its diagram. */
@@ -97,13 +99,15 @@ async function load(reader, console) {
         failed: loadFailedExpressions(reader, chosen),
         regions: loadRegions(reader, key),
         waiting: instance.state === 'ACTIVE' ? loadWaiting(reader, console, key) : [],
-        waits: !instance.endDate && loadWaits(reader, chosen),
+        waits: !instance.endDate && loadWaits(reader, chosen, instance),
         messages: reader.search('/v2/correlated-message-subscriptions/search', chosen, newest('correlationTime')),
         audit: isAudited && reader.search('/v2/audit-logs/search', { entityKey: key }, newest('auditLogKey')),
     });
     reader.signal.throwIfAborted();
     refreshForecast(console, instance, own.activity);
     const activity = withEarlierFlows(own.activity, own.drawn.model, lists.changes);
+    // Its jobs then wait for another group, not for a worker.
+    if (lists.waits?.lookups?.items.length > 0) lists.waiting = [];
     return { ...own, ...contents, ...lists, activity };
 }
 

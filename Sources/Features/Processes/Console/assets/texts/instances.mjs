@@ -126,6 +126,8 @@ export const instanceTexts = {
     'waits.person': ['a person:', 'jemanden:'],
     'waits.anybody': ['anybody', 'irgendwen'],
     'waits.message': ['the message', 'die Nachricht'],
+    'waits.group': ['group {group}, which buffers the message', 'Gruppe {group} mit dem Puffer der Nachricht'],
+    'waits.asked': ['asked', 'angefragt'],
     'waits.lock': ['a lock on', 'eine Sperre auf'],
     'waits.behind': ['blocked by {element}', 'blockiert durch {element}'],
     'region.title': ['Regions', 'Regionen'],
