@@ -143,6 +143,11 @@ struct EventModel {
     }
 
     private mutating func keep(_ record: AnsweredRequest, _ report: (String) -> Void) {
+        // A correlation's receipt changes when another group has taken or declined its message.
+        guard record.receipt.correlation == nil else {
+            self.receipts[record.id] = record.receipt
+            return
+        }
         // A repeated activation gets new jobs if the worker no longer holds any of the first ones.
         if let known = self.receipts[record.id], known.activations == nil || record.receipt.activations == nil {
             report("request \(record.id) is executed twice, as \(known) and \(record.receipt)")

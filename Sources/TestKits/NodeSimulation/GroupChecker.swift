@@ -130,7 +130,13 @@ final class GroupChecker {
     func onTimer(_ body: @escaping (GroupTime) -> Void) { self.events.timerTriggered = body }
 
     /// Calls `body` with each event, when that is committed. It must not look at `events`, which is changing.
-    func onEvent(_ body: @escaping (Event) -> Void) { self.events.eventCommitted = body }
+    func onEvent(_ body: @escaping (Event) -> Void) {
+        let earlier = self.events.eventCommitted
+        self.events.eventCommitted = { event in
+            earlier(event)
+            body(event)
+        }
+    }
 
     /// Sets the lookup for the receipts of the other groups.
     func findReceipts(_ body: @escaping (RequestID) -> Receipt?) { self.events.receiptElsewhere = body }

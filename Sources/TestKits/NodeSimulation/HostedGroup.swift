@@ -103,10 +103,7 @@ final class HostedGroup {
             limits.instanceBurst = .max / 2_000
             limits.instanceWorkInAll = .max / 2_000
         }
-        var environment = EngineEnvironment(modelReader: SimulatedModelReader())
-        environment.limits.stepsPerCommand = host.options.stepsPerCommand
-        // Make a slot move take several steps even with the few rows of a run.
-        environment.limits.slotRowsPerStep = 24
+        let environment = EngineEnvironment(modelReader: SimulatedModelReader(), limits: host.options.engineLimits)
         let replica = try Replica(
             raft: RaftNode(configuration: configuration, storage: self.reader),
             state: state,

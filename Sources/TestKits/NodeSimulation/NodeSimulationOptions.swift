@@ -50,6 +50,7 @@ struct NodeSimulationOptions: Sendable {
     /// How many of a leader's batches may be in flight at once.
     var openBatches: Int
     var compressesEvents = false
+    var replyPatience = EngineLimits().replyPatience
     /// Whether there is an instance that never ends by itself.
     var hasRunaway: Bool
     /// Whether there is an instance whose timer crashes every process that triggers it.
@@ -183,6 +184,9 @@ struct NodeSimulationOptions: Sendable {
     /// How many groups keep instances at the start.
     var foundedGroups: Int { self.instanceGroups - self.addedGroups }
 
+    /// Whether several groups rise to the supported feature level during the run. The others stay at the first.
+    var raisesLevel: Bool { self.instanceGroups > 1 && !self.seed.isMultiple(of: 2) }
+
     var hasSearches: Bool { self.scenario.addedGroups != nil }
 
     /// How often a timer is to start an instance.
@@ -198,6 +202,15 @@ struct NodeSimulationOptions: Sendable {
 
     /// How many steps one command of an instance takes before it yields.
     var stepsPerCommand: Int { self.has(.batchesWithoutEnd) ? 6_000 : EngineLimits().stepsPerCommand }
+
+    var engineLimits: EngineLimits {
+        var limits = EngineLimits()
+        limits.stepsPerCommand = self.stepsPerCommand
+        limits.replyPatience = self.replyPatience
+        // Make a slot move take several steps even with the few rows of a run.
+        limits.slotRowsPerStep = 24
+        return limits
+    }
 
     /// The bugs to inject into replicas.
     var plantedInReplicas: PlantedReplicaDefects {

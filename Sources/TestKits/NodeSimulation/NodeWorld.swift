@@ -54,7 +54,7 @@ final class NodeWorld: SimulatedWorld {
     private(set) lazy var health = SimulatedHealth(self)
     private(set) lazy var dates = SimulatedDates(self)
 
-    private init(_ options: NodeSimulationOptions) {
+    init(_ options: NodeSimulationOptions) {
         self.options = options
         self.report = ScenarioReport(seed: options.seed)
         self.random = SplitMix64(seed: options.seed)
@@ -112,6 +112,7 @@ final class NodeWorld: SimulatedWorld {
         self.placement.begin()
         self.growth.begin()
         self.slots.begin()
+        if self.options.raisesLevel { self.spreadLevel() }
         self.searches.begin()
         self.dates.begin()
         self.run(until: self.options.faultyTime) { false }
@@ -156,7 +157,7 @@ final class NodeWorld: SimulatedWorld {
             .max { $0.replica.term < $1.replica.term }
     }
 
-    private func finish() {
+    func finish() {
         self.report.trace = self.trace.value
         self.report.simulatedTime = self.now
         for number in self.groupNumbers {

@@ -11,7 +11,7 @@ struct SimulateCommand: ParsableCommand {
         discussion: "The exit code is 1 if a seed failed. docs/internals/testing.md explains how to read a failure."
     )
 
-    private static let scenarios: [any Scenario] = Scenarios.all + [NodeScenario()]
+    private static let scenarios: [any Scenario] = Scenarios.all + [NodeScenario(), GroupsScenario()]
 
     @Option(help: "Scenario to run.")
     var scenario = Scenarios.standard.name

@@ -1,0 +1,26 @@
+import NodeSimulation
+import Simulation
+import Testing
+import Tiers
+
+/// `scripts/simulate --scenario groups --first SEED --seeds 1` repeats a failing seed. `GroupsScenario` names the
+/// exceptions.
+@Suite struct GroupsScenarioTests {
+    @Test(arguments: Tier.seeds(2, of: 1...100))
+    func `four groups give the results, jobs, paths and variables of one`(seed: UInt64) {
+        let report = GroupsScenario().run(seed: seed, options: ScenarioOptions())
+
+        #expect(report.violations == [])
+        #expect(report.commands.ok > 30)
+        #expect(report.faults[FaultKind("slot-move")] ?? 0 > 0)
+    }
+
+    @Test(.long) func `the comparison notices that groups below feature level 4 differ`() {
+        let differs = (1...10).contains { seed in
+            let report = GroupsScenario().run(seed: seed, options: ScenarioOptions(), raisesLevel: false)
+            return report.violations.contains { $0.contains("groups change no result") }
+        }
+
+        #expect(differs)
+    }
+}
