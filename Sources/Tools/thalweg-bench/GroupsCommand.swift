@@ -10,13 +10,16 @@ struct GroupsCommand: ParsableCommand {
               thalweg-bench groups --only latency-bound --delay 30
               thalweg-bench groups --only node-bound --seconds 5
 
-            'latency-bound' needs root. 'node-bound' uses control groups where it may, and signals elsewhere.
+            'latency-bound' needs root. 'node-bound' and 'typical' use control groups where they may, and signals \
+            elsewhere.
             """
     )
 
     enum Part: String, CaseIterable, ExpressibleByArgument {
         case latencyBound = "latency-bound"
         case nodeBound = "node-bound"
+        /// The same with the typical process, whose message mostly has its slot in another group.
+        case typical
         case unlimited
     }
 
@@ -34,7 +37,7 @@ struct GroupsCommand: ParsableCommand {
     @Option(help: "Milliseconds from one node to another in 'latency-bound'.")
     var delay = 10
 
-    @Option(help: "Percent of one processor that each node gets in 'node-bound'.")
+    @Option(help: "Percent of one processor that each node gets in 'node-bound' and 'typical'.")
     var share = 15
 
     func validate() throws {
@@ -60,6 +63,11 @@ struct GroupsCommand: ParsableCommand {
         let scaling = ScalingMeasurement(setup: setup)
         if parts.contains(.latencyBound) { try scaling.latencyBound(delay: self.delay, &report) }
         if parts.contains(.nodeBound) { try scaling.nodeBound(percent: self.share, &report) }
+        if parts.contains(.typical) {
+            let load = self.options.typicalLoad(seconds: self.seconds)
+            let typical = GroupsSetup(launcher: launcher, model: TypicalProcess.model, load: load, turns: setup.turns)
+            try ScalingMeasurement(setup: typical).nodeBound(percent: self.share, &report)
+        }
         if parts.contains(.unlimited) { try scaling.unlimited(&report) }
     }
 }

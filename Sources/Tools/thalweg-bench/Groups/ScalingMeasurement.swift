@@ -74,7 +74,9 @@ struct ScalingMeasurement {
 
     /// With a small share of a processor for each node, more nodes should do more.
     func nodeBound(percent: Int, _ report: inout Report) throws {
-        let id = "groups.node-bound"
+        let isTypical = self.setup.model.isTypical
+        let id = isTypical ? "groups.typical" : "groups.node-bound"
+        let what = isTypical ? "typical instances" : "created and completed"
         let limit = ProcessorLimit(percent: percent)
         // Both run all the time, since spreading the leaders takes longer than the turns.
         let clusters = try [3, 6].map { nodes in
@@ -91,7 +93,7 @@ struct ScalingMeasurement {
                 let before = try Placement.read(at: cluster.endpoints[0]).groups
                 let result = try GroupsSetup.throughput(settings, of: model, on: cluster, limit: limit)
                 let after = try Placement.read(at: cluster.endpoints[0]).groups
-                let title = "created and completed, \(nodes) nodes with \(percent) % of a core each (\(limit.means))"
+                let title = "\(what), \(nodes) nodes with \(percent) % of a core each (\(limit.means))"
                 var measurement = GroupsSetup.measurement("\(id).\(nodes)", title, result)
                 measurement.add("allowed to the servers", Double(nodes * percent) / 100, .cores)
                 let changes = zip(before, after).filter { $0.0.leader != $0.1.leader }
@@ -100,8 +102,9 @@ struct ScalingMeasurement {
             }
         }
         for median in rounds.medians { report.add(median) }
-        let aim = Aim(direction: .atLeast, limit: 1.9)
-        report.add(try rounds.ratio("\(id).ratio", "6 nodes against 3", of: "\(id).6", to: "\(id).3", aim: aim))
+        let aim = Aim(direction: .atLeast, limit: isTypical ? 1.8 : 1.9)
+        let title = "6 nodes against 3" + (isTypical ? ", typical process" : "")
+        report.add(try rounds.ratio("\(id).ratio", title, of: "\(id).6", to: "\(id).3", aim: aim))
     }
 
     /// When only the processor limits the nodes, more groups should do no less.
