@@ -36,7 +36,7 @@ steps:
     collect: if made = null then failed else made
 outputs: {done: =done}
 """
-ARGUMENTS = "template html merge data saveTo overwrite resources locale timeZone standard attachments eInvoice limits"
+ARGUMENTS = "template html merge invoiceOf data saveTo overwrite resources locale timeZone standard attachments eInvoice limits"
 # Takes minutes to lay out.
 ENDLESS = {"html": "{{#rows}}{{#rows}}<p>text</p>{{/rows}}{{/rows}}", "data": {"rows": [1] * 500}}
 
@@ -371,6 +371,12 @@ class Jobs(unittest.TestCase):
         self.assertEqual(found, ["3", "B", "EN 16931"])
         for entry in (b"/AFRelationship /Alternative", b"/Subtype /text#2Fxml", b"/AF [", b"/GTS_PDFA1", b"/ID ["):
             self.assertIn(entry, Path(path).read_bytes())
+        self.assertEqual(Path(self.make(invoiceOf=path, saveTo="taken.xml")["path"]).read_bytes(), xml)
+        self.make(html="x", attachments=["hours.csv"], saveTo="plain.pdf")
+        self.assert_failures(
+            ({"invoiceOf": "plain.pdf"}, "NO_INVOICE", "but 'hours.csv'"),
+            ({"invoiceOf": "hours.csv"}, "BAD_CONTENT", "not a PDF"),
+        )
         (error,) = self.run_jobs({"html": "x", "eInvoice": {"xml": "hours.csv"}})
         self.assertIn("not well-formed XML", error["message"])
 

@@ -3,7 +3,8 @@
 Standard output is a socket to the runner, with one JSON object a line in both directions. Contents are passed as
 files in `work`, beside this script. The runner enforces the limits; those here hold if it is gone or too slow.
 
-    runner:   {"html": FILE, …} or {"merge": [{"file": FILE, "name": …}]}, with "output", "seconds" and "megabytes"
+    runner:   {"html": FILE, …}, {"merge": [{"file": FILE, "name": …}]} or {"invoiceOf": FILE, "name": …},
+              with "output", "seconds" and "megabytes"
     renderer: {"fetch": PATH}, for each resource of the template
     runner:   {"file": FILE}
     renderer: {"pages": …, "warnings": […]} or {"code": …, "text": …}
@@ -46,6 +47,9 @@ RESOURCE_TYPES = {
 }
 ATTACHMENT_TYPES = {".xml": "text/xml", ".csv": "text/csv", ".txt": "text/plain", ".pdf": "application/pdf"}
 FACTUR_X = "urn:factur-x:pdfa:CrossIndustryDocument:invoice:1p0#"
+# In lower case, the preferred one first.
+INVOICE_NAMES = ("factur-x.xml", "zugferd-invoice.xml", "xrechnung.xml", "order-x.xml")
+INVOICE_BYTES = 256 << 20
 
 Message = dict[str, Any]
 
@@ -342,29 +346,59 @@ def describe(metadata: Any, attachments: list[Message]) -> str:
 <?xpacket end="r"?>"""
 
 
-def merge(request: Message) -> Message:
-    def poppler(*command: str) -> str:
-        def limit() -> None:
-            set_limit(resource.RLIMIT_DATA, request["megabytes"] << 20)
-            signal.alarm(request["seconds"] + 5)
+def poppler(request: Message, *command: str) -> subprocess.CompletedProcess[str]:
+    def limit() -> None:
+        set_limit(resource.RLIMIT_DATA, request["megabytes"] << 20)
+        if "invoiceOf" in request:
+            set_limit(resource.RLIMIT_FSIZE, INVOICE_BYTES)
+        signal.alarm(request["seconds"] + 5)
 
-        try:
-            result = subprocess.run(command, capture_output=True, errors="replace", preexec_fn=limit, check=False)
-        except FileNotFoundError:
-            raise Failure("NOT_SUPPORTED", f"{command[0]} is missing. Install the package 'poppler-utils'") from None
-        if result.returncode == 0:
-            return result.stdout
-        if re.search("Out of memory|bad_alloc", result.stderr):
-            raise MemoryError
+    try:
+        result = subprocess.run(command, capture_output=True, errors="replace", preexec_fn=limit, check=False)
+    except FileNotFoundError:
+        raise Failure("NOT_SUPPORTED", f"{command[0]} is missing. Install the package 'poppler-utils'") from None
+    if result.returncode != 0 and re.search("Out of memory|bad_alloc", result.stderr):
+        raise MemoryError
+    return result
+
+
+def count_pages(request: Message, file: str) -> int:
+    pages = re.findall(r"^Pages: +(\d+)$", poppler(request, "pdfinfo", file).stdout, re.MULTILINE)
+    if not pages:
+        raise Failure("BAD_CONTENT", "The PDF's pages cannot be counted. Replace the file")
+    return int(pages[-1])
+
+
+def merge(request: Message) -> Message:
+    result = poppler(request, "pdfunite", *(part["file"] for part in request["merge"]), request["output"])
+    if result.returncode != 0:
         for part in request["merge"]:
             if f"'{part['file']}'" in result.stderr:
                 text = f"'{part['name']}' cannot be merged: it is damaged, encrypted or not a PDF. Replace the file"
                 raise Failure("BAD_CONTENT", text)
         raise Failure("BAD_CONTENT", f"The files cannot be merged: {result.stderr.strip()[-300:]}")
+    return {"pages": count_pages(request, request["output"]), "warnings": []}
 
-    poppler("pdfunite", *(part["file"] for part in request["merge"]), request["output"])
-    pages = re.findall(r"^Pages: +(\d+)$", poppler("pdfinfo", request["output"]), re.MULTILINE)
-    return {"pages": int(pages[-1]), "warnings": []}
+
+def detach_invoice(request: Message) -> Message:
+    def detach(*options: str) -> str:
+        result = poppler(request, "pdfdetach", *options, request["invoiceOf"])
+        if result.returncode == -signal.SIGXFSZ:
+            raise Failure("TOO_LARGE", f"The e-invoice in '{request['name']}' is larger than {INVOICE_BYTES >> 20} MiB")
+        if result.returncode != 0:
+            raise Failure("BAD_CONTENT", f"'{request['name']}' is damaged, encrypted or not a PDF. Replace the file")
+        return result.stdout
+
+    files = re.findall(r"^(\d+): (.*)$", detach("-list"), re.MULTILINE)
+    found = [file for wanted in INVOICE_NAMES for file in files if file[1].lower() == wanted]
+    if not found:
+        others = ", ".join(f"'{name[:60]}'" for _, name in files[:20]) or "no attachments"
+        raise Failure("NO_INVOICE", f"'{request['name']}' has no e-invoice, but {others}. Ask its sender for one")
+    detach("-save", found[0][0], "-o", request["output"])
+    # Poppler reports no error for a stream that is cut off.
+    check_invoice(Path(request["output"]).read_bytes())
+    warnings = [f"'{name}' is another e-invoice in the PDF; '{found[0][1]}' was taken" for _, name in found[1:]]
+    return {"pages": count_pages(request, request["invoiceOf"]), "warnings": warnings[:WARNING_LIMIT]}
 
 
 def set_limit(kind: int, value: int) -> None:
@@ -377,6 +411,8 @@ def perform(request: Message, runner: Runner) -> Message:
     # Libraries reserve more than they use.
     set_limit(resource.RLIMIT_DATA, (request["megabytes"] + 512) << 20)
     try:
+        if "invoiceOf" in request:
+            return detach_invoice(request)
         return merge(request) if "merge" in request else render(request, runner)
     except Failure as failure:
         return {"code": failure.code, "text": failure.text}

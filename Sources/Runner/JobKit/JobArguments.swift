@@ -75,12 +75,14 @@ package struct JobArguments: Sendable {
         declared.contains { if case .connection = $0.type { self[$0.name] != nil } else { false } }
     }
 
-    /// The connections that `from` and `to` name, where they are declared to.
+    /// The connections that `from`, `to` and lookups name, where they are declared to.
     package func sideConnections() throws -> [String] {
-        try ["from", "to"].compactMap { side -> String? in
+        let own = try ["from", "to"].compactMap { side -> String? in
             guard case .object = type(of: side), let inner = try object(side), inner.namesConnection else { return nil }
             return try inner.text("connection")
         }
+        guard case .map(.object) = type(of: "lookup"), let lookups = try object("lookup") else { return own }
+        return try own + lookups.members.flatMap { try lookups.object($0.key)?.sideConnections() ?? [] }
     }
 
     package var members: [JSONObject.Member] { object.members.filter { !$0.value.isNull } }

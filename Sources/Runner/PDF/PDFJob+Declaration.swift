@@ -7,11 +7,13 @@ import Templates
 extension PDFJob: BuiltInJob {
     package static let declaration = JobDeclaration(
         "pdf",
-        "Makes a PDF from an HTML template and data, or merges PDFs.",
+        "Makes a PDF from an HTML template and data, merges PDFs, or takes the XML out of an e-invoice.",
         arguments: [
             JobArgument("template", .text, "The template's file or object.").written(as: .path).oneOf("source"),
             JobArgument("html", .text, "The template itself.").oneOf("source").written(as: .template),
             JobArgument("merge", .list(.text), "PDFs to join, in this order.").written(as: .path).oneOf("source"),
+            JobArgument("invoiceOf", .text, "A Factur-X or ZUGFeRD PDF, whose XML is written to `saveTo`.")
+                .written(as: .path).oneOf("source"),
             JobArgument("data", .any, "The fields of the template."),
             JobArgument("saveTo", .text, "The file or object to write.").written(as: .path).required,
             Overwrite.argument,

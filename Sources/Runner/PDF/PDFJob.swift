@@ -16,11 +16,14 @@ package struct PDFJob: Sendable {
 
     init(_ with: JobArguments, _ context: JobContext) throws {
         (self.with, self.context) = (with, context)
-        guard ["template", "html", "merge"].count(where: { with[$0] != nil }) == 1 else {
-            throw JobFailure.invalid("'with.template', 'with.html' and 'with.merge' exclude each other. Give one")
+        let sources = ["template", "html", "merge", "invoiceOf"].filter { with[$0] != nil }
+        guard sources.count == 1 else {
+            throw JobFailure.invalid(
+                "'with.template', 'with.html', 'with.merge' and 'with.invoiceOf' exclude each other. Give one"
+            )
         }
-        if with["merge"] != nil, let other = Self.renderArguments.first(where: { with[$0] != nil }) {
-            throw JobFailure.invalid("'with.\(other)' does not apply to 'with.merge'. Remove it")
+        if with["template"] ?? with["html"] == nil, let other = Self.renderArguments.first(where: { with[$0] != nil }) {
+            throw JobFailure.invalid("'with.\(other)' does not apply to 'with.\(sources[0])'. Remove it")
         }
         if with["merge"] == .array([]) { throw JobFailure.invalid("'with.merge' is empty. List at least one PDF") }
         if with["eInvoice"] != nil, with["standard"] == .string("pdf") {
@@ -46,20 +49,32 @@ package struct PDFJob: Sendable {
 
     /// Blocks.
     func run() throws -> JSONValue {
-        let draft = try context.files.target(with.required("saveTo"), contentType: "application/pdf")
+        let isInvoice = with["invoiceOf"] != nil
+        let type = isInvoice ? "application/xml" : "application/pdf"
+        let draft = try context.files.target(with.required("saveTo"), contentType: type)
         let pool = context.shared(RendererPool.self)
         let document = try pool.withRenderer(for: limits, context.attempt) { renderer in
-            let request = try with["merge"] == nil ? rendering(by: renderer) : merging(by: renderer)
+            let request =
+                try isInvoice
+                ? detaching(by: renderer) : with["merge"] == nil ? rendering(by: renderer) : merging(by: renderer)
             let document = try renderer.perform(request, limits, context.attempt, resource: resource)
             try document.file.forEachPiece(context.attempt, draft.write)
             return document
         }
         let (place, size) = try draft.commit(Overwrite(with))
-        for warning in document.warnings { context.attempt.note("WeasyPrint: \(warning)") }
+        for warning in document.warnings { context.attempt.note((isInvoice ? "" : "WeasyPrint: ") + warning) }
         return JSONValue(members: [
             "path": .string(place.path), "bytes": .count(size), "pages": .count(document.pages),
             "warnings": .array(document.warnings.map { .string($0) }),
         ])
+    }
+
+    private func detaching(by renderer: Renderer) throws -> JSONObject {
+        let path = try with.required("invoiceOf")
+        var request = JSONObject()
+        request.set("invoiceOf", .string(try renderer.add(context.files.source(path), context.attempt)))
+        request.set("name", .string(path))
+        return request
     }
 
     private func merging(by renderer: Renderer) throws -> JSONObject {

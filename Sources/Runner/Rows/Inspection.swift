@@ -35,7 +35,7 @@ package struct Inspection {
         let attempt = Attempt(jobKey: "0", number: 1, idempotencyKey: "", leaseEnd: .max)
         var options = options
         if options["format"] == nil, RowFormat.Kind(path: file.path) == nil {
-            options.set("format", .string(try Self.guessFormat(file, attempt)))
+            options.set("format", .string(options["items"] == nil ? try Self.guessFormat(file, attempt) : "json"))
         }
         let with = try JobArguments(.object(options), declared: RowFormat.readingArguments, path: "from")
         let source = try RowSource(file, RowFormat(with, path: file.path), RowSchema(), attempt, isGuessing: true)

@@ -1,5 +1,6 @@
 package import FEEL
 package import JSON
+import JobKit
 
 /// The names of a row's cells. Rows with the same names share one layout, so that whatever depends on names is worked
 /// out once and recognised by identity.
@@ -70,6 +71,8 @@ package final class Row {
     var hasQuotes = false
     /// Set only for the records in which the header is searched.
     var followsEmptyRow = false
+    /// Whether it is from a rejects file. Set only for documents.
+    var wasRejected = false
     private var cellStart = 0
 
     package init() {}
@@ -79,6 +82,15 @@ package final class Row {
     subscript(index: Int) -> ByteSpan { bytes[cells[index].range] }
 
     package func cell(at index: Int) -> (kind: Kind, text: String) { (cells[index].kind, self[index].text) }
+
+    /// For a cell from XML on its way into a text. Its shape follows the data, so JSON there would be an accident.
+    package func checkIsPlain(at index: Int) throws(RowFault) {
+        guard cells[index].kind == .json else { return }
+        throw RowFault(
+            "\(quoted(layout.names[index])) is repeated, or has attributes or children, but its column takes a text. "
+                + "Give it a 'path' or 'join' in 'schema'. If JSON is meant, write it with 'to json()'"
+        )
+    }
 
     /// About how much memory a copy takes.
     package var size: Int { bytes.count + 24 * cells.count }
@@ -207,7 +219,7 @@ extension Row {
         for entry in context.entries { add(feel: entry.value) }
     }
 
-    private func add(feel value: FEELValue) {
+    func add(feel value: FEELValue) {
         switch value {
         case .string(let text): add(.text, text)
         case .number(let number): add(.number, number.description)

@@ -9,17 +9,21 @@ package final class RowFlow {
         package var read = 0
         package var written = 0
         package var skipped = 0
+        /// Rows that were kept or left out although a lookup has no match for them.
+        package var unmatched = 0
         /// Of the rows that were read.
         package var checksum: UInt32 = 0
 
         package init(_ value: JSONValue) {
             func number(_ name: String) -> Int { Int(value.objectValue?[name]?.int64Value ?? 0) }
             (read, written, skipped) = (number("read"), number("written"), number("skipped"))
+            unmatched = number("unmatched")
             checksum = UInt32(truncatingIfNeeded: number("checksum"))
         }
 
         package var json: JSONObject {
             var object = counts
+            if unmatched > 0 { object.set("unmatched", .count(unmatched)) }
             object.set("checksum", .int(Int64(checksum)))
             return object
         }
@@ -48,6 +52,7 @@ package final class RowFlow {
     private let rules: RowRules
     private let attempt: Attempt
     private var (written, skipped, warnings) = (0, 0, 0)
+    private var unmatched = 0
     /// Of all rows, and of those since `takeBatchChecksum`. Nil unless the flow can be resumed.
     private var checksums: (all: CRC32C, batch: CRC32C)?
     private var seed = CRC32C()
@@ -66,14 +71,19 @@ package final class RowFlow {
         (self.source, self.rules, self.rejects) = (source, rules, rejects)
         (self.errorLimit, self.attempt) = (errorLimit, attempt)
         seed.add(version ?? 0)
+        // Nor does it mix those of two states of a lookup.
+        for lookup in rules.lookups { seed.add(lookup.checksum) }
     }
 
     package var position: Position {
         var position = Position(.null)
         (position.read, position.written, position.skipped) = (source.position, written, skipped)
+        position.unmatched = unmatched
         position.checksum = checksums?.all.value ?? 0
         return position
     }
+
+    package var readsXML: Bool { source.isXML || rules.lookups.contains(where: \.readsXML) }
 
     /// The names that written rows would have had, for a result without any. Call it after the last row.
     ///
@@ -83,12 +93,12 @@ package final class RowFlow {
         return rules.columns(for: known ?? given ?? input.layout.names)
     }
 
-    /// Reads one row, and passes on the rules' result, if any. `take` may throw a `RowFault`.
+    /// Reads one row, and passes on the rules' results, if any. `take` may throw a `RowFault`.
     ///
     /// - Returns: false after the last row.
     package func next(_ take: (Row) throws -> Void) throws -> Bool {
         guard try read() else {
-            for note in source.closingNotes { attempt.note(note) }
+            for note in source.closingNotes + rules.lookups.compactMap(\.closingNote) { attempt.note(note) }
             return false
         }
         let number = source.position
@@ -97,9 +107,14 @@ package final class RowFlow {
                 warnings += 1
                 if warnings <= Self.notedLimit { attempt.note("row \(number): \(warning)") }
             }
+            if rules.lookups.contains(where: { $0.isMissing }) { unmatched += 1 }
             guard let row else { return true }
             try take(row)
             written += 1
+            for further in rules.furtherRows {
+                try take(further)
+                written += 1
+            }
         } catch let fault as RowFault {
             try rules.checkFunctions()
             try skip(input, code: fault.code, reason: fault.describe(row: number, line: input.line))
@@ -161,6 +176,7 @@ package final class RowFlow {
         }
         guard position.checksum == earlier.checksum else { return false }
         (written, skipped) = (earlier.written, earlier.skipped)
+        unmatched = earlier.unmatched
         checksums?.batch = seed
         attempt.note("Resuming after row \(earlier.read).")
         return true

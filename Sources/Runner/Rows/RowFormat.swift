@@ -50,6 +50,11 @@ package struct RowFormat {
 
     package static let readingArguments =
         commonArguments + [
+            JobArgument(
+                "items",
+                .text,
+                "For `json`: the dotted path of the list, like `data`. With `.`, the one object is the only row."
+            ),
             JobArgument("skipRows", .integer(0...10_000), "For `csv` and `xlsx`: how many rows to ignore at the top."),
             JobArgument(
                 "allowEmpty",
@@ -64,7 +69,12 @@ package struct RowFormat {
     package static let layoutArguments = [
         JobArgument("lineEnd", .words(["\n", "\r\n"]), "The line ending to write.", default: .string("\n"))
             .checkedOnlyAtRunTime,
-        JobArgument("root", .text, "For writing `xml`: the name of the root.", default: .string("rows")),
+        JobArgument(
+            "root",
+            .text,
+            "For writing `xml`: the name of the root, a path like `a/b`, or an empty text if the only row is the root.",
+            default: .string("rows")
+        ),
     ]
 
     package static let writingArguments =
@@ -82,6 +92,9 @@ package struct RowFormat {
                 "Begins UTF-8 with the mark by which Excel recognises it.",
                 default: .bool(false)
             ),
+            JobArgument("namespace", .text, "For `xml`: the namespace of the elements without a prefix."),
+            JobArgument("namespaces", .map(.text), "For `xml`: the namespace of each prefix that names may have."),
+            JobArgument("head", .map(.any), "For `xml`: the root's attributes, and its children before the rows."),
         ] + ColumnFormats.arguments
 
     private static let columnMembers = [
@@ -104,7 +117,11 @@ package struct RowFormat {
     /// For a file that is named `.tsv`.
     var prefersTabs = false
     var lineEnd = "\n"
+    var items: String?
     var root = "rows"
+    /// By prefix; the default namespace has none.
+    var namespaces: [(name: String, value: String)] = []
+    var head = JSONObject()
     var hasDecimalComma = false
     var escapesFormulas = true
     var hasByteOrderMark = false
@@ -136,6 +153,9 @@ package struct RowFormat {
         (skippedRows, trims) = (try with.integer("skipRows"), try with.flag("trim"))
         (lineEnd, hasDecimalComma) = (try with.text("lineEnd") ?? lineEnd, try with.text("decimal") == ",")
         (escapesFormulas, hasByteOrderMark) = (try with.flag("escapeFormulas"), try with.flag("byteOrderMark"))
+        items = try with.text("items")
+        namespaces = try (with.text("namespace").map { [("", $0)] } ?? []) + with.pairs("namespaces")
+        head = with["head"]?.objectValue ?? head
         columns = kind == .fixed ? try Self.fixedColumns(with) : try with.texts("columns")?.map { Column(name: $0) }
     }
 

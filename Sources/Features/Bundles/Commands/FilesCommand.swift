@@ -49,6 +49,9 @@ struct FilesInspectCommand: ParsableCommand {
     @Option(help: "The name of a row in XML. Default: row.")
     var element: String?
 
+    @Option(help: "Where the list of rows is in a JSON object, like data or result.rows.")
+    var items: String?
+
     @Option(help: "How many rows to ignore at the top.")
     var skipRows: Int?
 
@@ -89,6 +92,7 @@ struct FilesInspectCommand: ParsableCommand {
         var options = JSONObject()
         for (name, text) in [
             ("format", format), ("encoding", encoding), ("delimiter", delimiter), ("element", element),
+            ("items", items),
         ] {
             if let text { options.set(name, .string(text)) }
         }

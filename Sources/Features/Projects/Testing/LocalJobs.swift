@@ -14,7 +14,7 @@ import ProcessKit
 final class LocalJobs {
     private static let kinds = ["transform", "file", "file-object", "pdf"]
     /// Arguments that hold data, in which a text is never a path.
-    private static let dataArguments = ["data", "rows", "text", "variables"]
+    private static let dataArguments = ["data", "rows", "text", "variables", "items"]
 
     private let test: TestCase
     private let bench: TestBench
@@ -29,7 +29,8 @@ final class LocalJobs {
         let kind = String(job.type.dropFirst(JobDeclaration.typePrefix.count).prefix { $0 != "@" })
         guard job.type.hasPrefix(JobDeclaration.typePrefix), Self.kinds.contains(kind) else { return nil }
         let given = try job.variables.object()["with"] ?? .null
-        let parts = [given.objectValue, given.objectValue?["from"]?.objectValue, given.objectValue?["to"]?.objectValue]
+        let lookups = given.objectValue?["lookup"]?.objectValue?.members.map { $0.value.objectValue?["from"] } ?? []
+        let parts = ([given, given.objectValue?["from"], given.objectValue?["to"]] + lookups).map { $0?.objectValue }
         guard parts.allSatisfy({ ($0?["connection"] ?? $0?["url"] ?? .null).isNull }) else { return nil }
         let folder = try folder()
         var allowances = Allowances()

@@ -122,7 +122,8 @@ enum ConnectionRoutes {
     private static func reveal(_ call: Call) async throws -> Response {
         let body = try call.object()
         let claim = try await call.claim(in: body)
-        let named = [claim.connection, claim.sourceConnection, claim.targetConnection]
+        let lookups = claim.lookupConnections?.split(separator: ",").map(String.init) ?? []
+        let named = [claim.connection, claim.sourceConnection, claim.targetConnection].compactMap { $0 } + lookups
         guard let name = try body.string("name") ?? claim.connection, named.contains(name) else {
             throw Problem.invalid("The job's variable 'with' names no 'connection'")
         }

@@ -23,6 +23,8 @@ package struct JobClaim: AnswerKind, FieldCoded {
     /// The connections that the arguments `from` and `to` name.
     package var sourceConnection: String?
     package var targetConnection: String?
+    /// Those that its lookups name, separated by commas.
+    package var lookupConnections: String?
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("type", &type)
@@ -36,6 +38,7 @@ package struct JobClaim: AnswerKind, FieldCoded {
         try visitor.field("attempt", &attempt)
         try visitor.field("sourceConnection", &sourceConnection, since: 2)
         try visitor.field("targetConnection", &targetConnection, since: 2)
+        try visitor.field("lookupConnections", &lookupConnections, since: 4)
     }
 
     package var receipt: Receipt? { nil }
@@ -132,7 +135,8 @@ package struct ShowClaim: CommandKind, FieldCoded {
             rootInstanceKey: instance.rootInstanceKey,
             attempt: attempt,
             sourceConnection: connections.source,
-            targetConnection: connections.target
+            targetConnection: connections.target,
+            lookupConnections: connections.lookups.isEmpty ? nil : connections.lookups.joined(separator: ",")
         )
         return .content(claim)
     }

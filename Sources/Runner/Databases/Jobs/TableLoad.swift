@@ -44,6 +44,7 @@ package final class TableLoad {
     private var recorded: [JSONValue] = []
     /// How many rows have no row of their own in the table, because another has the same key.
     private var merged = 0
+    private var readsXML = false
 
     /// After `run`.
     package var mergedCount: Int { Int(target.progress.objectValue?["merged"]?.int64Value ?? 0) }
@@ -109,6 +110,7 @@ package final class TableLoad {
     private func resumed(_ flow: RowFlow) throws -> RowFlow? {
         recorded = target.progress.objectValue?["refused"]?.arrayValue ?? []
         merged = mergedCount
+        readsXML = flow.readsXML
         var reasons: [Int: String] = [:]
         for pair in recorded.compactMap(\.arrayValue) {
             reasons[Int(pair.first?.int64Value ?? 0)] = pair.last?.stringValue
@@ -140,6 +142,7 @@ package final class TableLoad {
     /// - Parameter commit: runs a batch's work in a transaction. It may do so repeatedly.
     private func load(_ flow: RowFlow, commit: (_ isLast: Bool, Work) throws -> Void) throws {
         let (errorLimit, records) = (flow.errorLimit, flow.rejects != nil)
+        readsXML = flow.readsXML
         var next: Batch? = try read(from: flow)
         while let batch = exchange(&next, with: nil) {
             var (refusals, merges) = ([Refusal](), 0)
@@ -189,6 +192,9 @@ package final class TableLoad {
         var values: [SQLValue] = []
         values.reserveCapacity(current.cells.count)
         for place in current.cells.indices {
+            if readsXML, case let column = current.writer.columns[place], column.kind == .text || column.type.isEmpty {
+                try row.checkIsPlain(at: current.cells[place])
+            }
             values.append(try row.value(at: current.cells[place], for: current.writer.columns[place]))
         }
         return (values, current.writer)

@@ -39,13 +39,15 @@ package struct JobFiles: Sendable {
         return try FileDraft(for: folders.locate(path, isTarget: true), attempt, role: role)
     }
 
-    package func target(_ object: ObjectPath, contentType: String? = nil) throws -> FileDraft {
+    package func target(_ object: ObjectPath, contentType: String? = nil, timeToLive: Duration? = nil) throws
+        -> FileDraft
+    {
         guard object.version == nil else {
             throw JobFailure.invalid("\(quoted(object.text)) names a version, which cannot be written. Leave it out")
         }
         let objects = try objects
         return try FileDraft(for: object, attempt) { content, overwrite in
-            try objects.upload(content, as: object, contentType: contentType, overwrite)
+            try objects.upload(content, as: object, contentType: contentType, timeToLive: timeToLive, overwrite)
         }
     }
 

@@ -76,7 +76,13 @@ package struct ObjectFiles: Sendable {
     }
 
     /// A later attempt that writes the same content gets the earlier attempt's version, so triggers fire once.
-    func upload(_ content: FileSource, as wanted: ObjectPath, contentType: String?, _ overwrite: Overwrite) throws
+    func upload(
+        _ content: FileSource,
+        as wanted: ObjectPath,
+        contentType: String?,
+        timeToLive: Duration?,
+        _ overwrite: Overwrite
+    ) throws
         -> ObjectPath
     {
         let write = "\(attempt.idempotencyKey) \(try content.hash("sha256", attempt))"
@@ -91,6 +97,7 @@ package struct ObjectFiles: Sendable {
                 .put,
                 query: [
                     "processDefinitionId": access.job?.processID, "processInstanceKey": access.job?.processInstanceKey,
+                    "timeToLive": timeToLive.map { "\($0.components.seconds * 1_000)" },
                 ]
             )
             request.idempotencyKey = key

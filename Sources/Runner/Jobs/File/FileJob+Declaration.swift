@@ -1,3 +1,4 @@
+import Databases
 import JSON
 import JobKit
 import JobSchema
@@ -18,7 +19,7 @@ extension FileJob: BuiltInJob {
                     "upload",
                 ]),
                 "What to do."
-            ).required.alsoInternally("rows", "files"),
+            ).required.alsoInternally("rows", "files", "query"),
             JobArgument("connection", .connection, "A connection of the type `sftp`, `ftps` or `webdav`.")
                 .only(for: "list", "download", "upload", "move", "delete"),
             JobArgument("connection", .connection, "A connection whose secret `password` is that of the zip archive.")
@@ -86,7 +87,12 @@ extension FileJob: BuiltInJob {
             JobArgument("recursive", .boolean, "Whether a folder is deleted with all in it.", default: .bool(false))
                 .only(for: "delete"),
             JobArgument("page", .object(pageMembers), "The page to read.").only(for: "rows", "files"),
-        ] + (RowFormat.readingArguments + [RowSchema.argument]).map { $0.only(for: "rows") }
+            JobArgument("page", .object(pageMembers), "The page to read.").oneOf("source").only(for: "query"),
+            JobArgument("query", .sql, "The query of a loop.").oneOf("source").only(for: "query"),
+            JobArgument("connection", .connection, "The database.").only(for: "query"),
+            SQLJob.parameters.only(for: "query"),
+            RowSchema.argument.only(for: "query"),
+        ] + (RowFormat.readingArguments + [RowSchema.argument, RowSchema.splitArgument]).map { $0.only(for: "rows") }
     )
 
     private static let pageMembers = [
@@ -96,10 +102,14 @@ extension FileJob: BuiltInJob {
         JobArgument("first", .text, "The name of its first file."),
         JobArgument("last", .text, "The name of its last file."),
         JobArgument("marks", .text, "Hashes of the names of its files."),
+        JobArgument("items", .list(.any), "The rows themselves, for the last page of a query."),
     ]
 
     static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
-        try await onOwnThread {
+        guard try with.word("action") != "query" else {
+            return try await onDatabaseThread(context.attempt) { try QueryPages(with, context).run() }
+        }
+        return try await onOwnThread {
             let action = try with.word("action")
             try checkRecursion(with)
             let isRemote = with["connection"] != nil && !["archive", "extract"].contains(action)

@@ -11,8 +11,8 @@ import Rows
 extension FileJob {
     static let pageItems = 500
     /// A page ends with the row that takes it beyond this.
-    private static let pageBytes = 256 << 10
-    private static let pageLimit = 30_000
+    static let pageBytes = 256 << 10
+    static let pageLimit = 30_000
     private static let fileLimit = 200_000
     /// The marks of the most files still fit into a result.
     private static let markBytes = 6

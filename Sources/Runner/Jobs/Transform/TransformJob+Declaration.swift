@@ -8,10 +8,21 @@ import Rows
 extension TransformJob: BuiltInJob {
     static let declaration = JobDeclaration(
         "transform",
-        "Converts, checks, filters and maps rows.",
+        "Converts, checks, joins, filters and maps rows.",
         arguments: [
             JobArgument("from", .object(sourceMembers), "Where the rows come from.").oneOf("work"),
             RowSchema.argument,
+            RowSchema.splitArgument,
+            JobArgument(
+                "lookup",
+                .map(
+                    .object(
+                        [JobArgument("from", .object(sourceMembers), "Where its rows come from, as above.").required]
+                            + Lookup.arguments
+                    )
+                ),
+                "Other rows to join by key. The match is `NAME` in `where` and `map`, or else added to the row."
+            ),
             JobArgument("where", .expression, "Only rows that meet this condition are kept."),
             JobArgument(
                 "decide",
@@ -20,6 +31,7 @@ extension TransformJob: BuiltInJob {
                     + "Its result is `decision` in `map`, or else added to the row."
             ),
             JobArgument("map", .expression, "The row to write."),
+            JobArgument("flatMap", .expression, "Instead of `map`: a list of rows to write."),
             JobArgument("type", .text, "A data type that each written row must fit, like `customer` or `customer@3`."),
             JobArgument("variables", .map(.any), "Additional variables for the expressions."),
             JobArgument("to", .object(targetMembers), "Where the rows go. Without it, they are a list in the result."),

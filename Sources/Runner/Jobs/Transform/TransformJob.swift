@@ -40,8 +40,12 @@ struct TransformJob {
         if with["expression"] != nil { try with.allowOnly(["expression", "variables"]) }
         let compiled = try decision?.compile()
         rules = try RowRules(with, zones: context.zones, decision: compiled.map { RowDecision($0, in: $1) })
-        try rules.addFunctions(context)
         (self.with, self.context, decisionVersion, self.type) = (with, context, decision?.version, type)
+        let lookups = try with.object("lookup")
+        for name in lookups?.members.map(\.key) ?? [] {
+            if let arguments = try lookups?.object(name) { try rules.add(load(arguments, named: name)) }
+        }
+        try rules.addFunctions(context)
     }
 
     /// - Parameter checkpoint: for a table or HTTP.
@@ -63,6 +67,7 @@ struct TransformJob {
         } else {
             let written = try openFlow()
             let target = try openTarget(to)
+            if written.readsXML { target.expectXML() }
             while try written.next(target.add) {}
             let query = written.source.reader as? QueryReader
             result = try target.finish(overwrite) { written.columns(ofSource: query?.columns) }
@@ -72,6 +77,7 @@ struct TransformJob {
             (end, flow) = (written.position, written)
         }
         for count in end.counts.members { result.set(count.key, count.value) }
+        if !rules.lookups.isEmpty { result.set("unmatched", .count(end.unmatched)) }
         if let decisionVersion { result.set("decisionVersion", .count(decisionVersion)) }
         if let version = type?.name?.version { result.set("typeVersion", .count(Int(version))) }
         // Last, because it may replace the source, which a retry would need.
@@ -85,14 +91,29 @@ struct TransformJob {
         let skips = try with.word("onError") == "skip"
         guard skips || with["rejects"] == nil else { throw JobFailure.invalid("'with.rejects' needs onError: skip") }
         let errorLimit = skips ? try with.integer("maxErrors") ?? .max : 0
-        let source = try openSource()
-        try source.expect(rules.schema, isStrict: source.reader is QueryReader)
-        rules.view = (source.reader as? QueryReader)?.view
+        let source = try openSource(of: with, named: "with", for: rules)
         let rejects = try openRejects(for: source, beside: with.object("to"))
         for name in source.missingColumns(of: rules.schema) { attempt.note("There is no column for \(quoted(name)).") }
         rules.type = try type.map { RowType($0, readsText: try readsText()) }
         let version = (decisionVersion ?? 0) + Int(type?.name?.version ?? 0) * 1_000_000
         return RowFlow(source, rules, version: version, rejects: rejects, errorLimit: errorLimit, attempt)
+    }
+
+    /// Reads all rows of a lookup. One that is bad fails the job, since skipping it would change other rows.
+    private func load(_ arguments: JobArguments, named name: String) throws -> Lookup {
+        do {
+            let own = try RowRules(arguments, zones: context.zones)
+            let source = try openSource(of: arguments, named: "with.lookup.\(name)", for: own)
+            for field in source.missingColumns(of: own.schema) {
+                attempt.note("The lookup \(quoted(name)) has no column for \(quoted(field)).")
+            }
+            let lookup = try Lookup(name, arguments, store: LookupStore())
+            let flow = RowFlow(source, own, version: nil, rejects: nil, errorLimit: 0, attempt)
+            try lookup.load(flow, columns: (source.reader as? QueryReader)?.columns, view: own.view)
+            return lookup
+        } catch let failure as JobFailure where failure != .stopped {
+            throw JobFailure(failure.code, "lookup \(quoted(name)): \(failure.text)", isFinal: failure.isFinal)
+        }
     }
 
     /// Whether the source is in a format without numbers and booleans.
@@ -112,19 +133,27 @@ struct TransformJob {
         }
     }
 
-    private func openSource() throws -> RowSource {
+    /// - Parameter owner: the job's arguments, or those of a lookup.
+    private func openSource(of owner: JobArguments, named path: String, for rules: RowRules) throws -> RowSource {
+        let source = try openSource(of: owner, named: path, rules.schema).following(rules.schema)
+        try source.expect(rules.schema, isStrict: source.reader is QueryReader)
+        rules.view = (source.reader as? QueryReader)?.view
+        return source
+    }
+
+    private func openSource(of owner: JobArguments, named path: String, _ schema: RowSchema) throws -> RowSource {
         let kinds = ["file", "text", "rows", "query"]
-        guard let from = try with.object("from"), kinds.count(where: { from[$0] != nil }) == 1 else {
-            throw JobFailure.invalid("'with.from' must have exactly one of 'file', 'text', 'rows' and 'query'")
+        guard let from = try owner.object("from"), kinds.count(where: { from[$0] != nil }) == 1 else {
+            throw JobFailure.invalid("'\(path).from' must have exactly one of 'file', 'text', 'rows' and 'query'")
         }
         if from["query"] != nil { return RowSource(try QueryReader(from, context), trims: try from.flag("trim")) }
         guard from["connection"] == nil, from["parameters"] == nil else {
-            throw JobFailure.invalid("'connection' and 'parameters' in 'with.from' need a 'query'")
+            throw JobFailure.invalid("'connection' and 'parameters' in '\(path).from' need a 'query'")
         }
         if let rows = try from.list("rows") { return RowSource(rows: rows, trims: try from.flag("trim")) }
         let format = try RowFormat(from, path: from.text("file").map { try ObjectPath($0)?.plain ?? $0 })
-        if let text = try from.text("text") { return try RowSource(text: text, format, rules.schema) }
-        return try RowSource(files.source(from.required("file")), format, rules.schema, attempt)
+        if let text = try from.text("text") { return try RowSource(text: text, format, schema) }
+        return try RowSource(files.source(from.required("file")), format, schema, attempt)
     }
 
     private func openTarget(_ to: JobArguments?) throws -> RowTarget {

@@ -23,6 +23,7 @@ final class DocumentReader: RowReader {
             if piece == nil { parser = nil }
         }
         guard var value = waiting.popFirst() else { return false }
+        row.wasRejected = value.objectValue?[Rejects.column] != nil
         if var object = value.objectValue, object.remove(Rejects.column) != nil { value = .object(object) }
         row.set(value)
         return true
@@ -85,6 +86,8 @@ struct JSONListParser: DocumentParser {
     private var count = 0
     private var element: [UInt8] = []
 
+    var isEmpty: Bool { count == 0 }
+
     mutating func read(_ piece: [UInt8], isLast: Bool) throws -> [JSONValue] {
         var rows: [JSONValue] = []
         for byte in piece {
@@ -93,6 +96,7 @@ struct JSONListParser: DocumentParser {
             } else if byte == 32 || byte == 9 || byte == 10 || byte == 13 {
                 if element.isEmpty { continue }
             } else if depth == 0 {
+                guard byte != UInt8(ascii: "{") || isOver else { throw Self.anObject }
                 guard byte == UInt8(ascii: "["), !isOver else { throw Self.noList }
                 depth = 1
                 continue
@@ -126,4 +130,8 @@ struct JSONListParser: DocumentParser {
     }
 
     private static let noList = JobFailure.badContent("The file is not one complete JSON list of rows")
+    private static let anObject = JobFailure.badContent(
+        "The file is an object, not a JSON list of rows. Set 'items' to the member with the list, "
+            + "or to \".\" if the object is the only row. For one object in each line, set format: jsonl"
+    )
 }

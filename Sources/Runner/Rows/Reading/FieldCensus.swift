@@ -41,12 +41,12 @@ struct FieldCensus {
 
     /// - Parameter rows: how many were looked at, if there may be more.
     func failure(lacking fields: [Field], inFirst rows: Int?) -> JobFailure {
-        JobFailure(
-            "BAD_ROW",
-            "\(rows.map { "None of the first \($0) rows" } ?? "No row") has \(listed(fields.map(\.name))); "
-                + "they have \(found.isEmpty ? "no fields" : listed(found)). "
-                + "Correct the schema or the source, or name a field in the schema that the rows do have",
-            isFinal: true
-        )
+        let others = "they have \(found.isEmpty ? "no fields" : listed(found))"
+        let advice =
+            schema.hasPaths
+            ? " where the schema looks. Correct the paths or the source"
+            : "; \(others). Correct the schema or the source, or name a field in the schema that the rows do have"
+        let subject = rows.map { "None of the first \($0) rows" } ?? "No row"
+        return JobFailure("BAD_ROW", "\(subject) has \(listed(fields.map(\.name)))\(advice)", isFinal: true)
     }
 }

@@ -19,6 +19,9 @@ package final class RowSource: @unchecked Sendable {
     /// Rows that were read for the census, and are yet to be passed on.
     private var ahead: ArraySlice<Row> = []
     private var isExhausted = false
+    private var selection: Selection?
+    /// Stands before `reader`, unless that applies the selection itself.
+    private var selected: SelectedRows?
 
     var table: TableReader? { reader as? TableReader }
 
@@ -61,22 +64,40 @@ package final class RowSource: @unchecked Sendable {
 
     init(_ input: TextInput, _ search: HeaderSearch, _ schema: RowSchema) throws {
         var format = search.format
+        var envelope: JSONEnvelope?
+        selection = Selection(schema, isXML: format.kind == .xml)
         switch format.kind {
         case .csv:
             let dialect = try CSVDialect.detect(in: input, search)
             format.delimiter = dialect.delimiter
             reader = try TableReader(CSVScanner(input, dialect), search, skipsFirst: dialect.hasDeclaration)
-        case .json: reader = DocumentReader(JSONListParser(), input)
+        case .json:
+            if let items = format.items {
+                envelope = JSONEnvelope(items: items, selection, allowsEmpty: format.allowsEmpty)
+            }
+            reader = envelope.map { DocumentReader($0, input) } ?? DocumentReader(JSONListParser(), input)
         case .jsonl: reader = DocumentReader(LineParser { try JobContent.json($0) }, input)
         case .xml:
             let fields = XMLFields(schema)
-            (reader, xmlFields) = (DocumentReader(XMLRowParser(format, fields), input), fields)
+            reader = DocumentReader(try XMLRowParser(format, schema, fields, selection), input)
+            xmlFields = fields
         case .fixed: reader = DocumentReader(LineParser(fixed: format.columns ?? []), input)
         case .xlsx: throw JobFailure.invalid("The format xlsx needs a 'file'")
         }
         (self.format, self.input) = (format, input)
+        if let selection, format.kind != .xml { selected = SelectedRows(reader, selection, within: envelope) }
         try check(schema)
     }
+
+    /// Applies the paths of a schema to a source that was opened without it.
+    package func following(_ schema: RowSchema) -> RowSource {
+        guard selection == nil, let new = Selection(schema, isXML: false) else { return self }
+        selection = new
+        selected = SelectedRows(reader, new, within: nil)
+        return self
+    }
+
+    package var isXML: Bool { format.kind == .xml }
 
     /// An empty first sheet does not mean that a workbook has no rows.
     private func checkOtherSheets(_ file: FileSource, _ attempt: Attempt) throws {
@@ -93,6 +114,12 @@ package final class RowSource: @unchecked Sendable {
     }
 
     private func check(_ schema: RowSchema) throws {
+        guard !schema.hasPaths || table == nil && format.kind != .fixed else {
+            throw JobFailure.invalid("'path' and 'split' are for XML and JSON. To rename columns, use 'map'")
+        }
+        guard format.items == nil || format.kind == .json else {
+            throw JobFailure.invalid("'items' is for the format json. Remove it")
+        }
         guard let table else { return try expect(schema, isStrict: true) }
         guard let layout = table.layout else { return }
         try schema.check(header: layout, sheets: workbook?.sheetNames ?? [])
@@ -107,7 +134,7 @@ package final class RowSource: @unchecked Sendable {
         var size = 0
         while isStrict, ahead.count < FieldCensus.lookAhead.rows, size < FieldCensus.lookAhead.bytes {
             let row = Row()
-            isExhausted = try !reader.read(into: row)
+            isExhausted = try !next(into: row)
             if isExhausted { break }
             ahead.append(row)
             size += row.size
@@ -119,13 +146,20 @@ package final class RowSource: @unchecked Sendable {
         self.census = census
     }
 
+    private func next(into row: Row) throws -> Bool {
+        guard let selection else { return try reader.read(into: row) }
+        guard try (selected ?? reader).read(into: row) else { return false }
+        row.absent = selection.unseen
+        return true
+    }
+
     /// False after the last row.
     package func read(into row: Row) throws -> Bool {
         if let first = ahead.popFirst() {
             row.copy(from: first)
             if ahead.isEmpty { ahead = [] }
         } else {
-            guard !isExhausted, try reader.read(into: row) else { return false }
+            guard !isExhausted, try next(into: row) else { return false }
             census?.count(row)
         }
         position += 1
@@ -166,6 +200,7 @@ package final class RowSource: @unchecked Sendable {
     }
 
     private var formatNote: String? {
+        if let selection { return selection.closingNote }
         if let names = xmlFields?.dropped, !names.isEmpty {
             return "The attributes \(listed(names)) were left out. To keep one, add that name to the schema."
         }

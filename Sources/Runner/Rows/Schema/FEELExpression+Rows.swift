@@ -46,7 +46,9 @@ extension FEELResult {
         // These are mistakes even where the result is not null: `len(name) = 3` is false in every row.
         for warning in warnings {
             if warning.hasPrefix(RowFault.unknownVariable) {
-                throw RowFault("\(warning); correct it, or name it in 'schema' if rows may lack it")
+                throw RowFault(
+                    "\(warning); correct it. If rows may lack it, add it to 'schema', a group with type: any"
+                )
             }
             if warning.hasPrefix(RowFault.unknownFunction) { throw RowFault(misspelled: warning) }
         }

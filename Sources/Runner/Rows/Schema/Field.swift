@@ -1,10 +1,11 @@
 import FEEL
+import JSON
 import JobKit
 
 /// One field of a schema, which converts the cells of its column.
 final class Field {
     enum ValueType: String, CaseIterable {
-        case string, number, integer, boolean, date, datetime, time
+        case string, number, integer, boolean, date, datetime, time, any, list
     }
 
     /// Why a text is not a value.
@@ -27,6 +28,9 @@ final class Field {
     let format: DatePattern?
     private(set) var isRequired = false
     private(set) var check: FEELExpression?
+    private(set) var paths: [FieldPath] = []
+    /// Between the values of a repeated element.
+    private var separator: String?
     /// The first one in the column. Amounts in another would be added up as if they were the same.
     private var currency: Int?
 
@@ -39,21 +43,34 @@ final class Field {
         let format = try with.text("format").map { try DatePattern($0, for: type, field: name) }
         self.init(name, type, decimal: try with.text("decimal")?.utf8.first, format: format)
         (isRequired, check) = (try with.flag("required"), try with.expression("check"))
+        separator = try with.text("join")
+        let sources = try with["path"]?.stringValue.map { [$0] } ?? with.texts("path") ?? []
+        paths = try sources.map { try FieldPath($0, of: "schema.\(name).path") }
     }
 
     func addNull(to row: Row) throws(RowFault) {
         guard !isRequired else { throw RowFault("\(quoted(name)) is required, but empty") }
-        row.endCell(.null)
+        if type == .list { row.add(.json, "[]") } else { row.endCell(.null) }
     }
 
     /// Adds the typed value of a cell to another row.
     func convert(_ cell: ByteSpan, of kind: Row.Kind, into row: Row) throws(RowFault) {
         let text = type == .string ? cell : cell.trimmed
         guard !text.isEmpty else { return try addNull(to: row) }
+        if type == .list, kind == .json, text.elementsEqual("[]".utf8) { return try addNull(to: row) }
+        if kind == .json, type != .any, type != .list, let joined = joined(cell) {
+            defer { withExtendedLifetime(joined) {} }
+            return try convert(joined.all, of: .text, into: row)
+        }
         do throws(Problem) {
-            guard kind != .json else { throw .malformed }
+            guard kind != .json || type == .any || type == .list else {
+                let isList = cell.first == UInt8(ascii: "[") && separator == nil
+                throw .advice(isList ? "Set 'join', or type: list" : "Set 'path' to a value in it, or type: any")
+            }
             guard kind != .error else { throw .advice("Correct the formula in the workbook") }
             switch type {
+            case .any: row.add(kind, cell)
+            case .list: addList(text, of: kind, to: row)
             case .string: row.add(.text, text)
             case .number, .integer: try addNumber(text, isTyped: kind == .number, to: row)
             case .boolean:
@@ -70,6 +87,25 @@ final class Field {
             case .ambiguous(let advice): throw RowFault("\(found) in \(quoted(name)) is ambiguous. \(advice)")
             }
         }
+    }
+
+    /// Nil unless the field has `join`, and the JSON is a list of plain values.
+    private func joined(_ json: ByteSpan) -> ByteStore? {
+        guard let separator, let items = (try? JSONParser.parse(Array(json)))?.arrayValue else { return nil }
+        let texts = items.compactMap { $0.isNull ? "" : $0.scalarText }
+        guard texts.count == items.count else { return nil }
+        let bytes = ByteStore()
+        bytes.append(texts.filter { !$0.isEmpty }.joined(separator: separator))
+        return bytes
+    }
+
+    private func addList(_ cell: ByteSpan, of kind: Row.Kind, to row: Row) {
+        guard kind != .json || cell.first != UInt8(ascii: "[") else { return row.add(.json, cell) }
+        let isJSON = kind == .json || kind == .number || kind == .boolean
+        row.bytes.append(UInt8(ascii: "["))
+        if isJSON { row.bytes.append(cell) } else { row.bytes.append(JSONValue.string(cell.text).serialized()) }
+        row.bytes.append(UInt8(ascii: "]"))
+        row.endCell(.json)
     }
 
     private static func truth(_ text: ByteSpan) -> Bool? {

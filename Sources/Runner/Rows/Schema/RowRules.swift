@@ -3,7 +3,7 @@ import Glibc
 import JSON
 package import JobKit
 
-/// What becomes of a row between reading and writing: its schema, `where`, `decide` and `map`.
+/// What becomes of a row between reading and writing: its schema, lookups, `where`, `decide` and `map`.
 package final class RowRules {
     /// Gives expressions the cells that they name, converted on demand.
     private final class Scope: FEELScope {
@@ -22,6 +22,7 @@ package final class RowRules {
         var variables: FEELContext
         var view: (any ColumnView)?
         var isSecondReading = false
+        var lookups: [Lookup] = []
         /// The layout as it was read, before the schema respelled its names.
         private var original = Layout.scalar
         private var places: [(name: String, place: Place)] = []
@@ -35,6 +36,9 @@ package final class RowRules {
 
         func value(of name: String) -> FEELValue? {
             if let decided, name == RowDecision.variable { return decided }
+            for lookup in lookups where lookup.name == name {
+                if let match = lookup.value(isSecondReading: isSecondReading) { return match }
+            }
             return switch places.first(where: { $0.name == name })?.place ?? find(name) {
             case .row where view != nil && row.layout.isObject:
                 .context(FEELContext(zip(row.layout.names, row.cells.indices.map(cell))))
@@ -88,6 +92,12 @@ package final class RowRules {
     private let checks: [(field: Field, expression: FEELExpression)]
     private let condition: FEELExpression?
     private let mapping: FEELExpression?
+    /// Whether `mapping` gives a list of rows.
+    private let isFlat: Bool
+    /// With `flatMap`: the rows that follow the one that `apply` has returned.
+    private(set) var furtherRows: [Row] = []
+    /// Like a decision, a lookup is spared for a row that `where` leaves out, unless `where` needs it.
+    private var looksUpFirst = false
     private let decision: RowDecision?
     /// A row that `where` leaves out is not decided, unless `where` needs the result.
     private let decidesFirst: Bool
@@ -104,7 +114,9 @@ package final class RowRules {
         schema = try RowSchema(with)
         checks = schema.fields.compactMap { field in field.check.map { (field, $0) } }
         condition = try with.expression("where")
-        mapping = try with.expression("map") ?? with.expression("expression")
+        mapping = try with.expression("map") ?? with.expression("flatMap") ?? with.expression("expression")
+        isFlat = with["flatMap"] != nil
+        guard !isFlat || with["map"] == nil else { throw JobFailure.invalid("Give 'map' or 'flatMap', not both") }
         self.decision = decision
         decidesFirst = condition?.variableNames.contains(RowDecision.variable) == true
         let variables = with["variables"]?.objectValue?.members ?? []
@@ -112,9 +124,22 @@ package final class RowRules {
         environment = FEELEnvironment(nowEpochMilliseconds: Int64(time(nil)) * 1_000, timeZoneRules: zones)
     }
 
+    package var lookups: [Lookup] { scope.lookups }
+
+    /// - Parameter lookup: has its rows.
+    package func add(_ lookup: Lookup) throws {
+        guard scope.variables[lookup.name] == nil else {
+            throw JobFailure.invalid("\(quoted(lookup.name)) is both a lookup and a variable. Rename one")
+        }
+        try lookup.prepare(for: schema.usage)
+        scope.lookups.append(lookup)
+        looksUpFirst = looksUpFirst || decidesFirst || condition?.variableNames.contains(lookup.name) == true
+    }
+
     /// Lets the expressions call the runner's `FunctionLibrary`. A variable hides a group of the same name.
     package func addFunctions(_ context: JobContext) throws {
-        let expressions = checks.map(\.expression) + [condition, mapping].compactMap { $0 }
+        let expressions =
+            checks.map(\.expression) + ([condition, mapping] + lookups.map(\.expression)).compactMap { $0 }
         let added = try functions.groups(for: expressions, beside: scope.variables, context)
         scope.variables = FEELContext(scope.variables.entries.map { ($0.key, $0.value) } + added)
     }
@@ -124,7 +149,7 @@ package final class RowRules {
         let layout = (try? schema.bind(Layout(input)).output) ?? Layout(input)
         guard let mapping else {
             let results = decision?.columns ?? []
-            return layout.names.filter { !results.contains($0) } + results
+            return lookups.reduce(layout.names) { $1.names(after: $0) }.filter { !results.contains($0) } + results
         }
         // FEEL tolerates nulls, so a row of them shows the names. It sees no variables, and so calls no plug-in.
         let (blank, scope) = (Row(), Scope(FEELContext()))
@@ -137,13 +162,18 @@ package final class RowRules {
         return context.entries.map(\.key)
     }
 
-    /// After a `RowFault`: throws if it was not the row's fault, because a function could not be called.
-    package func checkFunctions() throws { try functions.check() }
+    /// After a `RowFault`: throws if it was not the row's fault, because a function or a lookup has failed.
+    package func checkFunctions() throws {
+        try functions.check()
+        for lookup in lookups { try lookup.checkStore() }
+    }
 
     /// - Returns: a row that is valid until the next call; nil for one that `where` leaves out.
     package func apply(to input: Row, index: Int, _ warn: (String) -> Void) throws(RowFault) -> Row? {
+        for lookup in lookups { lookup.reset() }
+        if isFlat { furtherRows = [] }
         guard let row = try shape(input, index: index, warn) else { return nil }
-        guard let type else { return row }
+        guard let type, !isFlat else { return row }
         return try type.check(row)
     }
 
@@ -157,16 +187,46 @@ package final class RowRules {
                 throw RowFault("\(quoted(check.field.name)) does not pass \(quoted(check.expression.source))")
             }
         }
+        if looksUpFirst, try !lookUp(row, warn) { return nil }
         if let decision, decidesFirst { scope.decided = try decision.evaluate(scope, environment, warn) }
         if let condition, try !condition.holds(evaluate(condition, isCondition: true, warn)) { return nil }
+        if !looksUpFirst, try !lookUp(row, warn) { return nil }
         if let decision, !decidesFirst { scope.decided = try decision.evaluate(scope, environment, warn) }
         guard let mapping else {
+            let row = lookups.reduce(row) { $1.join(to: $0) }
             guard let decision, let result = scope.decided else { return row }
             decision.join(row, result, into: mapped)
             return mapped
         }
+        if isFlat { return try flatten(evaluate(mapping, warn)) }
         mapped.set(feel: try evaluate(mapping, warn))
         return mapped
+    }
+
+    /// - Returns: false if the row is left out.
+    private func lookUp(_ row: Row, _ warn: (String) -> Void) throws(RowFault) -> Bool {
+        for lookup in lookups {
+            var key: FEELValue?
+            if let expression = lookup.expression { key = try evaluate(expression, warn) }
+            guard try lookup.find(row, seenAs: view, computed: key) else { return false }
+        }
+        return true
+    }
+
+    /// Checks all rows before the first is written.
+    private func flatten(_ value: FEELValue) throws(RowFault) -> Row? {
+        if case .null = value { return nil }
+        guard case .list(let items) = value else {
+            throw RowFault("'flatMap' must give a list of rows, not a value of the type \(value.typeName)")
+        }
+        var rows: [Row] = []
+        for item in items {
+            mapped.set(feel: item)
+            let checked = try type?.check(mapped)
+            rows.append((checked ?? mapped).duplicate())
+        }
+        furtherRows = Array(rows.dropFirst())
+        return rows.first
     }
 
     private func convert(_ input: Row) throws(RowFault) -> Row {
@@ -201,7 +261,7 @@ package final class RowRules {
             result.errorCount + (isCondition && (try? expression.holds(result.value)) == nil ? 1 : 0)
         }
         var result = try expression.result(onRow: scope, environment)
-        if view?.hasSecondReading == true, mistakes(result) > 0 {
+        if mistakes(result) > 0, ([view] + lookups.map(\.view)).contains(where: { $0?.hasSecondReading == true }) {
             scope.isSecondReading = true
             defer { scope.isSecondReading = false }
             let second = try expression.result(onRow: scope, environment)

@@ -22,7 +22,7 @@ package struct RowSchema {
                 JobArgument(
                     "type",
                     .words(Field.ValueType.allCases.map(\.rawValue)),
-                    "Strings are converted; empty ones become null.",
+                    "Strings are converted; empty ones become null. `any` keeps a group, and `list` is always a list.",
                     default: .string("string")
                 ),
                 JobArgument("required", .boolean, "Whether an empty value is an error.", default: .bool(false)),
@@ -32,13 +32,30 @@ package struct RowSchema {
                     "The decimal separator. Unless given it is a point, and `1,234` is ambiguous."
                 ).checkedOnlyAtRunTime,
                 JobArgument("format", .text, "For dates and times: a pattern like `dd/MM/yyyy HH:mm`, or `serial`."),
+                JobArgument(
+                    "path",
+                    .any,
+                    "For XML and JSON: where the value is, like `a/b/@c` or `../d`. Of a list, the first with a value."
+                ),
+                JobArgument("join", .text, "Joins repeated values to one, with this text between them."),
                 JobArgument("check", .expression, "A condition that the row must meet, unless the value is empty."),
             ])
         ),
         "The fields to convert and check, by name."
     )
 
+    package static let splitArgument = JobArgument(
+        "split",
+        .text,
+        "For XML and JSON: the path of a repeated part. Each occurrence is a row, and the schema's paths begin there."
+    )
+
     let fields: [Field]
+    private(set) var split: FieldPath?
+    private(set) var usage = RowUsage()
+
+    /// Whether rows are put together from the schema's fields.
+    var hasPaths: Bool { split != nil || fields.contains { !$0.paths.isEmpty } }
 
     init(fields: [Field] = []) { self.fields = fields }
 
@@ -46,6 +63,12 @@ package struct RowSchema {
         let schema = try with.object("schema")
         fields = try (schema?.members ?? []).compactMap { member in
             try schema?.object(member.key).map { try Field(member.key, $0) }
+        }
+        usage = RowUsage(with)
+        split = try with.text("split").map { try FieldPath($0, of: "split") }
+        guard let split else { return }
+        guard split.ups == 0, !split.isCount, !split.steps.isEmpty, !fields.isEmpty else {
+            throw JobFailure.invalid("'split' needs a path that leads into the row, and a 'schema' with the fields")
         }
     }
 

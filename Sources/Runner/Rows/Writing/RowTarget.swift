@@ -40,6 +40,9 @@ package final class RowTarget {
         if format.hasByteOrderMark, isTextFile, isUTF8 { writer?.out.append(TextEncoding.utf8Mark) }
     }
 
+    /// Makes a row bad if one of its lists or groups would become JSON in a column.
+    package func expectXML() { writer?.readsXML = true }
+
     package func add(_ row: Row) throws {
         guard let writer else {
             rows.append(row.json)

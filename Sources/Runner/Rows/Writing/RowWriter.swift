@@ -5,6 +5,8 @@ import JobKit
 final class RowWriter {
     /// What has been written and not taken away yet.
     let out = ByteStore()
+    /// Whether the rows come from XML.
+    var readsXML = false
     private let format: RowFormat
     private let sheet: SheetWriter?
     /// A rejects file also has the surplus cells of malformed rows, and its escapes can be undone.
@@ -29,6 +31,7 @@ final class RowWriter {
         if count == 0 { try open() }
         count += 1
         if row.layout !== layout { try adopt(row) }
+        if readsXML { for case let cell? in cells { try row.checkIsPlain(at: cell) } }
         switch format.kind {
         case .json:
             out.append(count == 1 ? "\n" : ",\n")
@@ -36,9 +39,7 @@ final class RowWriter {
         case .jsonl:
             writeJSON(row)
             out.append(format.lineEnd)
-        case .xml:
-            try writeXML { try $0.write(row.json, named: format.element) }
-            out.append(.lineFeed)
+        case .xml: try writeXML { try $0.write(row: row.json, number: count) }
         case .csv, .xlsx: try writeRecord(row, cells: isForRejects ? Array(row.cells.indices) : cells, isHeader: false)
         case .fixed: try writeFixed(row)
         }
@@ -48,17 +49,15 @@ final class RowWriter {
     func close(columns: () -> [String]) throws {
         if count == 0, names == nil, case let known = columns(), !known.isEmpty { names = known }
         if count == 0 { try open() }
-        out.append(format.kind == .json ? "\n]\n" : format.kind == .xml ? "</\(format.root)>\n" : "")
+        if format.kind == .json { out.append("\n]\n") }
+        if format.kind == .xml { try writeXML { try $0.close(rowCount: count) } }
         try sheet?.close()
     }
 
     private func open() throws {
         switch format.kind {
         case .json: out.append("[")
-        case .xml:
-            let encoding = format.encoding ?? "UTF-8"
-            try writeXML { _ in _ = try XMLWriter.checked(format.root) }
-            out.append("<?xml version=\"1.0\" encoding=\"\(encoding)\"?>\n<\(format.root)>\n")
+        case .xml: try writeXML { try $0.open() }
         case .csv, .xlsx:
             guard format.hasHeader, let names else { return }
             let header = Row()
@@ -169,7 +168,9 @@ final class RowWriter {
     // MARK: XML
 
     private func writeXML(_ body: (XMLWriter) throws -> Void) throws {
-        do { try body(XMLWriter(out: out)) } catch let refusal as XMLWriter.Refusal { throw failure(refusal.text) }
+        do { try body(XMLWriter(out: out, format: format)) } catch let refusal as XMLWriter.Refusal {
+            throw failure(refusal.text)
+        }
     }
 }
 

@@ -13,15 +13,64 @@ struct XMLWriter {
     private typealias Attribute = (name: String, value: JSONValue)
 
     let out: ByteStore
+    let format: RowFormat
 
-    static func checked(_ name: String) throws(Refusal) -> String {
-        guard let first = name.first, first.isLetter || first == "_",
-            name.allSatisfy({ $0.isLetter || $0.isASCII && ($0.isNumber || "_-.".contains($0)) })
-        else { throw Refusal(text: "\(listed([name])) cannot be a name in XML") }
-        return name
+    /// The elements around the rows; none if the only row is the root.
+    private var roots: [String] { format.root.split(separator: "/").map(String.init) }
+
+    private var declarations: [Attribute] {
+        format.namespaces.map { ($0.name.isEmpty ? "xmlns" : "xmlns:" + $0.name, .string($0.value)) }
     }
 
-    func write(_ value: JSONValue, named name: String) throws(Refusal) { try write(value, named: name, with: []) }
+    /// Writes all that precedes the rows.
+    func open() throws(Refusal) {
+        for (prefix, address) in format.namespaces where address.isEmpty || ["xml", "xmlns"].contains(prefix) {
+            throw Refusal(text: "The prefix \(listed([prefix])) is reserved, or its namespace is empty")
+        }
+        guard !roots.isEmpty || format.head.isEmpty else { throw Refusal(text: "'head' needs a 'root'") }
+        out.append("<?xml version=\"1.0\" encoding=\"\(format.encoding ?? "UTF-8")\"?>\n")
+        var head = format.head
+        for (level, name) in roots.enumerated() {
+            let inner = roots.dropFirst(level + 1).first.flatMap { head.remove($0) } ?? .null
+            guard inner.isNull || inner.objectValue != nil else {
+                throw Refusal(
+                    text: "In 'head', \(listed([roots[level + 1]])) must be an object, since it holds the rows"
+                )
+            }
+            try begin(.object(head), named: name, with: level == 0 ? declarations : [])
+            out.append(.lineFeed)
+            head = inner.objectValue ?? JSONObject()
+        }
+    }
+
+    /// - Parameter number: of the row, from 1.
+    func write(row: JSONValue, number: Int) throws(Refusal) {
+        let isRoot = format.root.allSatisfy { $0 == "/" }
+        guard !isRoot || number == 1 && !row.isNull && row.arrayValue == nil else { throw Self.oneRoot }
+        try write(row, named: format.element, with: isRoot ? declarations : [])
+        out.append(.lineFeed)
+    }
+
+    func close(rowCount: Int) throws(Refusal) {
+        guard !roots.isEmpty || rowCount == 1 else { throw Self.oneRoot }
+        for name in roots.reversed() { out.append("</\(name)>\n") }
+    }
+
+    private static let oneRoot = Refusal(text: "With an empty 'root', there must be exactly one row. Name a root")
+
+    private func checked(_ name: String, isAttribute: Bool = false) throws(Refusal) -> String {
+        let parts = name.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+        for part in parts {
+            guard let first = part.first, first.isLetter || first == "_",
+                part.allSatisfy({ $0.isLetter || $0.isASCII && ($0.isNumber || "_-.".contains($0)) })
+            else { throw Refusal(text: "\(listed([name])) cannot be a name in XML") }
+        }
+        let needsNoDeclaration = parts.count == 1 || isAttribute && ["xml", "xmlns"].contains(parts[0])
+        guard needsNoDeclaration || format.namespaces.contains(where: { $0.name == parts[0] }) else {
+            throw Refusal(text: "The prefix of \(listed([name])) has no namespace. Add it to 'namespaces'")
+        }
+        return name
+    }
 
     private func write(_ value: JSONValue, named name: String, with given: [Attribute]) throws(Refusal) {
         if value.isNull, given.isEmpty { return }
@@ -31,9 +80,15 @@ struct XMLWriter {
                     text: "\(listed([name])) is a list. Give each item its attributes, as '@\(given[0].name)'"
                 )
             }
-            for item in items { try write(item, named: name) }
+            for item in items { try write(item, named: name, with: []) }
             return
         }
+        try begin(value, named: name, with: given)
+        out.append("</\(name)>")
+    }
+
+    /// Writes an element without its end tag.
+    private func begin(_ value: JSONValue, named name: String, with given: [Attribute]) throws(Refusal) {
         var (children, attributes) = (JSONObject(), ["": given])
         for member in value.objectValue?.members ?? [] {
             guard let mark = member.key.firstIndex(of: "@") else {
@@ -44,7 +99,7 @@ struct XMLWriter {
             if !member.value.isNull { attributes[owner, default: []].append((attribute, member.value)) }
             if !owner.isEmpty, children[owner] == nil { children.set(owner, .null) }
         }
-        out.append("<\(try Self.checked(name))")
+        out.append("<\(try checked(name))")
         try write(attributes[""] ?? [])
         out.append(">")
         if value.objectValue == nil { try writeText(value) }
@@ -55,14 +110,12 @@ struct XMLWriter {
                 try write(child.value, named: child.key, with: attributes[child.key] ?? [])
             }
         }
-        out.append("</\(name)>")
     }
 
     private func write(_ attributes: [Attribute]) throws(Refusal) {
         var seen: Set<String> = []
         for (name, value) in attributes {
-            // Only the prefix `xml` needs no declaration.
-            _ = try Self.checked(String(name.trimmingPrefix("xml:")))
+            _ = try checked(name, isAttribute: true)
             guard seen.insert(name).inserted, value.arrayValue == nil, value.objectValue == nil else {
                 throw Refusal(text: "The attribute \(listed([name])) must have one text, number or boolean")
             }

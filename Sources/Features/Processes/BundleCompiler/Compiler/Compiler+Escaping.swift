@@ -46,6 +46,10 @@ extension Compiler {
         case .template?: break
         case nil:
             if case .script = argument.type, node.isComputed { self.warnOfComputedScript(at: node) }
+            if case .map(let inner) = argument.type {
+                let each = JobArgument(argument.name, inner, "")
+                for entry in node.entries ?? [] { self.planEscaping(of: entry.value, as: each, in: node) }
+            }
             guard case .object(let members) = argument.type else { return }
             for member in members {
                 if let value = node[member.name] { self.planEscaping(of: value, as: member, in: node) }

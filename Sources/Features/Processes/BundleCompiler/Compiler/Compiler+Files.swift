@@ -11,6 +11,7 @@ extension Compiler {
     /// - Returns: a job type, or an expression for one if it depends on computed paths.
     static func fileJobType(_ node: YAMLNode?, suffix: String) -> String {
         let usual = "\(JobDeclaration.typePrefix)file\(suffix)"
+        if node?["query"] != nil { return "\(JobDeclaration.typePrefix)file-object\(suffix)" }
         // The connection of an archive only holds its password.
         let isRemote = node?["connection"] != nil && !["archive", "extract"].contains(node?["action"]?.scalar ?? "")
         var paths = [("path", node?["path"] ?? node?["rowsOf"]), ("paths", node?["paths"]), ("to", node?["to"])]

@@ -2,7 +2,8 @@ import BPMNParsing
 import JSON
 import JobSchema
 
-/// `each`: over a list, or page by page over the rows of a file or the files of a folder (`docs/internals/runners.md`).
+/// `each`: over a list, or page by page over the rows of a file or query, or the files of a folder
+/// (`docs/internals/runners.md`).
 extension Compiler {
     mutating func loop(_ step: Step) -> Block {
         guard let node = step["each"] else { return Block() }
@@ -14,7 +15,8 @@ extension Compiler {
         let (source, collects) = (self.source(node), step["collect"] != nil)
         func part(_ name: String) -> Step { Step(node: node, id: step.part(name), action: "file") }
         var open = self.builtIn("file", with: Formula(source: "_source"), part("open"), into: "_pages")
-        let wanted = Formula(source: "context put(_source, \"page\", _place)")
+        let isQuery = node["query"] != nil
+        let wanted = Formula(source: isQuery ? Self.queryPage : "context put(_source, \"page\", _place)")
         var read = self.builtIn("file", with: wanted, part("read"), into: "_page")
         (open.figures[0].name, read.figures[0].name) = ("find the pages", "read a page")
         let counter = ("loopCounter", "=_place.before + loopCounter")
@@ -29,7 +31,11 @@ extension Compiler {
         var pages = self.subProcess(step.part("page"), name: "each page", read.followed(by: items))
         pages.figures[0].extensions = Self.mappings(inputs: [("_page", "=null"), ("_part", "=null")])
         pages.figures[0].parts = [
-            Self.repetition(over: "=_pages.pages", as: "_place", collecting: collects ? ("_parts", "_part") : nil)
+            Self.repetition(
+                over: isQuery ? Self.queryPages : "=_pages.pages",
+                as: "_place",
+                collecting: collects ? ("_parts", "_part") : nil
+            )
         ]
         var whole = self.subProcess(step.id, name: title, open.followed(by: pages))
         whole.figures[0].extensions = Self.mappings(
@@ -39,19 +45,40 @@ extension Compiler {
         return whole
     }
 
+    /// A query's last page is in the result, as `rows`. So a test can answer with `rows` alone, as for an `sql` step.
+    private static let queryPages =
+        "=append(get or else(get value(_pages, \"pages\"), []), "
+        + "{before: get or else(get value(_pages, \"before\"), 0), items: _pages.rows})"
+    private static let queryPage = "{action: \"query\", path: get value(_pages, \"path\"), page: _place}"
+
     /// The arguments of the file job that reads the pages.
     private mutating func source(_ node: YAMLNode) -> Formula {
-        let (isRows, rowOptions) = (node["rowsOf"] != nil, self.vocabulary.rowOptions.map(\.name))
-        let (path, options) = isRows ? ("rowsOf", rowOptions) : ("filesIn", ["pattern"])
-        var arguments = [(key: "action", value: Formula(text: isRows ? "rows" : "files"))]
+        let sources = [
+            (key: "query", action: "query", options: ["connection", "parameters", "schema"]),
+            (key: "rowsOf", action: "rows", options: self.vocabulary.rowOptions.map(\.name)),
+            (key: "filesIn", action: "files", options: ["pattern"]),
+        ]
+        guard let source = sources.first(where: { node[$0.key] != nil }) else { return Formula(source: "null") }
+        if let query = node["query"] {
+            self.checkCode(in: query, of: .sql)
+            if node["connection"] == nil {
+                self.findings.add(
+                    .bundleKey,
+                    at: node,
+                    "The key 'connection' is missing beside 'query'.",
+                    advice: "Add it."
+                )
+            }
+        }
+        var arguments = [(key: "action", value: Formula(text: source.action))]
         for entry in node.entries ?? [] {
-            if entry.name == path {
+            if entry.name == source.key {
                 self.planEscaping(ofPaths: entry.value)
-                arguments.append(("path", self.text(entry.value)))
-            } else if options.contains(entry.name) {
+                arguments.append((source.key == "query" ? "query" : "path", self.text(entry.value)))
+            } else if source.options.contains(entry.name) {
                 arguments.append((entry.name, self.value(entry.value)))
-            } else if node[path] != nil, (rowOptions + ["filesIn", "pattern"]).contains(entry.name) {
-                let message = "The key '\(entry.name)' does not go with '\(path)'."
+            } else if sources.contains(where: { $0.key == entry.name || $0.options.contains(entry.name) }) {
+                let message = "The key '\(entry.name)' does not go with '\(source.key)'."
                 self.findings.add(.bundleKey, at: entry.key, message, advice: "Remove it.")
             }
         }

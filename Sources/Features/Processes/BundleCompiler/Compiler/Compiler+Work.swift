@@ -70,7 +70,7 @@ extension Compiler {
     }
 
     /// Checks the scripts and expressions among a job's arguments. They are texts here, and code to the runner.
-    private mutating func checkCode(in node: YAMLNode, of type: JobArgument.ValueType) {
+    mutating func checkCode(in node: YAMLNode, of type: JobArgument.ValueType) {
         switch type {
         case .script where node.isTemplate:
             self.findings.add(

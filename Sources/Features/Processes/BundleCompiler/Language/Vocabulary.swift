@@ -130,7 +130,7 @@ struct Vocabulary: Sendable {
                 field: Field(
                     "each",
                     .either([.text, .list(.anything), Self.source(rowOptions)]),
-                    "Does the steps for each item of a list, each row of a file or each file of a folder."
+                    "Does the steps for each item of a list, each row of a file or query, or each file of a folder."
                 ),
                 companions: [
                     Field("steps", .steps, "Steps in order.").required,
@@ -147,6 +147,9 @@ struct Vocabulary: Sendable {
             [
                 Field("rowsOf", .text, "The path of a file with rows.", group: "source"),
                 Field("filesIn", .text, "The path of a folder.", group: "source"),
+                Field("query", .text, "A query for the database of connection.", group: "source"),
+                Field("connection", .text, "With query: the database."),
+                Field("parameters", .anything, "With query: the values of the parameters, which it writes as :name."),
                 Field("pattern", .text, "With filesIn: only names like this."),
                 Field("runner", .pattern(.label), "Only runners with this label read it."), Self.retry,
                 Field("timeout", .duration, "Of one attempt to read it."),

@@ -69,6 +69,8 @@ package struct JobConnections {
     /// Those in the arguments `from` and `to`.
     package let source: String?
     package let target: String?
+    /// Those in the `from` of each member of `lookup`.
+    package let lookups: [String]
 
     package init(of job: JobRecord, in state: any GroupState) throws {
         let local = try state.variable("with", scope: job.elementInstanceKey, processInstance: job.processInstanceKey)
@@ -76,6 +78,7 @@ package struct JobConnections {
         own = with.flatMap(Self.connection)
         source = with.flatMap { Self.member("from", of: $0) }.flatMap(Self.connection)
         target = with.flatMap { Self.member("to", of: $0) }.flatMap(Self.connection)
+        lookups = with.flatMap { Self.member("lookup", of: $0) }.map(Self.connections(ofLookups:)) ?? []
     }
 
     /// Whether the text has 1 to 64 letters, digits, dots, hyphens and underscores, and nothing else.
@@ -86,6 +89,11 @@ package struct JobConnections {
 
     private static func member(_ name: String, of object: [UInt8]) -> [UInt8]? {
         (try? JSONScanner.topLevelMembers(of: object))?.first { $0.key == name }.map { Array(object[$0.value]) }
+    }
+
+    private static func connections(ofLookups all: [UInt8]) -> [String] {
+        let members = (try? JSONScanner.topLevelMembers(of: all)) ?? []
+        return members.compactMap { member("from", of: Array(all[$0.value])).flatMap(connection(in:)) }
     }
 
     private static func connection(in arguments: [UInt8]) -> String? {

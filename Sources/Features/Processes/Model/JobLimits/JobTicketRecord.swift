@@ -86,7 +86,9 @@ extension JobQueueRecord {
     }
 
     init(of job: JobRecord, _ connections: JobConnections) {
-        let names = Set([connections.own, connections.source, connections.target].compactMap { $0 }).sorted()
+        let names = Set(
+            [connections.own, connections.source, connections.target].compactMap { $0 } + connections.lookups
+        ).sorted()
         self.init(named: "\(job.tenantID)|\(names.joined(separator: ","))|\(job.type)")
     }
 

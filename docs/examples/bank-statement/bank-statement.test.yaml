@@ -1,0 +1,17 @@
+name: the summary has a line for each outcome
+process: bank-statement
+start: {file: statement.xml, recipient: accounts@example.com}
+jobs:
+  booked: {result: {read: 4, written: 3, skipped: 0, unmatched: 1}}
+  totals:
+    result:
+      rows:
+        - {outcome: no open invoice, currency: EUR, payments: 1, amount: 20}
+        - {outcome: paid, currency: EUR, payments: 2, amount: 3031.5}
+  thalweg:sql: {result: {count: 0}}
+  thalweg:mail: {}
+expect:
+  sent:
+    thalweg:mail:
+      with.subject: "Bank statement: 3 credits"
+      with.text: "no open invoice: 1, 20.00 EUR\npaid: 2, 3,031.50 EUR"

@@ -1,0 +1,17 @@
+process: supplier-prices
+start: {file: catalogue.xml}
+jobs:
+  listed: {result: {path: shop/products.jsonl, count: 40}}
+tests:
+  - name: the shop takes all prices
+    jobs:
+      sent: {result: {read: 50, written: 9, skipped: 0, unmatched: 10, rejects: shop/rejected.xml}}
+    expect: {variables: {outputs: {changed: 9, rejected: 0, notSold: 10}}}
+
+  - name: refused prices raise an alarm
+    jobs:
+      sent: {result: {read: 50, written: 7, skipped: 2, unmatched: 10, rejects: shop/rejected.xml}}
+      thalweg:alarm: {}
+    expect:
+      sent:
+        thalweg:alarm: {with.summary: 2 prices were not changed. See shop/rejected.xml}
