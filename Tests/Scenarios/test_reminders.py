@@ -1,16 +1,23 @@
-"""What a payment reminder relies on: formats, time zones and failed runs."""
+"""The example of payment reminders on generated invoices, and what it relies on: formats, time zones and failed runs."""
 
 import datetime
 import json
 import random
+import re
+import subprocess
 import unittest
 from decimal import ROUND_HALF_UP, Decimal
 from zoneinfo import ZoneInfo
 
 from database_jobs import Job, deploy_models
-from harness import SEED, start_thalweg, temporary_folder, wait_for
+from databases import SQLite
+from harness import PROJECT, SEED, program, start_thalweg, temporary_folder, wait_for
+from mail_servers import PASSWORD, SMTPServer
+from syncs import insert
 
+EXAMPLE = PROJECT / "docs/examples/reminders"
 MONTHS = ["Januar", "Februar", "März", "April", "Mai", "Juni", "Juli", "August", "September", "Oktober", "November", "Dezember"]
+WEEKDAYS = ["Montag", "Dienstag", "Mittwoch", "Donnerstag", "Freitag", "Samstag", "Sonntag"]
 BOOKING = """
 name: book
 inputs: {trigger: object}
@@ -41,6 +48,49 @@ class ReminderTests(unittest.TestCase):
 
     def transform(self, rows, target, **arguments):
         return Job(self.thalweg, "transform", {"from": {"rows": rows}, "to": target} | arguments)
+
+    def test_each_overdue_customer_gets_the_right_letter(self):
+        chance, pdftotext = random.Random(SEED), program("pdftotext")
+        smtp, erp = SMTPServer(self.addCleanup), SQLite(self.thalweg, "erp").register(self.thalweg)
+        self.thalweg.set_connection("office", "smtp", smtp.settings(), {"password": PASSWORD})
+        (self.files / "templates").mkdir()
+        (self.files / "templates/reminder.html").write_text((EXAMPLE / "reminder.html").read_text())
+        day = datetime.date(2027, 1, 1) + datetime.timedelta(chance.randrange(365))
+        # Customer 1 has no address for mail, and customer 4 owes nothing yet.
+        customers = [(n, f"Müller & Söhne <{n}>", "Hafenweg 7", f"c{n}@example.com" if n > 1 else None) for n in (1, 2, 3, 4)]
+        invoices = []
+        for customer in (1, 2, 3, 4):
+            for place in range(8):
+                cents = chance.randrange(100, 10 ** chance.randrange(3, 10))
+                paid = chance.choice([0, cents, chance.randrange(cents)]) if place else 0
+                late = chance.randrange(-3, 1) if customer == 4 else chance.randrange(-2, 90) if place else 1
+                due = day - datetime.timedelta(late)
+                invoices.append((f"R-{customer}{place}", customer, due, Decimal(cents) / 100, Decimal(paid) / 100))
+        erp.sql((EXAMPLE / "tables.sql").read_text())
+        insert(erp, "customer", customers)
+        insert(erp, "invoice", [(number, customer, *map(str, rest)) for number, customer, *rest in invoices])
+
+        run = self.thalweg.run_bundle((EXAMPLE / "reminders.bundle.yaml").read_text(), day=str(day))
+
+        problems = [(entry["customer"], entry["problem"]) for entry in run["outputs"]["reminded"]]
+        self.assertEqual(problems, [(1, "INVALID"), (2, None), (3, None)])
+        self.assertEqual([mail["to"] for mail in smtp.mails()], [["c2@example.com"], ["c3@example.com"]])
+        self.assertEqual(list((self.files / "work").iterdir()), [])
+        deadline = day + datetime.timedelta(14)
+        for customer, mail in zip((2, 3), map(smtp.message, smtp.mails())):
+            unpaid = [(due, number, amount - paid) for number, owner, due, amount, paid in invoices if owner == customer]
+            overdue = sorted(line for line in unpaid if line[0] < day and line[2] > 0)
+            total = german(sum(line[2] for line in overdue))
+            self.assertEqual(mail["Subject"], f"Zahlungserinnerung vom {day:%d.%m.%Y}")
+            request = f"Sie {total} € bis {WEEKDAYS[deadline.weekday()]}, {long_date(deadline)}."
+            self.assertIn(request, " ".join(mail.get_body().get_content().split()))
+            (letter,) = mail.iter_attachments()
+            text = subprocess.check_output([pdftotext, "-layout", "-", "-"], input=letter.get_content()).decode()
+            text = " ".join(text.split())
+            lines = [(number, f"{due:%d.%m.%Y}", german(amount)) for due, number, amount in overdue]
+            self.assertEqual(re.findall(r"(R-\d+) (\S+) (\S+) €", text), lines)
+            for part in (f"Müller & Söhne <{customer}>", long_date(day), f"Summe {total} €", long_date(deadline)):
+                self.assertIn(part, text)
 
     def test_fields_are_written_by_their_patterns(self):
         chance = random.Random(SEED)
