@@ -133,10 +133,10 @@ struct ClusterInitCommand: ParsableCommand {
             return settings
         }
         var warnings = settings.warnings
-        // Each founder works out the first placement alone, so all releases must arrive at the same one.
+        // Five replicas by default would take away the capacity that groups are asked for.
         if groups > 1, settings.members.count >= 5 {
             warnings.append(
-                "each group starts with 3 replicas, so the loss of 2 of the \(settings.members.count) nodes can stop "
+                "each group will keep 3 replicas, so the loss of 2 of the \(settings.members.count) nodes can stop "
                     + "some; once all nodes run, use: thalweg cluster groups balance --replicas 5"
             )
         }
