@@ -583,6 +583,18 @@ let targets: [Target] = [
         ]
     ),
     .library(
+        "Features/Drills",
+        named: "DrillsFeature",
+        .cold,
+        uses: [
+            "Alarms", "AlarmsFeature", "CDrillsConsole", "ClusterTransport", "CommandParsing", "Console", "DrillsModel",
+            "FeatureKit", "Gateway", "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Lifecycle", "Logs",
+            "Node", "Outcomes", "Records", "StateMachine",
+        ]
+    ),
+    .clang("Features/Drills/Console", named: "CDrillsConsole", exclude: ["assets"]),
+    .library("Features/Drills/Model", named: "DrillsModel", uses: ["Identifiers", "Records", "StateMachine"]),
+    .library(
         "Features/Events",
         named: "EventsFeature",
         uses: [
@@ -1089,17 +1101,20 @@ let targets: [Target] = [
     .library(
         "Tools/Drills",
         .cold,
-        uses: ["Bundles", "CommandParsing", "Encodings", "JSON", "Linearizability", "ProcessKit", "Randomness"]
+        uses: [
+            "Bundles", "CommandLineClient", "CommandParsing", "Encodings", "JSON", "Linearizability", "ProcessKit",
+            "Randomness",
+        ]
     ),
     .library(
         "Tools/InstalledFeatures",
         uses: [
             "AlarmsFeature", "AuthoringFeature", "BackupFeature", "BundlesFeature", "ChangesFeature",
             "ClusterAdminFeature", "ConnectorsFeature", "DataTypesFeature", "DecisionsFeature", "DoctorFeature",
-            "EventsFeature", "FeatureKit", "FleetFeature", "Identifiers", "IdentityFeature", "InboxFeature",
-            "InsightFeature", "JobLimitsFeature", "LakeFeature", "Node", "ObjectsFeature", "PluginsFeature",
-            "ProcessesFeature", "ProjectsFeature", "Records", "RunnersFeature", "Schedules", "SchedulesFeature",
-            "ServicesFeature", "SettingsFeature", "SetupCommands", "SetupFeature", "StateMachine",
+            "DrillsFeature", "EventsFeature", "FeatureKit", "FleetFeature", "Identifiers", "IdentityFeature",
+            "InboxFeature", "InsightFeature", "JobLimitsFeature", "LakeFeature", "Node", "ObjectsFeature",
+            "PluginsFeature", "ProcessesFeature", "ProjectsFeature", "Records", "RunnersFeature", "Schedules",
+            "SchedulesFeature", "ServicesFeature", "SettingsFeature", "SetupCommands", "SetupFeature", "StateMachine",
             "SubscriptionsFeature", "TracingFeature", "WebDAVFeature",
         ]
     ),
@@ -1115,10 +1130,10 @@ let targets: [Target] = [
         "Tools/thalweg",
         uses: [
             "AlarmsFeature", "Authentication", "ClusterAdminCommands", "ClusterAdminFeature", "ClusterCertificates",
-            "CommandLineClient", "CommandParsing", "ConnectorsFeature", "DoctorFeature", "Drills", "EventsFeature",
-            "FeatureKit", "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI", "IdentityFeature",
-            "InstalledFeatures", "LakeFeature", "LegacyImport", "Lifecycle", "Logs", "Networking", "Node",
-            "ObjectsFeature", "OutboundHTTP", "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature",
+            "CommandLineClient", "CommandParsing", "ConnectorsFeature", "DoctorFeature", "Drills", "DrillsFeature",
+            "EventsFeature", "FeatureKit", "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI",
+            "IdentityFeature", "InstalledFeatures", "LakeFeature", "LegacyImport", "Lifecycle", "Logs", "Networking",
+            "Node", "ObjectsFeature", "OutboundHTTP", "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature",
             "SchedulesFeature", "SettingLayers", "SettingsFeature", "SetupFeature", "StateMachine",
             "SubscriptionsFeature", "TracingFeature",
         ]

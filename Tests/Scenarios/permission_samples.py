@@ -56,6 +56,7 @@ BODIES = {
     "/job-limits/job-types/{name}": {"concurrency": 1000},
     "/connections/{name}": {"type": "plain"},
     "/services/selection": {"service": "restaurant"},
+    "/v1/drills": {"scenario": "sample", "runId": "sample"},
     "/v1/settings": {"unset": ["console-name"]},
     "/v2/authorizations": GRANT,
     "/authorizations/{authorizationKey}": GRANT,

@@ -8,6 +8,7 @@ import ConnectorsFeature
 import DataTypesFeature
 import DecisionsFeature
 import DoctorFeature
+import DrillsFeature
 import EventsFeature
 package import FeatureKit
 import FleetFeature
@@ -63,4 +64,5 @@ package let installedFeatures: [any Feature] = [
     FleetFeature(),
     TracingFeature(),
     DoctorFeature(),
+    DrillsFeature(),
 ]

@@ -5,12 +5,16 @@ import Glibc
 /// service manager notices nothing.
 struct RestartInPlace: Sendable {
     private static let variable = "THALWEG_INHERITED_SOCKET"
+    private static let outageVariable = "THALWEG_OUTAGE_SECONDS"
 
     /// A second handle of the listening socket, which keeps it open when the server closes its own.
     private var socket: Int32?
+    private var outageSeconds: Int64?
 
-    /// For a server that does not listen yet.
-    init() {}
+    /// Keeps no port open.
+    ///
+    /// - Parameter outageSeconds: how long the new program waits before it starts.
+    init(outageSeconds: Int64? = nil) { self.outageSeconds = outageSeconds }
 
     /// Duplicates the socket that listens on this port; nil if there is none.
     init?(port: Int) {
@@ -27,12 +31,22 @@ struct RestartInPlace: Sendable {
         return socket
     }
 
+    /// Returns at once at an ordinary start.
+    static func awaitEndOfOutage() async {
+        guard let text = getenv(outageVariable), let seconds = Int64(String(cString: text)) else { return }
+        unsetenv(outageVariable)
+        try? await Task.sleep(for: .seconds(seconds))
+        // The earlier program's children, such as its runner, have ended with their input.
+        while waitpid(-1, nil, WNOHANG) > 0 {}
+    }
+
     /// Returns only by throwing.
     func perform() throws {
         for descriptor in Self.descriptors where descriptor > STDERR_FILENO && descriptor != socket {
             _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
         }
         if let socket { setenv(Self.variable, String(socket), 1) }
+        if let outageSeconds { setenv(Self.outageVariable, String(outageSeconds), 1) }
         // The new program would inherit this thread's blocked signals.
         var none = sigset_t()
         sigemptyset(&none)

@@ -1,3 +1,4 @@
+import DrillsFeature
 import Gateway
 import Lifecycle
 import Logs
@@ -6,7 +7,7 @@ import SettingsFeature
 import Synchronization
 
 /// Shuts the server down gracefully when its data folder has to be converted: by `cluster open`, or after a takeover.
-/// Also when the cluster's settings have changed while it was down.
+/// Also when the cluster's settings have changed while it was down, and for a drill.
 final class RestartMonitor: Service {
     private let node: ThalwegNode
     private let data: String
@@ -28,7 +29,7 @@ final class RestartMonitor: Service {
         try? await untilStopRequested {
             while true {
                 try await Task.sleep(for: .milliseconds(250))
-                await self.inspect()
+                if let purpose = self.purpose { await self.shutDown(purpose) }
             }
         }
     }
@@ -40,8 +41,17 @@ final class RestartMonitor: Service {
         return SettingsFeature.isRestartDue(node) ? "restarting with the cluster's newer settings" : nil
     }
 
-    private func inspect() async {
-        guard state.withLock({ $0 == nil }), let purpose,
+    var faultHost: FaultHost {
+        FaultHost(logger: logger) { [self] in
+            await shutDown("restarting for a drill")
+        } crash: { [self] seconds in
+            guard !stop.isRequested else { return }
+            do { try RestartInPlace(outageSeconds: seconds).perform() } catch { logger.error("\(error)") }
+        }
+    }
+
+    private func shutDown(_ purpose: String) async {
+        guard state.withLock({ $0 == nil }),
             let restart = RestartInPlace(port: await node.status.clusterStatus().port)
         else { return }
         logger.notice("\(purpose); requests are delayed briefly")

@@ -2,6 +2,7 @@ import AlarmsFeature
 import ClusterAdminCommands
 import CommandLineClient
 import CommandParsing
+import DrillsFeature
 import EventsFeature
 import FeatureKit
 import FleetFeature
@@ -83,6 +84,8 @@ struct ServeCommand: AsyncParsableCommand {
     var logFormat = LineLogHandler.Format.text
 
     @OptionGroup var alarms: AlarmOptions
+
+    @OptionGroup var drills: DrillFaultOptions
 
     @OptionGroup(title: "Access") var access: AccessOptions
 
@@ -274,6 +277,7 @@ struct ServeCommand: AsyncParsableCommand {
         }
         try proxy.apply(data: data, logger: logger)
         let stop = StopRequest(logger: logger)
+        await RestartInPlace.awaitEndOfOutage()
         try ClusterOpening.complete(folder: data)
         if requireCluster, try ClusterSettings.load(folder: data) == nil {
             throw ServeFailure(

@@ -1,6 +1,7 @@
 import ClusterAdminFeature
 import ConnectorsFeature
 import DoctorFeature
+import DrillsFeature
 import FTPS
 import FeatureKit
 import Foundation
@@ -61,6 +62,8 @@ struct ServerRun {
             throw ServeFailure("thalweg cannot start: \(error)")
         }
         let ownRunner = options.runner.runner(of: node, &api, hasTenants: options.login.multiTenancy, logger)
+        let restartMonitor = RestartMonitor(node: node, data: data, stop: stop, logger: logger)
+        if options.drills.allowDrillFaults { api.services[FaultHost.self] = restartMonitor.faultHost }
         let server = HTTPAPI.makeServer(
             serving: installedFeatures.apiContent,
             configuration: api,
@@ -80,12 +83,11 @@ struct ServerRun {
                 stop.serverListens()
             }
         )
-        let restartMonitor = RestartMonitor(node: node, data: data, stop: stop, logger: logger)
         // Services stop in reverse order: leadership is transferred while clients are still served.
         var services: [(any Service)?] = [
             LastAuditEntries(gate: gate), server, options.grpc.service(beside: server, logger: logger),
             Reload(node: node, tls: api.tls, certificate: options.access.tlsCert, logger: logger),
-            LeadershipHandover(node: node),
+            LeadershipHandover(node: node), DrillKeeper(node: node, logger: logger),
             ftps.map { FTPSServer($0, backend: server.backend) },
             options.plugins.watcher(backend: server.backend, logger: logger),
         ]

@@ -20,6 +20,19 @@ import Testing
         #expect(world.told() == ["raised node-down:node-\(node)", "cleared node-down:node-\(node)"])
     }
 
+    @Test func `a drill's alarm is marked, and a real one follows if the node stays away`() {
+        for node in [1, 2] { world[node].facts.drilledNodes = [NodeID(3)] }
+        world[3].condition = .crashed
+        world.run(seconds: 10)
+        #expect(world.told() == ["raised node-down:node-3-drill"])
+
+        for node in [1, 2] { world[node].facts.drilledNodes = [] }
+        world.run(seconds: 5)
+
+        #expect(world.told() == ["raised node-down:node-3-drill", "raised node-down:node-3"])
+        #expect(world.registry.alarms.map(\.finding.isDrill) == [false, true])
+    }
+
     @Test func `a silent host raises an alarm within two seconds, and blames nobody when it wakes`() {
         world[3].condition = .frozen
 

@@ -107,11 +107,11 @@ struct DrillTests {
     @Test
     func `a cluster that runs is spared all that could do harm`() async throws {
         let (result, _, _) = try await ShortDrill.perform(
-            ShortDrill.scenario(3, "{fault: kill, after: 1s}"),
+            ShortDrill.scenario(3, "{fault: wipe, after: 1s}"),
             ["--cluster", "http://127.0.0.1:1"]
         )
 
         #expect(result.ending == .exited(2))
-        #expect(result.errors.contains("kill"))
+        #expect(result.errors.contains("the scenario has 'wipe'"))
     }
 }

@@ -22,6 +22,8 @@ import Testing
         // `test_event_stream.py` sees that it keeps to permissions and tenants.
         "POST /thalweg/v1/events/read",
     ]
+    /// Keys of things that belong to no tenant.
+    private static let clusterKeys = ["authorizationKey", "drillKey"]
     /// Bodies that get past the check of their syntax, by the end of the path.
     private static let bodies = [
         "{jobKey}/error": #"{"errorCode":"a"}"#, "{jobKey}": #"{"changeset":{"retries":1}}"#,
@@ -58,6 +60,8 @@ import Testing
         ]
         (keys["collection"], keys["documentId"]) = ("documents", "host")
         keys["typeName"] = "host"
+        let drill = #"{"scenario":"host","runId":"host"}"#
+        keys["drillKey"] = try await root.call("POST", "/thalweg/v1/drills", drill).text("drillKey")
         try await root.call("PUT", "/thalweg/v1/objects/documents/host?tenantId=\(keys["tenantId"] ?? "")", "1")
         _ = try await root.start("guarded", tenant: tenant)
         let variables = "/v2/cluster-variables/tenants/\(keys["tenantId"] ?? "")"
@@ -161,7 +165,7 @@ import Testing
                 let reply = try await Self.ask(route, keys, as: spy)
                 if route.pattern == "/v2/audit-logs/search" {
                     #expect(reply.json.items.allSatisfy { $0.text("actorId") == "spy" }, "\(reply)")
-                } else if route.pattern.contains("Key}"), !route.pattern.contains("authorizationKey") {
+                } else if route.pattern.contains("Key}"), !Self.clusterKeys.contains(where: route.pattern.contains) {
                     #expect(reply.status == 404, "\(route.name): \(reply)")
                 } else {
                     #expect(!reply.isSuccess || Self.isEmptyPage(reply), "\(route.name): \(reply)")

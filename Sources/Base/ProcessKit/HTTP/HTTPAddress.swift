@@ -2,8 +2,11 @@
 package struct HTTPAddress: Hashable, Sendable, CustomStringConvertible {
     package var host: String
     package var port: UInt16
+    /// Sends the requests in place of a plain socket.
+    package var carrier: HTTPCarrier?
 
-    package var description: String { "http://\(self.host):\(self.port)" }
+    package var description: String { self.carrier?.url ?? "http://\(self.host):\(self.port)" }
+    package var isLocal: Bool { ["127.0.0.1", "localhost"].contains(self.host) }
 
     /// Parses `http://HOST:PORT`, ignoring anything after the port.
     package init?(url: String) {
@@ -21,4 +24,20 @@ package struct HTTPAddress: Hashable, Sendable, CustomStringConvertible {
         self.host = host
         self.port = port
     }
+}
+
+/// Another client, for a server that needs what `HTTPConnection` lacks, such as a login. Only `send` uses it.
+package struct HTTPCarrier: Hashable, Sendable {
+    package typealias Send = @Sendable (HTTPRequest, _ timeoutSeconds: Double) throws(HTTPFailure) -> HTTPReply
+
+    let url: String
+    let send: Send
+
+    package init(url: String, send: @escaping Send) {
+        self.url = url
+        self.send = send
+    }
+
+    package static func == (left: Self, right: Self) -> Bool { left.url == right.url }
+    package func hash(into hasher: inout Hasher) { hasher.combine(self.url) }
 }

@@ -33,6 +33,7 @@ package final class HTTPConnection {
 
     /// Sends one request and waits for its response. It connects again if necessary.
     package func send(_ request: HTTPRequest) throws(HTTPFailure) -> HTTPReply {
+        if let carrier = self.address.carrier { return try carrier.send(request, self.timeoutSeconds) }
         // An idle connection that is readable has been closed by the server.
         if self.descriptor >= 0, self.wait(for: POLLIN, seconds: 0) { self.disconnect() }
         if self.descriptor < 0 { try self.connect() }

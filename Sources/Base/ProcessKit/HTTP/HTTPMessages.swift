@@ -24,6 +24,8 @@ package struct HTTPRequest: Sendable {
     package var idempotencyKey: String?
     /// Additional header lines, without line endings.
     package var fields: [String] = []
+    /// Those in the body of a deployment.
+    package private(set) var files: [(name: String, content: [UInt8])] = []
 
     package init(
         method: String,
@@ -75,7 +77,10 @@ package struct HTTPRequest: Sendable {
     package static func deployment(_ files: [(name: String, content: [UInt8])]) -> HTTPRequest {
         var form = MultipartWriter(boundary: "thalweg-part")
         for file in files { form.add("resources", filename: file.name, file.content) }
-        return HTTPRequest(method: "POST", path: "/v2/deployments", body: form.finish(), contentType: form.contentType)
+        var request = HTTPRequest(method: "POST", path: "/v2/deployments", body: form.finish())
+        request.contentType = form.contentType
+        request.files = files
+        return request
     }
 
     package func bytes(_ address: HTTPAddress) -> [UInt8] {

@@ -29,7 +29,7 @@ package struct CommonOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp("The context to use (see: thalweg context). Default: THALWEG_CONTEXT.", valueName: "name")
     )
-    var context: String?
+    package var context: String?
 
     @Flag(name: .customLong("wide"), help: "Show all columns and exact times, however wide the terminal is.")
     var isWide = false

@@ -11,7 +11,7 @@ import StateMachine
 enum AlarmRoutes {
     private static let silenceShape: Shape = ["match comment": .text, "startsAt endsAt": .date]
     private static let alarmShape: Shape = [
-        "id kind source severity state summary nextStep runbook": .text, "present noQuorum": .boolean,
+        "id kind source severity state summary nextStep runbook": .text, "present noQuorum drill": .boolean,
         "count": .integer, "inhibitedBy": .text.orNull, "firstSeen lastSeen acknowledgedAt clearedAt": .date.orNull,
         "notified": [.text],
     ]

@@ -24,7 +24,8 @@ struct NoticeText {
     var subject: String {
         let what = single?.record.name ?? "\(notice.alarms.count) alarms"
         let remark = notice.isWithoutQuorum ? " (no quorum, from node \(node))" : ""
-        return "[\(cluster)] \(severity?.name.uppercased() ?? "CLEARED") \(what)\(remark)"
+        let drill = !notice.alarms.isEmpty && notice.alarms.allSatisfy(\.finding.isDrill) ? "DRILL " : ""
+        return "[\(cluster)] \(drill)\(severity?.name.uppercased() ?? "CLEARED") \(what)\(remark)"
     }
 
     /// For people.

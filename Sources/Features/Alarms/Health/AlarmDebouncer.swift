@@ -39,8 +39,9 @@ struct AlarmDebouncer: Sendable {
         }
         var absent: [String: WallTime] = [:]
         for alarm in open where present[alarm.name] == nil && !isUndecided(alarm.finding) {
-            // No node can see whether a process still has its problem: a job or a person has to say so.
-            if alarm.finding.kind == AlarmKind.process.rawValue, alarm.acknowledgedAt == nil { continue }
+            // No node can see whether these problems last: a job, a later drill or a person has to say so.
+            let isReported = [.process, .drillFailed].contains(AlarmKind(rawValue: alarm.finding.kind))
+            if isReported, alarm.acknowledgedAt == nil { continue }
             let since = absentSince[alarm.name] ?? now
             absent[alarm.name] = since
             let delay = policy.clearDelaySeconds * 1_000 * max(1, min(alarm.count, Self.longestClearFactor))

@@ -44,6 +44,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
     case settingsUnusable = "settings-unusable"
     case retentionUnknown = "retention-unknown"
     case alarmStorm = "alarm-storm"
+    case drillFailed = "drill-failed"
     /// Raised by a job, not by what nodes measure.
     case process
     case test
@@ -53,7 +54,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         switch self {
         case .nodeDown, .siteLost, .diskStalled, .diskSpace, .certificateExpiry, .stateMismatch, .fileDamage: 0
         case .backupOld, .backupLogOld, .backupUnrestorable, .alarmStorm, .process, .test: 0
-        case .oldCopy: 0
+        case .oldCopy, .drillFailed: 0
         case .quorumLost, .incidents, .held: 2_000
         case .schedulesOverdue, .runsMissed, .runFailed, .subscriptionLag, .subscriptionFailing: 2_000
         case .runsSkipped, .runOverdue, .runSlow: 2_000
@@ -114,6 +115,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .settingsUnusable: "Give the node what it lacks, or change the setting with 'thalweg settings set'."
         case .retentionUnknown: "Set it with 'thalweg settings set', and restart the nodes."
         case .alarmStorm: "Run 'thalweg alarms' and look for the common cause."
+        case .drillFailed: "Read the report, fix the cause, and run the drill again."
         case .process: "Do what the summary says, then acknowledge the alarm, which clears it."
         case .test: "Nothing: the channel works."
         }

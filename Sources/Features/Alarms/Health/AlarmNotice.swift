@@ -14,7 +14,10 @@ package struct AlarmView: Hashable, Sendable {
     }
 
     package var finding: Finding { record.finding }
-    package var nextStep: String { AlarmKind(rawValue: finding.kind)?.nextStep ?? "See the runbook." }
+    package var nextStep: String {
+        if finding.isDrill { return "Nothing. If the node does not return in time, a real alarm follows." }
+        return AlarmKind(rawValue: finding.kind)?.nextStep ?? "See the runbook."
+    }
 
     /// - Parameters:
     ///   - runbook: where the runbook is.
@@ -30,7 +33,7 @@ package struct AlarmView: Hashable, Sendable {
             "count": .int(record.count), "noQuorum": .bool(record.isWithoutQuorum), "inhibitedBy": inhibitor,
             "firstSeen": time(record.firstSeenAt), "lastSeen": time(record.lastSeenAt),
             "acknowledgedAt": time(record.acknowledgedAt), "clearedAt": time(record.clearedAt),
-            "notified": .array(record.deliveries.map { .string($0.channel) }),
+            "notified": .array(record.deliveries.map { .string($0.channel) }), "drill": .bool(finding.isDrill),
         ])
     }
 }

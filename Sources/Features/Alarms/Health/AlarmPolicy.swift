@@ -44,7 +44,7 @@ package struct AlarmRoute: Hashable, Sendable {
     /// The source of alarms about the channel itself.
     var source: String { "channel-\(channel)" }
 
-    func takes(_ finding: Finding) -> Bool {
+    package func takes(_ finding: Finding) -> Bool {
         finding.severity >= minimumSeverity && finding.source != source && patterns.contains(where: finding.matches)
     }
 }

@@ -8,6 +8,7 @@ struct ClusterChecks {
     /// The commit indexes of some seconds ago. Lag is measured in time, which is independent of the load.
     let earlierCommits: [GroupID: LogIndex]
     let registry: AlarmRegistry
+    let drilledNodes: Set<NodeID>
 
     var findings: [Finding] {
         let quorum = quorum
@@ -69,11 +70,8 @@ struct ClusterChecks {
         guard isDown(entry) else { return nil }
         let why = entry.liveness == .crashed ? "its process is gone, but its host answers" : "its host is silent"
         let running = picture.voters.count { $0.liveness == .up || $0.liveness == .unreachable }
-        return AlarmKind.nodeDown.finding(
-            entry.member.isVoter ? .critical : .warning,
-            node.source,
-            "Node \(node) is down: \(why). Voters up: \(running) of \(picture.voters.count)."
-        )
+        let text = "Node \(node) is down: \(why). Voters up: \(running) of \(picture.voters.count)."
+        return .nodeDown(entry.member, text, isDrill: drilledNodes.contains(node))
     }
 
     private var lostSites: [Finding] {

@@ -29,7 +29,7 @@ package struct ClusterHealth: Hashable, Sendable {
     var isComplete: Bool { nodes.allSatisfy { $0.heartbeat != nil || $0.liveness.isDown || $0.liveness == .stopped } }
 
     /// Whether every group in which the observer votes can do without it.
-    var isObserverDispensable: Bool {
+    package var isObserverDispensable: Bool {
         let sound = nodes.filter { $0.node != observer && $0.heartbeat?.hasStorageTrouble == false }.map { $0.node }
         return groups.values.allSatisfy { members in
             let voters = members.filter { $0.isVoter }.map { $0.node }

@@ -94,7 +94,8 @@ package struct HealthMonitor: Sendable {
             picture: picture,
             policy: policy,
             earlierCommits: commits.earlier,
-            registry: registry
+            registry: registry,
+            drilledNodes: facts.drilledNodes
         )
         // Nobody counts the backlog of a group without a leader.
         let knowsEngine = facts.backlog != nil && picture.leaderlessGroups.isEmpty

@@ -76,6 +76,8 @@ package struct NodeFacts: Sendable {
     /// The members of every group, whether or not this node has a replica of it.
     package var groups: [GroupID: [Member]] = [:]
     package var links: [NodeID: Link] = [:]
+    /// The nodes whose absence a drill has announced.
+    package var drilledNodes: Set<NodeID> = []
     package var replicas: [ReplicaProgress] = []
     package var version = ""
     package var supportedLevel: UInt64 = 1

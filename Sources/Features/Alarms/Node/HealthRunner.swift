@@ -25,6 +25,8 @@ final class HealthRunner: Sendable {
     let attempts = Mutex<[String: (delivered: UInt64, failed: UInt64)]>([:])
     /// Findings of other features, by reporter.
     let reported = Mutex<[String: Finding]>([:])
+    /// Until when a node's absence is a drill.
+    let drills = Mutex<[NodeID: ContinuousClock.Instant]>([:])
     private let base: NodeContext
     private let notifier: Mutex<Notifier>
     /// The last heartbeat of each peer since the last tick: the transport's thread never waits for a tick to end.
@@ -82,6 +84,8 @@ final class HealthRunner: Sendable {
 
     func receive(_ heartbeat: Heartbeat, from node: NodeID) { arrived.withLock { $0[node] = (heartbeat, now) } }
 
+    var routes: [AlarmRoute] { notifier.withLock { $0.settings.policy.routes } }
+
     var board: AlarmSnapshot {
         let (own, hasQuorum) = monitor.withLock { ($0.ownRegistry, $0.picture.hasQuorum) }
         // A node that starts alone raises nothing while the others may be starting, but its list proves nothing.
@@ -126,6 +130,7 @@ final class HealthRunner: Sendable {
             let links = sensors.links()
             var facts = sensors.facts
             facts.links = links
+            facts.drilledNodes = drills.withLock { Set($0.filter { $0.value > .now }.keys) }
             facts.backlog?.reported = reported.withLock { $0.sorted { $0.key < $1.key }.map(\.value) }
             note(facts, certificateExpiry: sensors.certificateExpiry)
             let (heartbeats, shared) = (arrived.withLock { exchange(&$0, with: [:]) }, shared)

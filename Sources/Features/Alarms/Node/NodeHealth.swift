@@ -1,6 +1,7 @@
 import Alarms
 import Gateway
 import Health
+import Identifiers
 import Node
 import Outcomes
 import StateMachine
@@ -20,6 +21,14 @@ struct NodeHealth: HealthGateway {
     var metricsText: String { HealthMetrics(self, hasTenants: hasTenants).text }
 
     func report(_ finding: Finding?, by reporter: String) { runner.reported.withLock { $0[reporter] = finding } }
+
+    func markAsDrill(_ node: NodeID, for duration: Duration) { runner.drills.withLock { $0[node] = .now + duration } }
+
+    func drillAlarm(of node: NodeID) -> (id: String, channels: [String]) {
+        let member = picture.nodes.first { $0.node == node }?.member ?? NodeFacts.Member(node: node, isVoter: true)
+        let finding = Finding.nodeDown(member, "", isDrill: true)
+        return (finding.id, runner.routes.filter { $0.audience != .deadMan && $0.takes(finding) }.map(\.channel))
+    }
 
     func change(_ change: AlarmChange, by subject: String?, timeout: Duration) async -> RequestOutcome {
         let outcome = await runner.record([change], by: subject, timeout: timeout)

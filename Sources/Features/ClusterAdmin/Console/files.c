@@ -11,9 +11,6 @@ static const void *const files[] = {
     "assets/pages/cluster.mjs", (const unsigned char[]){
 #embed "assets/pages/cluster.mjs"
     , 0},
-    "assets/pages/drills.mjs", (const unsigned char[]){
-#embed "assets/pages/drills.mjs"
-    , 0},
     "assets/pages/nodes.mjs", (const unsigned char[]){
 #embed "assets/pages/nodes.mjs"
     , 0},

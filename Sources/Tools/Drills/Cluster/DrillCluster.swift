@@ -22,6 +22,10 @@ final class DrillCluster: Sendable {
         var certificateSeconds: Double?
         /// Called for every process, so that none outlives the drill.
         var watch: @Sendable (Int32) -> Void = { _ in }
+        /// Called before a process is stopped by a signal, so that it goes on if the drill dies.
+        var watchPause: @Sendable (Int32) -> Void = { _ in }
+        /// The ids of a running cluster's nodes.
+        var ids: [Int]?
         /// Whether the nodes form a cluster; one that does not is a single server.
         var isCluster = true
         /// How many groups of instances it is founded with.
@@ -69,7 +73,7 @@ final class DrillCluster: Sendable {
         self.members = Mutex(
             (0..<nodes).map { node in
                 Member(
-                    id: node + 1,
+                    id: settings.ids?[node] ?? node + 1,
                     data: "\(settings.folder)/node-\(node + 1)/data",
                     certificates: "\(settings.folder)/node-\(node + 1)/certificates"
                 )
@@ -81,6 +85,7 @@ final class DrillCluster: Sendable {
     /// The nodes that belong to the cluster now.
     var present: [Int] { (0..<self.count).filter { self.member($0).isInCluster } }
     func member(_ node: Int) -> Member { self.members.withLock { $0[node] } }
+    func name(_ node: Int) -> String { "node \(self.settings.ids?[node] ?? node + 1)" }
     func process(_ node: Int) -> ChildProcess? { self.member(node).process }
     func change(_ node: Int, _ body: (inout Member) -> Void) { self.members.withLock { body(&$0[node]) } }
 
@@ -237,7 +242,7 @@ final class DrillCluster: Sendable {
                 last = reply.text
                 return reply.status == 200 ? true : nil
             }
-            if isReady != true { return "node \(node + 1) is not ready after \(seconds) s: \(last)" }
+            if isReady != true { return "\(self.name(node)) is not ready after \(seconds) s: \(last)" }
         }
         return nil
     }

@@ -20,6 +20,8 @@ struct NodeView: Hashable, Sendable {
         var digest: String?
         /// The entry that the digest belongs to; nil where the node does not say.
         var digestIndex: Int64?
+        /// Up to where the members have found this replica's state to be the same as theirs; nil if it is doubted.
+        var confirmedIndex: Int64?
     }
 
     var nodeID: Int64?
@@ -57,7 +59,8 @@ struct NodeView: Hashable, Sendable {
                 term: item.integer("term") ?? 0,
                 appliedIndex: item.integer("appliedIndex") ?? 0,
                 digest: item["digest"].stringValue,
-                digestIndex: item.integer("digestIndex")
+                digestIndex: item.integer("digestIndex"),
+                confirmedIndex: item.text("state") == "sound" ? item.integer("confirmedIndex") : nil
             )
         }
         self.init(nodeID: status.integer("nodeId"), groups: groups, isReachable: true)

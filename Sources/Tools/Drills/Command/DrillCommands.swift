@@ -15,10 +15,12 @@ struct DrillCommand: AsyncParsableCommand {
         discussion: """
             Exit codes: 0 all expectations were met; 1 an expectation was not met; 2 the drill could not be run.
 
-            Example:
+            Examples:
               thalweg drill chaos/kill-leader.yaml --short
+              thalweg drill kill-leader --context production
+              thalweg drill list --context production
             """,
-        subcommands: [DrillRunCommand.self, DrillCheckCommand.self],
+        subcommands: [DrillRunCommand.self, DrillListCommand.self, DrillShowCommand.self, DrillCheckCommand.self],
         defaultSubcommand: DrillRunCommand.self
     )
 }

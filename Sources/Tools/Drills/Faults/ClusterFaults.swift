@@ -15,13 +15,13 @@ extension FaultInjector {
             JSONValue(members: ["nodeId": .null])
         )
         let reply = try? HTTPConnection.send(request, to: self.cluster.addresses[before], timeoutSeconds: 15)
-        record.prove("node \(before + 1) answered \(reply?.status ?? 0)", reply?.isSuccess ?? false)
+        record.prove("\(self.cluster.name(before)) answered \(reply?.status ?? 0)", reply?.isSuccess ?? false)
         let after: Int? = waitFor(seconds: 5, every: 0.01) {
             let leader = ClusterObserver.leader(self.cluster.addresses)
             return leader != before ? leader : nil
         }
-        record.target = "node \(before + 1) to \(after.map { "node \($0 + 1)" } ?? "nobody")"
-        record.prove("now \(after.map { "node \($0 + 1)" } ?? "nobody else") leads", after != nil)
+        record.target = "\(self.cluster.name(before)) to \(after.map(self.cluster.name) ?? "nobody")"
+        record.prove("now \(after.map(self.cluster.name) ?? "nobody else") leads", after != nil)
         record.ended = self.stopwatch.seconds
     }
 

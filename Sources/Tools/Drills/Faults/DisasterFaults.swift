@@ -113,7 +113,8 @@ extension FaultInjector {
 
     /// Waits until one of the other nodes has an alarm about each of these, with or without a quorum.
     func awaitAlarm(about targets: [Int], _ record: inout FaultRecord) {
-        let wanted = Set(targets.map { "node-down:node-\(self.cluster.member($0).id)" })
+        let mark = self.rehearsal?.key == nil ? "" : "-drill"
+        let wanted = Set(targets.map { "node-down:node-\(self.cluster.member($0).id)\(mark)" })
         self.awaitAlarms(wanted, on: self.cluster.present.filter { !targets.contains($0) }, &record)
     }
 

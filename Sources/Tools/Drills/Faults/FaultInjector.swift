@@ -1,5 +1,6 @@
 import Glibc
 import ProcessKit
+import Synchronization
 
 /// Injects faults into a cluster, verifies their effect from outside, and undoes them.
 struct FaultInjector: Sendable {
@@ -19,6 +20,10 @@ struct FaultInjector: Sendable {
     var timesAlarms = false
     /// Nil unless a fault leaves no node that could raise an alarm.
     var deadMan: DeadManSwitch?
+    /// Nil for a cluster of the drill's own.
+    var rehearsal: Rehearsal?
+    /// Whether a running cluster must deliver the alarm of a kill or a silence.
+    var checksAlarms = false
     let flips = FlipTally()
     let killMoments = KillMoments()
 
@@ -30,8 +35,8 @@ struct FaultInjector: Sendable {
     func note(_ text: String) { self.narrator.report(.note(text)) }
 
     /// Marks the start of the fault. Recovery is measured from here to the next acknowledged command.
-    func begin(_ record: inout FaultRecord) {
-        record.began = self.stopwatch.seconds
+    func begin(_ record: inout FaultRecord, at time: Double? = nil) {
+        record.began = time ?? self.stopwatch.seconds
         record.recoveryBase = record.began
         self.narrator.report(.struck(record.kind, target: record.target, at: record.began))
     }
@@ -47,8 +52,15 @@ struct FaultInjector: Sendable {
 
     /// Injects one fault and undoes it. Never throws; errors are in the record.
     func strike(_ plan: FaultPlan) -> FaultRecord {
+        guard let rehearsal else { return self.strikeNow(plan) }
+        return rehearsal.turn.withLock { _ in self.strikeNow(plan) }
+    }
+
+    private func strikeNow(_ plan: FaultPlan) -> FaultRecord {
         let targets: [Int]
         do {
+            try self.rehearsal?.cluster.awaitHealth(seconds: Self.returnLimit)
+            if self.rehearsal != nil, self.isAborted.value { throw DrillFailure("The drill was stopped before it") }
             targets = try self.targets(plan)
         } catch {
             var record = FaultRecord(
@@ -60,7 +72,7 @@ struct FaultInjector: Sendable {
             record.failure = "\(error)"
             return record
         }
-        let names = targets.map { "node \($0 + 1)" }.joined(separator: ", ")
+        let names = targets.map(self.cluster.name).joined(separator: ", ")
         let role: String =
             switch plan.target {
             case .leader, .follower: targets.count == 1 ? " (\(plan.target))" : ""
@@ -87,14 +99,13 @@ struct FaultInjector: Sendable {
 
     /// Restarts the nodes that a failed fault left stopped, so that the audit can query every node.
     private func restore() {
-        for node in self.cluster.present where !self.isForeign {
+        for node in self.cluster.present where self.rehearsal == nil {
             if self.cluster.process(node)?.isRunning != true { try? self.cluster.start(node) }
         }
     }
 
-    private var isForeign: Bool { self.cluster.network is ForeignNetwork }
-
     private func perform(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
+        if let rehearsal { return try self.perform(plan, targets, in: rehearsal, &record) }
         switch plan.kind {
         case .kill: try self.kill(plan, targets, &record)
         case .killAtFire: try self.killAtFire(plan, targets, &record)
@@ -140,6 +151,9 @@ struct FaultInjector: Sendable {
     /// Resolves the plan's target to nodes.
     private func targets(_ plan: FaultPlan) throws -> [Int] {
         let all = self.cluster.present
+        if plan.kind == .switchOver, let members = self.rehearsal?.cluster.members {
+            return all.filter { members[$0].isVoter }
+        }
         if plan.kind.needsStandby { return all.filter { !self.cluster.member($0).isStandby } }
         switch plan.kind.needsBackup || [.busy, .grow, .upgrade].contains(plan.kind) ? .all : plan.target {
         case .all: return all

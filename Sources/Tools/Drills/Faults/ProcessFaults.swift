@@ -52,12 +52,13 @@ extension FaultInjector {
     /// SIGSTOP: the processes exist, but do nothing.
     func pause(_ plan: FaultPlan, _ targets: [Int], _ record: inout FaultRecord) throws {
         let processes = try targets.map { try self.localProcess($0) }
+        for process in processes { self.cluster.settings.watchPause(process) }
         self.begin(&record)
         defer { for process in processes { _ = Glibc.kill(process, SIGCONT) } }
         for process in processes { _ = Glibc.kill(process, SIGSTOP) }
         for (node, process) in zip(targets, processes) {
             let isStopped = waitFor(seconds: 2, every: 0.001) { ChildProcess.stateLetter(process) == "T" ? true : nil }
-            record.prove("process \(process) of node \(node + 1) is in state T", isStopped ?? false)
+            record.prove("process \(process) of \(self.cluster.name(node)) is in state T", isStopped ?? false)
         }
         if self.timesAlarms { self.awaitAlarm(about: targets, &record) }
         self.last(plan.lasting)
@@ -67,7 +68,7 @@ extension FaultInjector {
             record.prove("after \(plan.lasting) s it is still in state \(state)", state == "T")
             _ = Glibc.kill(process, SIGCONT)
             let isRunning = waitFor(seconds: 2, every: 0.001) { ChildProcess.stateLetter(process) != "T" ? true : nil }
-            record.prove("node \(node + 1) runs again", isRunning ?? false)
+            record.prove("\(self.cluster.name(node)) runs again", isRunning ?? false)
         }
         try self.awaitReturn(targets, &record)
     }
@@ -76,9 +77,13 @@ extension FaultInjector {
     private func localProcess(_ node: Int) throws -> pid_t {
         if let process = self.cluster.process(node), process.isRunning { return process.identifier }
         let address = self.cluster.addresses[node]
-        guard ["127.0.0.1", "localhost"].contains(address.host),
-            let process = ConnectionOwner.listener(port: address.port)
-        else { throw DrillFailure("Node \(node + 1) at \(address) is not a process of this machine") }
+        guard address.isLocal, let process = ConnectionOwner.listener(port: address.port) else {
+            throw DrillFailure("The node at \(address) is not a process of this machine")
+        }
+        // A tunnel or a proxy may listen there.
+        guard Files.text("/proc/\(process)/cmdline")?.contains("\0serve\0") == true else {
+            throw DrillFailure("Process \(process) listens at \(address), but is not 'thalweg serve'")
+        }
         return process
     }
 

@@ -5,6 +5,7 @@ import ProcessKit
 struct InstanceLoad: Sendable {
     /// Makes this drill's ids unique.
     let run: String
+    let names: LoadNames
     let addresses: AddressBook
     let stopwatch: Stopwatch
     let ledger: Ledger
@@ -60,7 +61,7 @@ struct InstanceLoad: Sendable {
         let isKept = ticket.model == .mailbox && ticket.number % 2 == 0
         let delay = isKept ? "PT\(Self.mailboxTime)S" : "PT0.5S"
         let body = JSONValue(members: [
-            "processDefinitionId": .string(LoadModels.processID(ticket.model)),
+            "processDefinitionId": .string(self.names[LoadModels.processID(ticket.model)]),
             "variables": JSONValue(members: ["drillId": .string(id), "delay": .string(delay)]),
             "awaitCompletion": .bool(isAwaited), "requestTimeout": .int(isAwaited ? Self.patience : 0),
         ])
@@ -77,7 +78,8 @@ struct InstanceLoad: Sendable {
 
     private func publish(for id: String, _ client: inout RetryingClient) {
         let message = JSONValue(members: [
-            "name": .string(LoadModels.messageName), "correlationKey": .string(id), "timeToLive": .int(3_600_000),
+            "name": .string(self.names[LoadModels.messageName]), "correlationKey": .string(id),
+            "timeToLive": .int(3_600_000),
             "variables": JSONValue(members: ["paidBy": .string(id)]),
         ])
         let publication = HTTPRequest.post("/v2/messages/publication", message, idempotencyKey: "drill-publish-\(id)")

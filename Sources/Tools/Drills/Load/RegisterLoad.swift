@@ -79,7 +79,7 @@ struct RegisterLoad: Sendable {
                         outcome = .failed
                     }
                 }
-            case 503: outcome = .failed
+            case 503, 429: outcome = .failed
             case 504: outcome = .unknown
             default:
                 outcome = .unknown

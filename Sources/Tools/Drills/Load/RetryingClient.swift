@@ -68,7 +68,7 @@ struct RetryingClient {
             do throws(HTTPFailure) {
                 let (reply, acknowledgement) = try self.attempt(request)
                 switch reply.status {
-                case 503: self.ledger.repeated("503")
+                case 503, 429: self.ledger.repeated("\(reply.status)")
                 case 504 where reply.json.text("processInstanceKey").isEmpty:
                     self.ledger.repeated("504")
                     isUnknown = true

@@ -9,6 +9,7 @@ package struct WorkerProcess: Sendable {
     let name: String
     /// File for one line of JSON per job.
     let log: String
+    var names = LoadNames.plain
 
     package init(addresses: [HTTPAddress], name: String, log: String) {
         self.addresses = addresses
@@ -19,14 +20,18 @@ package struct WorkerProcess: Sendable {
     /// Works until standard input ends.
     package func run() throws {
         let isOver = Latch()
-        let file = try WorkerLog(path: self.log)
         let threads = ThreadGroup()
-        for type in [LoadModels.workType, LoadModels.flakyType] {
-            threads.start("worker \(type)") { self.work(type, file: file, isOver: isOver) }
-        }
+        try self.start(in: threads, until: isOver)
         StandardInput.waitForEnd()
         isOver.set()
         threads.join(seconds: 20)
+    }
+
+    func start(in threads: ThreadGroup, until isOver: Latch) throws {
+        let file = try WorkerLog(path: self.log)
+        for type in [self.names[LoadModels.workType], self.names[LoadModels.flakyType]] {
+            threads.start("worker \(type)") { self.work(type, file: file, isOver: isOver) }
+        }
     }
 
     private func work(_ type: String, file: WorkerLog, isOver: Latch) {
@@ -63,7 +68,7 @@ package struct WorkerProcess: Sendable {
     /// Completes a job; a flaky one fails at its first attempt.
     private func finish(_ job: JSONValue, _ client: inout RetryingClient, _ isOver: Latch) -> JobReport {
         let key = job.text("jobKey")
-        let fails = job.text("type") == LoadModels.flakyType && job.integer("retries") == 3
+        let fails = job.text("type") == self.names[LoadModels.flakyType] && job.integer("retries") == 3
         let path = "/v2/jobs/\(key)/\(fails ? "failure" : "completion")"
         let body: JSONValue =
             fails

@@ -7,6 +7,12 @@ struct Audit {
     /// Everything that is wrong on one node.
     /// - Parameter node: its name, for texts.
     func findings(_ records: NodeRecords, on node: String) -> [Finding] {
+        Self.limited(self.all(records).map { Finding($0.kind, "\(node): \($0.text)") })
+    }
+
+    func count(_ kind: Finding.Kind, in records: NodeRecords) -> Int { self.all(records).count { $0.kind == kind } }
+
+    private func all(_ records: NodeRecords) -> [Finding] {
         var findings: [Finding] = []
         for (id, instance) in self.ledger.instances.sorted(by: { $0.key < $1.key }) {
             findings += self.instanceFindings(id, instance, records)
@@ -14,8 +20,7 @@ struct Audit {
         for id in records.instancesByID.keys.sorted() where self.ledger.instances[id] == nil {
             findings.append(Finding(.wrong, "\(id) is there, but was never asked for"))
         }
-        findings += self.jobFindings(records)
-        return Self.limited(findings.map { Finding($0.kind, "\(node): \($0.text)") })
+        return findings + self.jobFindings(records)
     }
 
     private func instanceFindings(_ id: String, _ instance: StartedInstance, _ records: NodeRecords) -> [Finding] {

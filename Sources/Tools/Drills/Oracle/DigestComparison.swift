@@ -5,12 +5,22 @@ struct DigestComparison {
     private(set) var digests: [String?] = []
     /// By group: the highest applied index at the first poll. Older digests do not count.
     private var floors: [Int64: Int64] = [:]
+    /// Under other traffic the nodes may never report the same entry. Then their own comparison counts too.
+    private let hasOtherTraffic: Bool
+
+    init(hasOtherTraffic: Bool = false) { self.hasOtherTraffic = hasOtherTraffic }
 
     /// - Returns: whether all nodes report the same digests of the same entries, and these are recent enough.
     mutating func update(at views: [NodeView]) -> Bool {
         let replicas = views.flatMap(\.groups).filter { $0.role != .none }
         if self.floors.isEmpty {
             self.floors = Dictionary(replicas.map { ($0.group, $0.appliedIndex) }, uniquingKeysWith: max)
+        }
+        if self.hasOtherTraffic, views.allSatisfy({ !$0.groups.isEmpty }),
+            replicas.allSatisfy({ $0.confirmedIndex ?? -1 >= self.floors[$0.group] ?? 0 })
+        {
+            self.digests = views.map { _ in "confirmed by the members" }
+            return true
         }
         let told = views.map { view in
             // For a group that a node does not have, uses the first node that has it.

@@ -16,30 +16,38 @@ struct NodeRecords: Hashable, Sendable {
 
     /// Reads all of it from one node.
     /// - Parameter run: the prefix of this drill's ids.
-    static func read(from address: HTTPAddress, run: String) throws -> NodeRecords {
+    static func read(from address: HTTPAddress, run: String, names: LoadNames = .plain) throws -> NodeRecords {
         let reader = SearchReader(address: address)
         var result = NodeRecords()
-        for item in try reader.all("variables", filter: ["name": .string("drillId")], sort: "variableKey") {
+        let own = ["processDefinitionId": JSONValue.oneOf(names.loadProcesses)]
+        for item in try reader.all("process-instances", filter: own, sort: "processInstanceKey") {
+            result.instances[item.text("processInstanceKey")] = item.text("state")
+        }
+        let keys = result.instances.keys.sorted()
+        /// A running cluster has much else, which changes meanwhile.
+        func all(_ kind: String, _ filter: [String: JSONValue], sort: String) throws -> [JSONValue] {
+            guard names != .plain else { return try reader.all(kind, filter: filter, sort: sort) }
+            return try stride(from: 0, to: keys.count, by: 100).flatMap { first in
+                var filter = filter
+                filter["processInstanceKey"] = .oneOf(keys[first...].prefix(100))
+                return try reader.all(kind, filter: filter, sort: sort)
+            }
+        }
+        for item in try all("variables", ["name": .string("drillId")], sort: "variableKey") {
             let id = (try? JSONParser.parse(Array(item.text("value").utf8)))?.stringValue ?? ""
             guard id.hasPrefix("\(run)-") else { continue }
             result.instancesByID[id, default: []].append(item.text("processInstanceKey"))
         }
-        for model in LoadModel.allCases {
-            let filter = ["processDefinitionId": JSONValue.string(LoadModels.processID(model))]
-            for item in try reader.all("process-instances", filter: filter, sort: "processInstanceKey") {
-                result.instances[item.text("processInstanceKey")] = item.text("state")
-            }
-        }
         let done = ["state": JSONValue.string("COMPLETED")]
-        for item in try reader.all("jobs", filter: done, sort: "jobKey") {
+        for item in try all("jobs", done, sort: "jobKey") {
             result.completedJobs[item.text("processInstanceKey"), default: [:]][item.text("elementId"), default: []]
                 .append(item.text("jobKey"))
         }
-        for item in try reader.all("element-instances", filter: done, sort: "elementInstanceKey") {
+        for item in try all("element-instances", done, sort: "elementInstanceKey") {
             let element = item.text("elementId")
             result.completedElements[item.text("processInstanceKey"), default: [:]][element, default: 0] += 1
         }
-        for item in try reader.all("incidents", filter: ["state": .string("ACTIVE")], sort: "incidentKey") {
+        for item in try all("incidents", ["state": .string("ACTIVE")], sort: "incidentKey") {
             result.incidents[item.text("processInstanceKey")] = item.text("errorMessage")
         }
         return result
@@ -57,8 +65,6 @@ struct SearchReader {
     /// All items of a search.
     func all(_ kind: String, filter: [String: JSONValue], sort: String) throws -> [JSONValue] {
         let connection = HTTPConnection(self.address, timeoutSeconds: 60)
-        var object = JSONObject()
-        for (key, value) in filter.sorted(by: { $0.key < $1.key }) { object.set(key, value) }
         var items: [JSONValue] = []
         var cursor = ""
         while items.count < Self.itemLimit {
@@ -66,7 +72,7 @@ struct SearchReader {
             page.set("limit", .int(Int64(Self.pageLimit)))
             if !cursor.isEmpty { page.set("after", .string(cursor)) }
             let body = JSONValue(members: [
-                "filter": .object(object), "sort": .array([JSONValue(members: ["field": .string(sort)])]),
+                "filter": .filter(filter), "sort": .array([JSONValue(members: ["field": .string(sort)])]),
                 "page": .object(page),
             ])
             let answer = try self.answer(connection, .post("/v2/\(kind)/search", body))

@@ -6,6 +6,7 @@ struct Verdict: Hashable, Sendable {
 
     /// All expectations of a drill's scenario, most important first. Pure.
     static func all(of record: DrillRecord) -> [Verdict] {
+        guard record.isAudited else { return record.cleanup.map { [$0] } ?? [] }
         let expected = record.scenario.expectations
         var result = [Self.effect(record)]
         if expected.nothingLost {
@@ -33,6 +34,9 @@ struct Verdict: Hashable, Sendable {
             )
         }
         if expected.refusesWithoutQuorum { result.append(Self.quorum(record)) }
+        if let cleanup = record.cleanup { result.append(cleanup) }
+        // Nothing watches the processes of a running cluster.
+        guard !record.isOfRunningCluster else { return result }
         result.append(
             Verdict(
                 expectation: "no process ends by itself",
@@ -99,6 +103,11 @@ struct Verdict: Hashable, Sendable {
         let expected = record.scenario.expectations
         var result = record.alarms.map {
             Verdict(expectation: "alarm: \($0.text)", found: $0.holds ? "seen" : "not seen", holds: $0.holds)
+        }
+        let sent = record.faults.compactMap(\.alarm)
+        if let shown = sent.first(where: { !$0.holds }) ?? sent.last {
+            let expectation = "an alarm marked as a drill is raised, and reaches every channel that takes it"
+            result.append(Verdict(expectation: expectation, found: shown.text, holds: shown.holds))
         }
         if let limit = expected.detectionMaximum {
             let longest = record.faults.compactMap(\.detection).max()

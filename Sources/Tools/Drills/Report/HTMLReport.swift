@@ -41,7 +41,7 @@ enum HTMLReport {
 
     private static let style = """
         :root { color-scheme: light dark; --ink: #1c1c1c; --soft: #6b6b6b; --line: #d0d0d0; --paper: #ffffff; }
-        @media (prefers-color-scheme: dark) {
+        @media screen and (prefers-color-scheme: dark) {
           :root { --ink: #e6e6e6; --soft: #a0a0a0; --line: #444444; --paper: #161616; }
         }
         body { font: 15px/1.5 system-ui, sans-serif; color: var(--ink); background: var(--paper);
@@ -60,5 +60,9 @@ enum HTMLReport {
         .role-none { fill: #bbbbbb; background: #bbbbbb } .role-away { fill: #4a4a4a; background: #4a4a4a }
         .legend { color: var(--soft) } .legend i { display: inline-block; width: .9em; height: .9em;
           margin: 0 .2em 0 .8em; vertical-align: -.1em }
+        @media print {
+          :root { color-scheme: light; print-color-adjust: exact } body { font-size: 10pt; margin: 0 }
+          .wide { overflow: visible } tr, svg { break-inside: avoid } h2 { break-after: avoid }
+        }
         """
 }

@@ -3,11 +3,44 @@ import ProcessKit
 
 /// The report for machines. Times are in seconds, from the beginning of the load.
 enum JSONReport {
+    /// How many faults, findings and intervals the cluster keeps.
+    private static let keptItems = 50
+    private static let keptIntervals = 600
+
     static func bytes(_ record: DrillRecord) -> [UInt8] {
+        JSONValue.object(Self.members(record)).serializedPretty() + [10]
+    }
+
+    /// Small enough for the cluster's log.
+    static func abridged(_ record: DrillRecord) -> JSONValue {
+        var members = Self.members(record)
+        for name in ["faults", "findings"] {
+            let items = members[name]?.arrayValue ?? []
+            members.set(name, .array(Array(items.prefix(Self.keptItems))))
+            members.set("\(name)LeftOut", .int(Int64(max(0, items.count - Self.keptItems))))
+        }
+        let counts = record.timeline.counts
+        let width = max(1, (counts.count + Self.keptIntervals - 1) / Self.keptIntervals)
+        let sums = stride(from: 0, to: counts.count, by: width).map { counts[$0...].prefix(width).reduce(0, +) }
+        members.set("acknowledgedPerInterval", .array(sums.map { .int(Int64($0)) }))
+        members.set("intervalSeconds", Self.number(Timeline.interval * Double(width)))
+        return .object(members)
+    }
+
+    static func members(_ record: DrillRecord) -> JSONObject {
         let timeline = record.timeline
         let recoveries = Distribution(record.recoveries.compactMap { $0 })
         var members = JSONObject()
         members.set("scenario", .string(record.scenario.name))
+        members.set("hypothesis", .string(record.scenario.hypothesis))
+        members.set("drillKey", record.origin.key.map { .string($0) } ?? .null)
+        members.set("startDate", .string(record.origin.date))
+        members.set("clusterId", .string(record.origin.clusterID))
+        members.set("clusterName", record.origin.clusterName.map { .string($0) } ?? .null)
+        members.set("version", .string(record.origin.version))
+        members.set("username", .string(record.origin.user))
+        members.set("lost", record.isAudited ? .int(Int64(record.lost)) : .null)
+        members.set("doubled", record.isAudited ? .int(Int64(record.doubled)) : .null)
         members.set("isShort", .bool(record.isShort))
         members.set("hasPassed", .bool(record.hasPassed))
         members.set("aborted", record.aborted.map { .string($0) } ?? .null)
@@ -16,7 +49,7 @@ enum JSONReport {
         members.set("loadSeconds", Self.number(record.loadEnded - record.loadBegan))
         members.set("acknowledgedCommands", .int(Int64(record.acknowledgements.count)))
         members.set("availability", Self.number(timeline.availability))
-        members.set("longestGapSeconds", Self.number(timeline.gaps.first?.length ?? 0))
+        members.set("longestGapSeconds", Self.number(record.longestPause))
         members.set(
             "recoverySeconds",
             JSONValue(members: [
@@ -49,7 +82,7 @@ enum JSONReport {
         members.set("registerOperations", .int(Int64(record.registerOperations)))
         members.set("acknowledgedPerInterval", .array(timeline.counts.map { .int(Int64($0)) }))
         members.set("intervalSeconds", Self.number(Timeline.interval))
-        return JSONValue.object(members).serializedPretty() + [10]
+        return members
     }
 
     /// Rounds to microseconds.

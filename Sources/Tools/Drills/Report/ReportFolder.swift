@@ -3,6 +3,17 @@ import ProcessKit
 /// Where a drill's report is kept: report.md, report.html, report.json, history.jsonl, and the nodes'
 /// logs if it failed.
 enum ReportFolder {
+    /// Makes the folder before the drill, so that no report is lost for want of it.
+    static func prepare(_ folder: String) throws {
+        do {
+            try Files.makeFolder(folder)
+            try Files.write([], to: "\(folder)/.probe")
+            Files.removeTree("\(folder)/.probe")
+        } catch {
+            throw DrillFailure("The report cannot go to '\(folder)'. \(error). Give --report a writable folder")
+        }
+    }
+
     static func write(_ record: DrillRecord, _ history: RegisterHistory, to folder: String) throws {
         try Files.makeFolder(folder)
         try Files.write(Array(MarkdownReport.text(record).utf8), to: "\(folder)/report.md")
@@ -30,6 +41,9 @@ enum ReportFolder {
         lines += tables.outage.rows.map { "  \($0[0]): \($0[1])" }
         lines += record.verdicts.map { "  \($0.holds ? "ok    " : "FAILED") \($0.expectation): \($0.found)" }
         lines.append("  report: \(folder)/report.html, report.md, report.json")
+        guard record.isOfRunningCluster else { return lines }
+        let unstored = "  The cluster keeps no reports until all its nodes are upgraded."
+        lines.append(record.origin.key.map { "  in the cluster: thalweg drill show \($0)" } ?? unstored)
         return lines
     }
 }

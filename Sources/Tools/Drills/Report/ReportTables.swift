@@ -58,7 +58,19 @@ struct ReportTables {
         return Table(title: "Outage", heading: ["what", "how much"], rows: faults.isEmpty ? [] : rows)
     }
 
-    var all: [Table] { [self.verdicts, self.outage, self.faults, self.load, self.gaps] + self.findings }
+    private var facts: Table {
+        let origin = self.record.origin
+        let cluster = origin.clusterName.map { "\($0) (\(origin.clusterID))" } ?? origin.clusterID
+        let rows = [
+            ["date", origin.date], ["cluster", cluster + (self.record.isOfRunningCluster ? "" : " (temporary)")],
+            ["release", origin.version], ["user", origin.user],
+            ["longest pause", Figures.milliseconds(self.record.longestPause)], ["lost", "\(self.record.lost)"],
+            ["doubled", "\(self.record.doubled)"],
+        ]
+        return Table(title: "Summary", heading: ["what", "value"], rows: rows)
+    }
+
+    var all: [Table] { [self.facts, self.verdicts, self.outage, self.faults, self.load, self.gaps] + self.findings }
 
     private var verdicts: Table {
         Table(

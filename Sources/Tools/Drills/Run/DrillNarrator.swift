@@ -15,6 +15,7 @@ enum DrillEvent: Hashable, Sendable {
     /// One node that runs.
     struct NodeIntroduction: Hashable, Sendable {
         var node: Int
+        var name: String
         var process: Int32?
         var address: HTTPAddress
         var data: String

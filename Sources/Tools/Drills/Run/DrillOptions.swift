@@ -1,4 +1,4 @@
-package import ProcessKit
+import ProcessKit
 
 package struct DrillOptions: Sendable {
     /// The server's executable.
@@ -10,8 +10,8 @@ package struct DrillOptions: Sendable {
     package var isShort = false
     /// Where the report goes.
     package var reportFolder: String
-    /// A running cluster to rehearse with; empty for one of the drill's own.
-    package var cluster: [HTTPAddress] = []
+    /// Nil for a cluster of the drill's own.
+    var rehearsal: Rehearsal?
     /// Plants one stale read, which the checker has to find.
     package var plantsStaleRead = false
     /// Leaves the nodes' folders where they are.

@@ -2,6 +2,8 @@
 struct DrillRecord: Sendable {
     var scenario: Scenario
     var isShort = false
+    var isOfRunningCluster = false
+    var origin = DrillOrigin()
     var network = ""
     /// Names of the nodes, by index.
     var nodeNames: [String] = []
@@ -18,6 +20,13 @@ struct DrillRecord: Sendable {
     var messagesPublished = 0
     var repeats: [String: Int] = [:]
     var findings: [Finding] = []
+    /// False if it broke off before anything could be checked.
+    var isAudited = true
+    /// How many findings of these kinds the node with the most has.
+    var lost = 0
+    var doubled = 0
+    /// Whether its instances were deleted; nil where they need not be.
+    var cleanup: Verdict?
     /// The announced losses that really occurred.
     var excused = AnnouncedLoss.Tally()
     /// Alarms that the scenario forbids, and that were raised.
@@ -38,6 +47,9 @@ struct DrillRecord: Sendable {
     var timeline: Timeline {
         Timeline(answered: self.acknowledgements.map { $0.answered }, start: self.loadBegan, end: self.loadEnded)
     }
+
+    /// The longest time in which no command was acknowledged.
+    var longestPause: Double { self.timeline.gaps.first?.length ?? 0 }
 
     /// From each fault to the next acknowledged command; nil where none came.
     var recoveries: [Double?] {

@@ -27,7 +27,7 @@ final class DrillRun: Sendable {
         self.stage = stage
         self.narrator = narrator
         // Unique, also on a cluster that has run other drills.
-        self.run = "drill\(UInt64(MonotonicClock.nanoseconds()) % 1_000_000_007)"
+        self.run = "drill\(UInt64.random(in: 0..<1_000_000_000_000))"
     }
 
     /// Runs a scenario and returns what happened.
@@ -69,10 +69,14 @@ final class DrillRun: Sendable {
         let workers = try self.stage.startWorkers()
         var record = DrillRecord(scenario: self.scenario)
         record.network = self.stage.network.summary
-        record.nodeNames = (0..<self.cluster.count).map { "node \($0 + 1)" }
+        record.nodeNames = (0..<self.cluster.count).map(self.cluster.name)
+        record.isOfRunningCluster = self.stage.isForeign
+        let about = self.cluster.ask("/thalweg/v1/about", of: 0)
+        record.origin = DrillOrigin(about: about, key: self.stage.options.rehearsal?.key)
         let helpers = ThreadGroup()
         let metrics = MetricMonitor(self.scenario, self.cluster.addresses)
         let helpersEnd = Latch()
+        let logs = try self.stage.startWorkerThreads(in: helpers, until: helpersEnd)
         helpers.start("metrics") { metrics.run(isOver: helpersEnd) }
         if !self.stage.isForeign {
             helpers.start("supervisor") { [self] in
@@ -88,6 +92,7 @@ final class DrillRun: Sendable {
         self.awaitEnd()
         helpersEnd.set()
         helpers.join(seconds: 10)
+        for log in logs { self.ledger.add(WorkerLog.read(log, stopwatch: self.stopwatch)) }
         for worker in workers { worker.process.closeInput() }
         for worker in workers {
             if worker.process.waitForEnd(seconds: 25) == nil { worker.process.stop(seconds: 1) }
@@ -107,6 +112,7 @@ final class DrillRun: Sendable {
         let pace = LoadSchedule(self.scenario.load.instancesPerSecond, start: began)
         let load = InstanceLoad(
             run: self.run,
+            names: self.stage.names,
             addresses: self.cluster.addresses,
             stopwatch: self.stopwatch,
             ledger: self.ledger,
@@ -127,7 +133,9 @@ final class DrillRun: Sendable {
             narrator: RecoveryMonitor(self.narrator, ledger: self.ledger, isOver: self.isClosing),
             quorumChecks: self.quorumChecks,
             timesAlarms: self.scenario.expectations.detectionMaximum != nil,
-            deadMan: self.stage.deadMan
+            deadMan: self.stage.deadMan,
+            rehearsal: self.stage.options.rehearsal,
+            checksAlarms: self.scenario.expectations.alarmDelivered != false
         )
         let schedule = FaultSchedule(self.scenario.faults, injector: injector, loadBegan: began) { [ledger] in
             ledger.acknowledgedCount
@@ -209,7 +217,9 @@ final class DrillRun: Sendable {
     /// How many of the drill's instances are active; nil when no node can say.
     /// - Parameter keys: called after the search, so that nothing found is too new to be known.
     private func activeInstances(of keys: () -> Set<String>) -> Int? {
-        let filter = ["state": JSONValue.string("ACTIVE")]
+        let filter = [
+            "state": JSONValue.string("ACTIVE"), "processDefinitionId": .oneOf(self.stage.names.loadProcesses),
+        ]
         for address in self.cluster.addresses.all {
             let reader = SearchReader(address: address, patience: 0.1)
             guard let items = try? reader.all("process-instances", filter: filter, sort: "processInstanceKey") else {
@@ -229,7 +239,8 @@ final class DrillRun: Sendable {
             ledger: Ledger()
         )
         let message = JSONValue(members: [
-            "name": .string(LoadModels.registerEndName), "correlationKey": .string("registers-\(self.run)"),
+            "name": .string(self.stage.names[LoadModels.registerEndName]),
+            "correlationKey": .string("registers-\(self.run)"),
             "timeToLive": .int(60_000),
         ])
         let deadline = self.stopwatch.seconds + 10
@@ -256,7 +267,7 @@ final class DrillRun: Sendable {
         for node in self.cluster.present {
             let (name, address) = (record.nodeNames[node], self.cluster.addresses[node])
             do {
-                shown.append((name, try NodeRecords.read(from: address, run: self.run)))
+                shown.append((name, try NodeRecords.read(from: address, run: self.run, names: self.stage.names)))
             } catch {
                 record.findings.append(Finding(.wrong, "\(name) cannot be audited: \(error)"))
             }
@@ -264,6 +275,10 @@ final class DrillRun: Sendable {
         if let records = shown.first?.records { record.excused = contents.excuseLosses(shownBy: records) }
         record.findings += contents.violations.prefix(100).map { Finding(.wrong, $0) }
         for (name, records) in shown { record.findings += Audit(ledger: contents).findings(records, on: name) }
+        if !record.findings.isEmpty {
+            record.lost = shown.map { Audit(ledger: contents).count(.lost, in: $0.records) }.max() ?? 0
+            record.doubled = shown.map { Audit(ledger: contents).count(.doubled, in: $0.records) }.max() ?? 0
+        }
         record.findings += self.ballastFindings()
         record.findings += Audit.differences(shown)
         let history = self.recorder.history
@@ -286,11 +301,11 @@ final class DrillRun: Sendable {
 
     private func ballastFindings() -> [Finding] {
         guard self.stage.ballastCount > 0 else { return [] }
-        let filter = ["processDefinitionId": JSONValue.string(LoadModels.ballastProcess)]
+        let filter = ["processDefinitionId": JSONValue.string(self.stage.names[LoadModels.ballastProcess])]
         return self.cluster.present.compactMap { node in
             let reader = SearchReader(address: self.cluster.addresses[node])
             let count = (try? reader.all("process-instances", filter: filter, sort: "processInstanceKey"))?.count ?? 0
-            let text = "node \(node + 1) has \(count) of \(self.stage.ballastCount) instances of the ballast"
+            let text = "\(self.cluster.name(node)) has \(count) of \(self.stage.ballastCount) instances of the ballast"
             return count == self.stage.ballastCount ? nil : Finding(.lost, text)
         }
     }
@@ -298,13 +313,15 @@ final class DrillRun: Sendable {
     /// Every node shows every alarm, also those that it raised without a quorum.
     private func falseAlarms(_ metrics: MetricMonitor) -> [String] {
         self.scenario.expectations.noAlarms.flatMap { kind in
-            metrics.nodes(showing: MetricMonitor.alarm(ofKind: kind)).map { "node \($0 + 1) showed the alarm \(kind)" }
+            metrics.nodes(showing: MetricMonitor.alarm(ofKind: kind)).map {
+                "\(self.cluster.name($0)) showed the alarm \(kind)"
+            }
         }
     }
 
     /// Each node's state digest, once all report the same entry and that entry is later than the whole load.
     private func digests() -> [String?] {
-        var comparison = DigestComparison()
+        var comparison = DigestComparison(hasOtherTraffic: self.stage.isForeign)
         _ = waitFor(seconds: 10, every: 0.1) {
             comparison.update(at: self.cluster.present.map { NodeView.ask(self.cluster.addresses[$0]) }) ? true : nil
         }

@@ -12,10 +12,11 @@ final class DrillStage: Sendable {
     let cluster: DrillCluster
     let shims: [ShimControl]
     let deadMan: DeadManSwitch?
-    private let guardian: ProcessGuard?
+    private let guardian: ProcessGuard
     private let smallDisks: [String]
 
-    var isForeign: Bool { !self.options.cluster.isEmpty }
+    var isForeign: Bool { self.options.rehearsal != nil }
+    var names: LoadNames { self.options.rehearsal?.names ?? .plain }
 
     /// Prepares the machine; starts nothing yet.
     init(_ scenario: Scenario, _ options: DrillOptions, narrator: any DrillNarrator) throws {
@@ -25,7 +26,6 @@ final class DrillStage: Sendable {
         let kinds = Set(scenario.faults.map { $0.kind })
         var disks: [String] = []
         var controls: [ShimControl] = []
-        let isForeign = !options.cluster.isEmpty
         var opened: (any DrillNetwork)?
         var deadMan: DeadManSwitch?
         do {
@@ -48,9 +48,11 @@ final class DrillStage: Sendable {
                     settings.environment[node] = control.environment
                 }
             }
-            let guardian = isForeign ? nil : try ProcessGuard(executable: options.ownExecutable, folder: self.folder)
+            let guardian = try ProcessGuard(executable: options.ownExecutable, folder: self.folder)
             self.guardian = guardian
-            settings.watch = { guardian?.watch($0) }
+            settings.watch = { guardian.watch($0) }
+            settings.watchPause = { guardian.watchPause(of: $0) }
+            settings.ids = options.rehearsal?.cluster.members.map(\.id)
             self.cluster = DrillCluster(nodes: scenario.nodes, settings: settings, network: network)
             if kinds.contains(.fillDisk) {
                 for node in 0..<scenario.nodes {
@@ -102,7 +104,7 @@ final class DrillStage: Sendable {
         _ options: DrillOptions,
         _ narrator: any DrillNarrator
     ) throws -> any DrillNetwork {
-        if !options.cluster.isEmpty { return ForeignNetwork(options.cluster) }
+        if let running = options.rehearsal?.cluster { return ForeignNetwork(running.members.map(\.address)) }
         switch scenario.network {
         case .plain: return try PlainNetwork(nodes: scenario.nodes, firstPort: options.firstPort)
         case .relays: return try RelayNetwork(nodes: scenario.nodes)
@@ -138,6 +140,7 @@ final class DrillStage: Sendable {
         (0..<self.cluster.count).map { node in
             DrillEvent.NodeIntroduction(
                 node: node,
+                name: self.cluster.name(node),
                 process: self.cluster.process(node)?.identifier,
                 address: self.cluster.addresses[node],
                 data: self.cluster.member(node).data
@@ -155,7 +158,7 @@ final class DrillStage: Sendable {
             ledger: Ledger()
         )
         for model in LoadModel.allCases where self.scenario.load.instancesPerSecond[model] != nil {
-            let request = HTTPRequest.deployment("\(model.rawValue).bpmn", LoadModels.xml(model))
+            let request = HTTPRequest.deployment("\(model.rawValue).bpmn", self.names.model(LoadModels.xml(model)))
             _ = try Self.require(&client, request, "the deployment of the model \(model.rawValue)")
         }
         try self.addBallast(run: run, &client)
@@ -165,14 +168,14 @@ final class DrillStage: Sendable {
         guard self.scenario.load.registers > 0 else { return nil }
         _ = try Self.require(
             &client,
-            .deployment("register.bpmn", LoadModels.registerXML),
+            .deployment("register.bpmn", self.names.model(LoadModels.registerXML)),
             "the deployment of registers"
         )
         var variables = JSONObject()
         variables.set("drillId", .string("registers-\(run)"))
         for register in 0..<self.scenario.load.registers { variables.set(RegisterLoad.variable(register), .int(0)) }
         let body = JSONValue(members: [
-            "processDefinitionId": .string(LoadModels.registerProcess), "variables": .object(variables),
+            "processDefinitionId": .string(self.names[LoadModels.registerProcess]), "variables": .object(variables),
         ])
         let creation = HTTPRequest.post("/v2/process-instances", body, idempotencyKey: "drill-registers-\(run)")
         return try Self.require(&client, creation, "the instance with the registers").text("processInstanceKey")
@@ -183,12 +186,13 @@ final class DrillStage: Sendable {
 
     private func addBallast(run: String, _ client: inout RetryingClient) throws {
         guard self.ballastCount > 0 else { return }
-        _ = try Self.require(&client, .deployment("ballast.bpmn", LoadModels.ballastXML), "the deployment of ballast")
+        let model = self.names.model(LoadModels.ballastXML)
+        _ = try Self.require(&client, .deployment("ballast.bpmn", model), "the deployment of ballast")
         // Text that compresses poorly.
         var random = SplitMix64(seed: 1)
         let text = String(decoding: (0..<250_000).map { _ in UInt8(48 + random.next(below: 43)) }, as: UTF8.self)
         let body = JSONValue(members: [
-            "processDefinitionId": .string(LoadModels.ballastProcess),
+            "processDefinitionId": .string(self.names[LoadModels.ballastProcess]),
             "variables": JSONValue(members: ["drillId": .string("ballast"), "text": .string(text)]),
         ])
         var creation = HTTPRequest.post("/v2/process-instances", body)
@@ -214,7 +218,7 @@ final class DrillStage: Sendable {
 
     func startWorkers() throws -> [(process: ChildProcess, log: String)] {
         var workers: [(process: ChildProcess, log: String)] = []
-        for node in 0..<self.cluster.count {
+        for node in 0..<self.cluster.count where !self.isForeign {
             for number in 0..<self.scenario.load.workersPerNode {
                 let name = "node-\(node + 1)-worker-\(number + 1)"
                 let log = "\(self.folder)/\(name).jsonl"
@@ -233,13 +237,28 @@ final class DrillStage: Sendable {
         return workers
     }
 
+    /// For a running cluster. They are threads, so that no login has to be handed to another process.
+    ///
+    /// - Returns: their logs.
+    func startWorkerThreads(in threads: ThreadGroup, until isOver: Latch) throws -> [String] {
+        guard self.isForeign else { return [] }
+        return try (0..<self.cluster.count * self.scenario.load.workersPerNode).map { number in
+            let addresses = (0..<self.cluster.count).map { self.cluster.addresses[number + $0] }
+            let name = "drill-worker-\(number + 1)"
+            var worker = WorkerProcess(addresses: addresses, name: name, log: "\(self.folder)/\(name).jsonl")
+            worker.names = self.names
+            try worker.start(in: threads, until: isOver)
+            return worker.log
+        }
+    }
+
     /// Stops everything and leaves the machine as it was.
     func takeDown() {
         if !self.isForeign { self.cluster.stopAll() }
         self.network.close()
         self.deadMan?.stop()
-        self.guardian?.dismiss()
+        self.guardian.dismiss()
         for disk in self.smallDisks { SmallDisk.unmount(disk) }
-        if !self.options.keepsFolder { Files.removeTree(self.folder) }
+        if !self.options.keepsFolder || self.isForeign { Files.removeTree(self.folder) }
     }
 }

@@ -23,6 +23,8 @@ package struct FaultRecord: Hashable, Sendable {
     package var recoveryBase: Double
     /// Seconds from the fault to its alarm; nil where none was waited for.
     package var detection: Double?
+    /// Whether its alarm was delivered; nil where that is not checked.
+    var alarm: Proof?
     /// Nil where nothing may be lost.
     var loss: AnnouncedLoss?
     package var proofs: [Proof] = []

@@ -7,6 +7,7 @@ final class LiveOutput: DrillNarrator {
     private let isTerminal: Bool
     private let isQuiet: Bool
     private let hasPassingLine = Mutex(false)
+    private let names = Mutex<[String]>([])
 
     init(isQuiet: Bool = false) {
         self.stopwatch = Mutex(Stopwatch())
@@ -22,29 +23,32 @@ final class LiveOutput: DrillNarrator {
         switch event {
         case .note(let text): self.line(text)
         case .ready(let nodes):
+            self.names.withLock { $0 = nodes.map(\.name) }
             for node in nodes {
                 let process = node.process.map { "is process \($0) " } ?? ""
-                self.line("node \(node.node + 1) \(process)at \(node.address)")
+                self.line("\(node.name) \(process)at \(node.address)")
             }
         case .role(let change):
             self.line(
-                "node \(change.node + 1) is \(change.role.rawValue)\(change.term > 0 ? ", term \(change.term)" : "")"
+                "\(self.name(change.node)) is \(change.role.rawValue)\(change.term > 0 ? ", term \(change.term)" : "")"
             )
         case .struck(let kind, let target, _): self.line("\(kind.rawValue): \(target)")
         case .recovered(let kind, let seconds):
             self.line("the next command was acknowledged \(Figures.milliseconds(seconds)) after \(kind.rawValue)")
         case .returned(let nodes, _):
-            self.line("back: \(nodes.map { "node \($0 + 1)" }.joined(separator: ", "))")
-        case .crashed(let node, let ending): self.line("node \(node + 1) ended by itself: \(ending)")
+            self.line("back: \(nodes.map(self.name).joined(separator: ", "))")
+        case .crashed(let node, let ending): self.line("\(self.name(node)) ended by itself: \(ending)")
         case .standing(let standing):
-            if self.isTerminal { self.write("           \(Self.text(standing))", isPassing: true) }
+            if self.isTerminal { self.write("           \(self.text(standing))", isPassing: true) }
         case .loadIsOver(let standing):
             self.line("the load is over: \(standing.acknowledgedCommands) commands acknowledged")
         }
     }
 
-    private static func text(_ standing: DrillEvent.Standing) -> String {
-        let leader = standing.leader.map { "node \($0 + 1) leads" } ?? "nobody leads"
+    private func name(_ node: Int) -> String { self.names.withLock { $0.dropFirst(node).first } ?? "node \(node + 1)" }
+
+    private func text(_ standing: DrillEvent.Standing) -> String {
+        let leader = standing.leader.map { "\(self.name($0)) leads" } ?? "nobody leads"
         return "\(leader), \(standing.acknowledgedCommands) commands acknowledged"
     }
 

@@ -2,7 +2,8 @@ import Glibc
 import ProcessKit
 import Synchronization
 
-/// A small process that outlives a killed drill, and kills the processes that the drill started.
+/// A small process that outlives a killed drill, kills the processes that the drill started, and continues those
+/// that it has paused.
 package final class ProcessGuard: Sendable {
     private let process: ChildProcess
 
@@ -18,6 +19,8 @@ package final class ProcessGuard: Sendable {
 
     func watch(_ identifier: Int32) { self.process.writeLine(String(identifier)) }
 
+    func watchPause(of identifier: Int32) { self.process.writeLine("paused \(identifier)") }
+
     /// The drill has cleaned up by itself.
     func dismiss() {
         self.process.writeLine("done")
@@ -28,10 +31,13 @@ package final class ProcessGuard: Sendable {
     /// The guard's main loop. Reads process ids, one a line, and kills them if the input ends without `done`.
     package static func run() {
         var identifiers: [Int32] = []
+        var paused: [Int32] = []
         while let line = readLine() {
             if line == "done" { return }
+            if line.hasPrefix("paused "), let identifier = Int32(line.dropFirst(7)) { paused.append(identifier) }
             if let identifier = Int32(line) { identifiers.append(identifier) }
         }
+        for identifier in paused { kill(identifier, SIGCONT) }
         for identifier in identifiers {
             // The process id may have been reused.
             let command = Files.text("/proc/\(identifier)/cmdline") ?? ""

@@ -23,6 +23,8 @@ package struct Expectations: Hashable, Sendable {
     package var detectionMaximum: Double?
     /// Kinds of alarms that must never be raised.
     package var noAlarms: [String] = []
+    /// On a running cluster, the alarm of a kill or a silence reaches its channels. Nil: if there are any.
+    package var alarmDelivered: Bool?
 }
 
 /// A sign of trouble for operators.

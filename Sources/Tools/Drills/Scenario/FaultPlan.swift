@@ -137,7 +137,7 @@ package enum FaultKind: String, CaseIterable, Hashable, Sendable {
     }
 
     /// Whether it may be done to a cluster that does real work.
-    package var isHarmless: Bool { self == .transfer || self == .pause }
+    package var suitsRunningCluster: Bool { [.transfer, .pause, .kill, .rollingRestart, .switchOver].contains(self) }
 
     /// Keys of a scenario file that only this kind has.
     var ownKeys: [String] {
@@ -166,6 +166,13 @@ package enum FaultTarget: Hashable, Sendable, CustomStringConvertible {
     case all
     case node(Int)
     case site(String)
+
+    var isOneNode: Bool {
+        switch self {
+        case .leader, .follower, .node: true
+        case .majority, .all, .site: false
+        }
+    }
 
     package var description: String {
         switch self {

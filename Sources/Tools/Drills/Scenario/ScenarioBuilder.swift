@@ -1,6 +1,7 @@
 /// Makes a scenario from the nodes of its file, and checks what belongs together.
 enum ScenarioBuilder {
-    static func file(_ root: DocumentNode) throws(ScenarioError) -> ScenarioFile {
+    /// - Parameter hasOwnCluster: false if the nodes and sites will be those of a running cluster.
+    static func file(_ root: DocumentNode, hasOwnCluster: Bool) throws(ScenarioError) -> ScenarioFile {
         let keys = [
             "name", "hypothesis", "stop", "nodes", "network", "duration", "load", "faults", "expectations",
             "serveOptions", "short", "groups", "sites",
@@ -33,8 +34,13 @@ enum ScenarioBuilder {
             groups: try members["groups"]?.integer(1...Scenario.groupLimit) ?? 1,
             sites: sites
         )
-        if let node = members["sites"] { try Self.checkSites(scenario, node) }
-        try Self.check(scenario, faultNodes: members["faults"] ?? root)
+        if hasOwnCluster {
+            if let node = members["sites"] { try Self.checkSites(scenario, node) }
+            try Self.check(scenario, faultNodes: members["faults"] ?? root)
+            guard scenario.expectations.alarmDelivered != true else {
+                throw (members["expectations"] ?? root).error("'alarmDelivered' needs a running cluster: add --cluster")
+            }
+        }
         return ScenarioFile(scenario: scenario, short: try members["short"].map(Self.short))
     }
 
@@ -128,7 +134,7 @@ enum ScenarioBuilder {
         case "all": return .all
         case let text where text.hasPrefix("site "): return .site(String(text.dropFirst(5)))
         case let text:
-            guard text.hasPrefix("node "), let number = Int(text.dropFirst(5)), (1...7).contains(number) else {
+            guard text.hasPrefix("node "), let number = Int(text.dropFirst(5)), number >= 1 else {
                 throw node.error(
                     "The target '\(text.prefix(60))' is unknown. Use leader, follower, majority, all, 'node N' or "
                         + "'site NAME'"
@@ -141,7 +147,7 @@ enum ScenarioBuilder {
     private static func expectations(_ node: DocumentNode) throws(ScenarioError) -> Expectations {
         let members = try node.members([
             "recovery", "availability", "nothingLost", "nothingDoubled", "linearizable", "digestsEqual", "finishAll",
-            "alarms", "refusesWithoutQuorum", "detection", "noAlarms",
+            "alarms", "refusesWithoutQuorum", "detection", "noAlarms", "alarmDelivered",
         ])
         let recovery = try members["recovery"]?.members(["p50", "max"]) ?? [:]
         var alarms: [AlarmSign] = []
@@ -167,7 +173,8 @@ enum ScenarioBuilder {
             alarms: alarms,
             refusesWithoutQuorum: try members["refusesWithoutQuorum"]?.flag() ?? false,
             detectionMaximum: try members["detection"]?.duration(0.001...3_600),
-            noAlarms: noAlarms
+            noAlarms: noAlarms,
+            alarmDelivered: try members["alarmDelivered"]?.flag()
         )
     }
 

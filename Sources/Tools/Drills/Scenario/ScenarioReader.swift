@@ -8,18 +8,22 @@ package enum ScenarioReader {
     private static let indentationLimit = 16
     private static let bracketLimit = 64
 
-    /// Reads the file at `path`.
+    /// Reads the file at `path`, or else the built-in scenario of that name.
     /// - Throws: `ScenarioError`; `DrillFailure` when there is no such file.
-    package static func read(path: String) throws -> ScenarioFile {
-        guard let bytes = Files.contents(path, limit: Self.bytesLimit + 1) else {
-            throw DrillFailure("There is no scenario file at '\(path)'. The project's scenarios are in chaos/")
+    package static func read(path: String, hasOwnCluster: Bool = true) throws -> ScenarioFile {
+        let builtIn = BuiltInScenarios.text(path).map { Array($0.utf8) }
+        guard let bytes = Files.contents(path, limit: Self.bytesLimit + 1) ?? builtIn else {
+            let names = BuiltInScenarios.names.joined(separator: ", ")
+            throw DrillFailure("There is no scenario file at '\(path)'. Name a file, as in chaos/, or one of \(names)")
         }
-        return try Self.read(bytes, file: path)
+        return try Self.read(bytes, file: path, hasOwnCluster: hasOwnCluster)
     }
 
     /// Reads the contents of a scenario file.
     /// - Parameter file: its name, for messages.
-    package static func read(_ bytes: [UInt8], file: String) throws(ScenarioError) -> ScenarioFile {
+    package static func read(_ bytes: [UInt8], file: String, hasOwnCluster: Bool = true) throws(ScenarioError)
+        -> ScenarioFile
+    {
         func refusal(_ line: Int, _ reason: String) -> ScenarioError {
             ScenarioError(file: file, line: line, reason: reason)
         }
@@ -37,7 +41,7 @@ package enum ScenarioReader {
             throw refusal(error.line, String(error.message.dropLast(error.message.hasSuffix(".") ? 1 : 0)))
         }
         guard root.scalar != "" else { throw refusal(1, "The file is empty") }
-        return try ScenarioBuilder.file(DocumentNode(node: root, file: file))
+        return try ScenarioBuilder.file(DocumentNode(node: root, file: file), hasOwnCluster: hasOwnCluster)
     }
 
     /// Finds deep nesting and references, which no scenario needs.

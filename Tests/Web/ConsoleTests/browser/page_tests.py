@@ -61,6 +61,8 @@ def fill(api, far):
     plain = ["processes", "instances", "incidents", "jobs", "messages", "operations", "cluster", "alarms", "fleet"]
     plain += ["cluster/placement", "cluster/backups", "cluster/log", "accounts", "accounts/tokens", "audit", "about"]
     plain += ["accounts/mapping-rules", "accounts/quotas"]
+    drill = api.ask("POST", "/thalweg/v1/drills", {"scenario": "monthly", "runId": "a"})["drillKey"]
+    api.ask("POST", f"/thalweg/v1/drills/{drill}/report", {"state": "PASSED", "lost": 0, "doubled": 0, "report": REPORT})
     return {path.replace("/", "-"): path for path in plain} | {
         "overview": "",
         "instance": f"instance/{orders[0]}",
@@ -72,6 +74,7 @@ def fill(api, far):
         "accounts-roles": "accounts/roles?id=admin",
         "accounts-permissions": "accounts/permissions?owner=operator",
         "drills": "drills",
+        "drill": f"drills/{drill}",
     }
 
 

@@ -391,6 +391,9 @@ def walk():
     step("GET /thalweg/v1/cluster/hold")
     step("POST /thalweg/v1/cluster/hold/lift", {})
     step("PATCH /thalweg/v1/settings", {"set": [{"name": "console-name", "value": "a"}]})
+    KNOWN["drillKey"] = step("POST /thalweg/v1/drills", {"scenario": "a", "runId": "a"})["drillKey"]
+    step("POST /thalweg/v1/drills/{drillKey}/faults", {"fault": "outside", "nodeId": 1})
+    step("POST /thalweg/v1/drills/{drillKey}/report", {"state": "PASSED", "report": {}})
     step("GET /thalweg/v1/object-store")
     step("POST /thalweg/v1/object-store/verification", {})
     for action in ["flush", "resume", "compaction"]:

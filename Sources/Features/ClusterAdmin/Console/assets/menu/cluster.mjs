@@ -2,7 +2,4 @@
 
 import { seesCluster } from '../rights.mjs';
 
-export const pages = [
-    { name: 'cluster', isFor: seesCluster, section: 'cluster', order: 10, key: 'c' },
-    { name: 'drills', isFor: seesCluster, section: 'cluster', order: 30 },
-];
+export const pages = [{ name: 'cluster', isFor: seesCluster, section: 'cluster', order: 10, key: 'c' }];

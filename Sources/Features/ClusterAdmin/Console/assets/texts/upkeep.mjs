@@ -1,7 +1,6 @@
-// Texts of the cluster, its maintenance and its drills: English, German.
+// Texts of the cluster and its maintenance: English, German.
 
 export const upkeepTexts = {
-    'page.drills': ['Drills', 'Übungen'],
     'column.site': ['Site', 'Standort'],
     'column.round-trip': ['Round trip', 'Laufzeit'],
     'node.up': ['Up', 'Läuft'],
@@ -90,43 +89,6 @@ export const upkeepTexts = {
     'backups.size': ['Size', 'Größe'],
     'log.title': ['Log of node {node}, the newest first', 'Protokoll von Knoten {node}, das Neueste zuerst'],
     'log.none': ['There are no such lines.', 'Solche Zeilen gibt es nicht.'],
-    'drills.hint': [
-        'Drills that kill nodes or cut links are run with “thalweg drill”.',
-        'Übungen, die Knoten töten oder Leitungen kappen, laufen mit “thalweg drill”.',
-    ],
-    'drills.rehearsal': ['Change of leader', 'Führungswechsel'],
-    'drills.rehearsal-hint': [
-        'Shows that every voter can lead, and for how long reads wait meanwhile. No data is touched.',
-        'Zeigt, dass jeder Knoten mit Stimme führen kann und wie lange Abfragen dabei warten. Daten bleiben unberührt.',
-    ],
-    'drills.impossible': [
-        'This takes at least two voters, and all of them running.',
-        'Dazu braucht es mindestens zwei Knoten mit Stimme, und alle müssen laufen.',
-    ],
-    'drills.rehearse': ['Rehearse it', 'Proben'],
-    'drills.rehearse-question': [
-        'Leadership of all groups moves to {count} other {count|node|nodes} in turn, then back to node {node}. ' +
-            'Keep this tab open.',
-        'Die Führung aller Gruppen geht reihum an {count} {count|anderen|andere} Knoten, dann zurück an Knoten ' +
-            '{node}. Lassen Sie den Tab offen.',
-    ],
-    'drills.takes-over': ['Node {node} becomes the leader', 'Knoten {node} übernimmt die Führung'],
-    'drills.gap': ['reads waited for at most {duration}', 'Abfragen warteten höchstens {duration}'],
-    'drills.expected': ['Expected', 'Erwartet'],
-    'drills.found': ['Found', 'Gefunden'],
-    'drills.open': ['Read a report:', 'Bericht lesen:'],
-    'drills.open-hint': [
-        'choose the report.json of a drill. It stays in your browser.',
-        'Wählen Sie die report.json einer Übung. Sie bleibt in Ihrem Browser.',
-    ],
-    'drills.unreadable': [
-        'This is not a drill report. Choose the file report.json.',
-        'Das ist kein Bericht einer Übung. Wählen Sie die Datei report.json.',
-    ],
-    'drills.report': ['Report of “{name}”', 'Bericht von „{name}“'],
-    'drills.recovered': ['recovered after {duration}', 'ging nach {duration} weiter'],
-    'drills.commands': ['Commands acknowledged', 'Bestätigte Befehle'],
-    'drills.longest-gap': ['Longest gap', 'Längste Lücke'],
     'column.node': ['Node', 'Knoten'],
     'column.address': ['Address', 'Adresse'],
     'column.role': ['Role', 'Rolle'],

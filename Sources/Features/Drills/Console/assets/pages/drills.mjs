@@ -1,0 +1,232 @@
+// A rehearsal that harms nothing, and the reports of drills.
+
+import { command, probe } from '../api.mjs';
+import { lineChart } from '../charts.mjs';
+import { h } from '../element.mjs';
+import { count, dateTime, duration } from '../figures.mjs';
+import { formButton } from '../forms.mjs';
+import { pageAt, pager } from '../lists.mjs';
+import { problemText } from '../notices.mjs';
+import { button, card, facts, heading, link, moment, nothing, stateSign, table } from '../parts.mjs';
+import { rowLink } from '../resources.mjs';
+import { steersCluster } from '../rights.mjs';
+import { linkTo } from '../route.mjs';
+import { t } from '../text.mjs';
+
+const reportBytes = 10_000_000;
+const probePause = 50;
+const rest = milliseconds => new Promise(resolve => setTimeout(resolve, milliseconds));
+const members = '/thalweg/v1/cluster/members';
+const drills = '/thalweg/v1/drills';
+
+/** Hands the lead to a node, and meanwhile asks again and again for what only a leader with a majority can confirm. */
+async function handOver(node) {
+    let isOver = false;
+    let answeredAt = performance.now();
+    let longest = 0;
+    const ask = () => probe('/v2/process-instances/search', { filter: { processInstanceKey: '1' } });
+    const asking = (async () => {
+        for (let isLast = false; !isLast; await rest(probePause)) {
+            isLast = isOver;
+            const isAnswered = await ask().then(Boolean, () => false);
+            longest = Math.max(longest, performance.now() - answeredAt);
+            if (isAnswered) answeredAt = performance.now() + probePause;
+        }
+    })();
+    const problem = await command('POST', '/thalweg/v1/cluster/transfer-leadership', { nodeId: node }).then(
+        () => undefined,
+        problemText,
+    );
+    isOver = true;
+    await asking;
+    const found = problem ?? t('drills.gap', { duration: duration(longest) });
+    return { expectation: t('drills.takes-over', { node }), found, holds: !problem };
+}
+
+/** Every other voter leads once, then the one that led before. It stops at the first that cannot. */
+async function rehearse(console, leader, others) {
+    const { local } = console;
+    local.steps = [];
+    for (const node of [...others, leader]) {
+        local.steps.push(await handOver(node));
+        console.draw();
+        if (!local.steps.at(-1).holds) return;
+    }
+}
+
+const verdicts = (items, title = t('drills.expected')) =>
+    table({
+        title,
+        items,
+        key: item => item.expectation,
+        columns: [
+            { title: t('column.state'), kind: 'narrow', cell: item => outcome(item.holds) },
+            { title, cell: item => String(item.expectation) },
+            { title: t('drills.found'), cell: item => h('span', { class: 'message' }, String(item.found)) },
+        ],
+    });
+
+const outcome = holds => stateSign(holds ? 'SUCCESS' : 'FAIL', 'outcome');
+
+function rehearsal(console) {
+    const voters = console.data.members.items.filter(member => member.role === 'voter');
+    const leader = voters.find(member => member.leads.includes(0))?.nodeId;
+    const others = voters.map(member => member.nodeId).filter(node => node !== leader);
+    const isPossible = leader !== undefined && others.length > 0 && voters.every(member => member.isConnected);
+    const form = {
+        title: t('drills.rehearse'),
+        text: t('drills.rehearse-question', { count: others.length, node: leader }),
+        send: () => rehearse(console, leader, others),
+    };
+    return card(
+        t('drills.rehearsal'),
+        isPossible &&
+            steersCluster(console) &&
+            h('div', { class: 'actions card-actions' }, formButton(console, form)),
+        nothing(t(isPossible ? 'drills.rehearsal-hint' : 'drills.impossible')),
+        console.local.steps?.length > 0 && verdicts(console.local.steps),
+    );
+}
+
+/** A report as `thalweg drill` writes it; nothing for any other text. */
+export function parseReport(text) {
+    try {
+        const report = JSON.parse(text);
+        const lists = [report.expectations, report.faults, report.findings];
+        const isWhole = lists.every(list => list.every(item => item && typeof item === 'object'));
+        return isWhole && typeof report.scenario === 'string' && report.acknowledgedPerInterval.every(Number.isFinite)
+            ? report
+            : undefined;
+    } catch {
+        return undefined;
+    }
+}
+
+const seconds = value => (Number.isFinite(value) ? duration(value * 1_000) : '–');
+const amount = value => (Number.isFinite(value) ? count(value) : '–');
+const pause = ({ longestPauseMilliseconds: length }) =>
+    Number.isFinite(length) ? `${count(Math.round(length))} ms` : '–';
+const signs = { PASSED: 'SUCCESS', ABORTED: 'CANCELED', ABANDONED: 'MISSED' };
+const drillSign = ({ state }) => stateSign(signs[state] ?? state, 'drillstate');
+
+/** What the cluster would list for a report that was read from a file. */
+const drillOf = report => ({
+    ...report,
+    state: report.hasPassed ? 'PASSED' : 'FAILED',
+    longestPauseMilliseconds: report.longestGapSeconds * 1_000,
+});
+
+function drillFacts(drill, report) {
+    const started = Date.parse(drill.startDate);
+    const cluster = report?.clusterName ? `${report.clusterName} (${drill.clusterId})` : drill.clusterId;
+    return facts([
+        [t('column.state'), drillSign(drill)],
+        [t('column.started'), Number.isFinite(started) && dateTime(started, 'long')],
+        [t('drills.cluster'), String(cluster ?? '')],
+        [t('drills.release'), String(drill.version ?? '')],
+        [t('drills.user'), String(drill.username ?? '')],
+        [t('drills.longest-gap'), pause(drill)],
+        [t('drills.lost'), amount(drill.lost)],
+        [t('drills.doubled'), amount(drill.doubled)],
+        [t('cluster.nodes'), report?.nodes > 0 && count(report.nodes)],
+        [t('column.lasted'), report && seconds(report.loadSeconds)],
+        [t('drills.commands'), report && amount(report.acknowledgedCommands)],
+    ]);
+}
+
+function faultVerdict(fault) {
+    const proofs = Array.isArray(fault.proofs) ? fault.proofs.map(proof => proof?.text) : [];
+    const recovered = t('drills.recovered', { duration: seconds(fault.recoverySeconds) });
+    return {
+        expectation: `${fault.fault}: ${fault.target} (${seconds(fault.began)})`,
+        found: fault.failure ?? [recovered, ...proofs].join('; '),
+        holds: fault.isProven,
+    };
+}
+
+function reportCards(drill, report) {
+    const leftOut = report?.faultsLeftOut + report?.findingsLeftOut;
+    const problems = report
+        ? [report.aborted, ...report.findings.slice(0, 50).map(finding => finding.text)]
+        : [drill.state === 'ABANDONED' && t('drills.abandoned')];
+    return [
+        card(
+            t('drills.report', { name: drill.scenario }),
+            report?.hypothesis && h('p', null, String(report.hypothesis)),
+            drillFacts(drill, report),
+            problems.filter(Boolean).map(text => h('p', { class: 'problem' }, String(text))),
+            leftOut > 0 && nothing(t('drills.left-out', { count: leftOut })),
+            report?.acknowledgedPerInterval.length > 1 &&
+                lineChart({
+                    title: t('overview.throughput'),
+                    values: report.acknowledgedPerInterval.map(value => value / report.intervalSeconds),
+                    text: value => count(Math.round(value)),
+                }),
+        ),
+        report && card(t('drills.expected'), verdicts(report.expectations)),
+        report && card(t('drills.faults'), verdicts(report.faults.map(faultVerdict), t('drills.fault'))),
+    ];
+}
+
+function storedReports({ data: { stored }, route, now }) {
+    const columns = [
+        { title: t('column.state'), kind: 'narrow', cell: drillSign },
+        { title: t('drills.scenario'), cell: drill => rowLink(drill.scenario, linkTo('drills', drill.drillKey)) },
+        { title: t('column.started'), cell: drill => moment(drill.startDate, now) },
+        { title: t('drills.user'), cell: drill => drill.username ?? '–' },
+        { title: t('drills.release'), cell: drill => drill.version },
+        { title: t('drills.longest-gap'), kind: 'number', cell: pause },
+        { title: t('drills.lost'), kind: 'number', cell: drill => amount(drill.lost) },
+        { title: t('drills.doubled'), kind: 'number', cell: drill => amount(drill.doubled) },
+    ];
+    const [title, key] = [t('drills.stored'), drill => drill.drillKey];
+    const list = table({ title, columns, items: stored.items, key, isWide: true, empty: t('drills.none') });
+    return card(title, list, pager(route, stored));
+}
+
+function listView(console) {
+    const opened = async event => {
+        const [file] = event.target.files;
+        if (!file) return;
+        const report = file.size <= reportBytes ? parseReport(await file.text()) : undefined;
+        console.change({ report, isUnreadable: !report });
+    };
+    const { report, isUnreadable } = console.local;
+    return [
+        heading({ title: t('page.drills'), below: t('drills.hint') }),
+        storedReports(console),
+        rehearsal(console),
+        h(
+            'label',
+            { class: 'drop', key: 'drop' },
+            h('span', null, h('strong', null, t('drills.open')), ' ', t('drills.open-hint')),
+            h('input', { type: 'file', accept: '.json', class: 'unseen', onchange: opened }),
+        ),
+        isUnreadable && h('p', { class: 'problem', role: 'alert' }, t('drills.unreadable')),
+        report && reportCards(drillOf(report), report),
+    ];
+}
+
+function detailView({ data: { drill }, route }) {
+    const above = link(t('page.drills'), linkTo('drills'));
+    if (!drill) return [heading({ above, title: route.key }), nothing(t('resource.unknown'))];
+    const actions = button(t('drills.print'), () => window.print());
+    return [
+        heading({ above, title: drill.scenario, below: drill.drillKey, actions }),
+        reportCards(drill, parseReport(JSON.stringify(drill.report))),
+    ];
+}
+
+async function load(reader, { route }) {
+    if (route.key) return { drill: await reader.find(`${drills}/${encodeURIComponent(route.key)}`) };
+    const search = reader.search(`${drills}/search`, {}, pageAt(route.query, 'drillKey'));
+    const [found, stored] = await Promise.all([reader.get(members), search]);
+    return { members: found, stored };
+}
+
+export default {
+    title: () => t('page.drills'),
+    load,
+    view: console => (console.route.key ? detailView(console) : listView(console)),
+    every: 2_000,
+};

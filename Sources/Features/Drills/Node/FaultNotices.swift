@@ -1,0 +1,91 @@
+import AlarmsFeature
+import ClusterTransport
+import Gateway
+import Health
+import Identifiers
+import Node
+import Records
+import Synchronization
+
+/// Before a node injects a fault, it tells all members. Their answers show that they work at this moment and have no
+/// fault of their own, and each marks the node's alarm as a drill, whichever of them leads afterwards.
+final class FaultNotices: NodeService {
+    /// How long a node may take to start after its fault, before its absence is a real alarm.
+    private static let graceSeconds: Int64 = 30
+
+    /// The sender will be away for so long; 0 takes that back. The answer is an objection, or empty.
+    struct Notice: PeerRequest {
+        static let kind: UInt8 = 150
+        let seconds: Int64
+
+        init(seconds: Int64) { self.seconds = seconds }
+        init(from reader: inout ByteReader, group: GroupID) throws { seconds = try reader.int64() }
+        func write(to writer: inout ByteWriter) { writer.write(seconds) }
+    }
+
+    private let node: NodeContext
+    /// Set while the node serves clients.
+    private let neighbours = Mutex<(health: any HealthGateway, status: NodeStatus)?>(nil)
+    private let hasFault = Atomic(false)
+
+    init(_ node: NodeContext) { self.node = node }
+
+    func attach(health: any HealthGateway, status: NodeStatus) { neighbours.withLock { $0 = (health, status) } }
+    func register(in services: inout Services) { services[FaultNotices.self] = self }
+    func stop() { neighbours.withLock { $0 = nil } }
+
+    var peerHandlers: [PeerHandler] {
+        [
+            PeerHandler(Notice.self) { [self] notice, incoming in
+                let seconds = notice.seconds == 0 ? 0 : notice.seconds + Self.graceSeconds
+                neighbours.withLock { $0?.health }?.markAsDrill(incoming.peer, for: .seconds(seconds))
+                Task {
+                    var writer = ByteWriter()
+                    writer.write(hasFault.load(ordering: .sequentiallyConsistent) ? "it has a fault" : await trouble)
+                    incoming.reply(writer.bytes)
+                }
+            }
+        ]
+    }
+
+    /// Why others cannot count on this node; empty if they can.
+    private var trouble: String {
+        get async {
+            guard let status = neighbours.withLock({ $0?.status }) else { return "it is starting or stopping" }
+            if node.hold.isHeld { return "it is held" }
+            if let reason = await status.notReadyReason() { return reason }
+            return await status.doubt() ?? ""
+        }
+    }
+
+    /// Makes this node the only one with a fault, until `release`.
+    ///
+    /// - Returns: why the cluster cannot do without it now; nil if it can.
+    func reserve(seconds: Int64) async -> String? {
+        guard neighbours.withLock({ $0?.health })?.picture.isObserverDispensable == true else {
+            return "Without node \(node.node), a group would have no majority"
+        }
+        guard !hasFault.exchange(true, ordering: .sequentiallyConsistent) else {
+            return "Node \(node.node) has a fault already"
+        }
+        guard let objection = await announce(seconds: seconds) else { return nil }
+        await release(isUnused: true)
+        return objection
+    }
+
+    func release(isUnused: Bool) async {
+        if isUnused { _ = await announce(seconds: 0) }
+        hasFault.store(false, ordering: .sequentiallyConsistent)
+    }
+
+    /// - Returns: the first objection.
+    func announce(seconds: Int64) async -> String? {
+        let request = Notice(seconds: seconds).encoded()
+        var objections: [String] = []
+        for member in node.members.sorted() where member != node.node {
+            let answer = try? await node.ask(member, request, timeout: .seconds(3)) { try $0.string() }
+            if answer != "" { objections.append("Node \(member) is not fit for a drill: \(answer ?? "no answer")") }
+        }
+        return objections.first
+    }
+}
