@@ -361,7 +361,7 @@ class Jobs(unittest.TestCase):
         (self.files / "invoice.xml").write_bytes(xml)
         (self.files / "hours.csv").write_text("day,hours\n1,8\n")
         job = {"template": "templates/invoice.html", "data": ORDER, "attachments": ["hours.csv"]}
-        path = self.make(**job, eInvoice={"xml": "invoice.xml"})["path"]
+        path = self.make(**job, eInvoice={"xml": "invoice.xml"}, saveTo="invoice.pdf")["path"]
         folder = temporary_folder(self.addCleanup)
         poppler("pdfdetach", "-saveall", "-o", folder, path)
         self.assertEqual(sorted(os.listdir(folder)), ["factur-x.xml", "hours.csv"])
