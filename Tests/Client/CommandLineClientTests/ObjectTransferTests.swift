@@ -31,7 +31,7 @@ import Testing
         _ fault: ScriptedAnswer,
         _ body: (ObjectTransfer) async throws -> Void
     ) async throws -> [SeenRequest] {
-        try await ScriptedServer.with({ $0.uri.hasSuffix("/live") ? .noContent : fault }) { first -> [SeenRequest] in
+        try await ScriptedServer.with({ _ in fault }) { first -> [SeenRequest] in
             try await ScriptedServer.with({ _ in ScriptedAnswer(body: "{}") }) { second -> [SeenRequest] in
                 let settings = ConnectionSettings(
                     address: try ServerAddress(first.url),

@@ -63,6 +63,9 @@ final class ScriptedServer: Sendable {
     }
 
     fileprivate func answer(to request: SeenRequest) -> ScriptedAnswer {
+        // A client looks for live members beside its work. test_finding_nodes.py covers that.
+        if request.uri == "/thalweg/v1/live" { return .noContent }
+        if request.uri == "/thalweg/v1/cluster/addresses" { return .problem(404, "NOT_FOUND", "no such route") }
         self.seen.withLock { $0.append(request) }
         return self.script(request)
     }

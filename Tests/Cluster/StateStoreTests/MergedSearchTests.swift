@@ -112,7 +112,8 @@ private struct ManyWorlds {
         let oracle = SearchOracle(rows: groups.rows)
         var generator = SplitMix64(seed: seed)
         var cutCount = 0
-        for _ in 0..<120 {
+        // Most views have no rows here.
+        for _ in 0..<240 {
             var request = groups.request(&generator)
             let all = oracle.all(request)
             guard let place = all.indices.randomElement(using: &generator) else { continue }
