@@ -1,6 +1,7 @@
 package import Gateway
 import Identifiers
 import InstanceRecords
+import Records
 package import StateMachine
 import StateStore
 
@@ -14,6 +15,10 @@ package struct NodeQueries: QueryGateway {
     private var groups: [GroupRunner] { placed.base.groups.instances }
 
     package func search(_ request: SearchRequest, consistency: ReadConsistency) async throws -> SearchPage {
+        // Nodes of release 0.3.0 know no table of level 4, and such a table is empty until the level rises.
+        if request.view.table.since >= 4, placed.base.groups.clusterLevel < 4, groups.contains(where: \.isElsewhere) {
+            return SearchPage(rows: [], totalItems: 0, hasMoreTotalItems: false)
+        }
         guard groups.count > 1, !request.view.isAllInFirstGroup else {
             try await waitForDefinitions(consistency)
             return try await placed.read(.search(request), in: groups[0], consistency).page
