@@ -100,6 +100,8 @@ class ServiceTests(FileCase):
         self.assertRegex(self.send("body.erors", onError="skip").failure(), "^BAD_ANSWER: .* instead of a list")
         for wrong in (BY_KEY.replace("e.id", "e.sku"), "[{row: 0}]", "body.errors"):
             self.assertRegex(self.send(wrong, onError="skip").failure(), "^BAD_ANSWER: .* names no row")
+        mistyped = "for e in body.errors return if e.id > 0 then {row: {id: e.id}} else null"
+        self.assertRegex(self.send(mistyped, onError="skip").failure(), "^BAD_ANSWER: .* has failed: Can't compare")
         OUTAGES.add("/unjudged")
         job = self.send(None, "/unjudged")
         job.failure()

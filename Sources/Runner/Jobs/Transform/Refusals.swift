@@ -34,7 +34,13 @@ struct Refusals {
                 answer
             )
         }
-        if entries.isEmpty, let warning = result.warnings.first(where: { $0.hasPrefix("No variable found") }) {
+        // Such a null would be ignored, and its row would count as written.
+        if let failed = result.failures.first(where: { $0.kind == .error && $0.path.count == 1 }) {
+            throw failure("has failed: \(failed.reason)", advice: "Correct it", answer)
+        }
+        // A filter whose condition fails leaves no null.
+        let unknown = result.warnings.first { $0.hasPrefix(RowFault.unknownVariable) }
+        if entries.isEmpty, let warning = unknown ?? (result.errorCount > 0 ? result.warnings.first : nil) {
             context.attempt.noteOnce("In 'to.refused': \(warning)")
         }
         var reasons: [Int: String] = [:]
