@@ -115,6 +115,7 @@ extension CodingSamples {
             .report(.refused(run: key, reason: text, isQuarantined: true)),
             .report(.incident(instance: key, raisedAt: 1)), .report(.incident(instance: key, raisedAt: nil)),
             .cancellation(key), .quarantinedStart(definition: key, eventID: "e"),
+            .report(.failed(instance: key, reason: text)),
         ]
         return contents.map { .receive($0, sourceGroup: 1, sequence: 11) }
     }

@@ -21,7 +21,7 @@ import Testing
     /// Pure targets beside the features' models.
     private static let pureCores: Set<String> = [
         "BackupCore", "BPMNModel", "BPMNParsing", "Checksum", "ClusterState", "Comparison", "Compression", "DMN",
-        "Encodings", "FEEL",
+        "Encodings", "FEEL", "FEELChecking",
         "Forms", "Gateway", "Hashing", "Health", "Identifiers", "InstanceRecords", "JobSchema", "JSON",
         "JSONSchema", "Linearizability",
         "Outcomes", "RaftCore", "Randomness", "Records", "ReplicaCore", "StateMachine", "Suggestions", "XMLReading",

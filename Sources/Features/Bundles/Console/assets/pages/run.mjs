@@ -81,7 +81,8 @@ function ending({ run, trace }) {
     const error = run.state === 'TERMINATED' && trace.values.get('_failure');
     if (!error) return false;
     const title = h('h2', null, t('runs.ended-failed'));
-    return h('section', { class: 'card is-bad run-failure', key: 'ending' }, title, codeBlock('_failure', spread(error)));
+    const details = codeBlock('_failure', spread(error));
+    return h('section', { class: 'card is-bad run-failure', key: 'ending' }, title, details);
 }
 
 function actions(console, run) {
