@@ -49,7 +49,7 @@ class CheckTests(unittest.TestCase):
             "imap.bpmn": (task_model("c", MAIL, {"protocol": "imap", "data": "=data"}), "unsupported", ["unsupported"]),
             "slack.bpmn": (task_model("d", "io.camunda:slack:1", {}), "worker", ["worker"]),
             "deep/own.BPMN": (task_model("e", "own", {"key": "{{secrets.KEY}}"}), "worker", ["worker", "warning"]),
-            "shell.bpmn": (task_model("f", "thalweg:shell@plant", {}), "runs", ["runs"]),
+            "shell.bpmn": (task_model("f", "thalweg:shell@plant", {"with.script": "make"}), "runs", ["runs"]),
             "calls.bpmn": (model("g", calls), "worker", ["worker", "setup"]),
             "hook.bpmn": (inbound("io.camunda:webhook:1"), "runs", ["runs"]),
             "jwt.bpmn": (inbound("io.camunda:webhook:1", **{"inbound.auth.type": "JWT"}), "unsupported", ["unsupported"]),
