@@ -3,7 +3,6 @@
 import random
 import threading
 import unittest
-import uuid
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -28,8 +27,6 @@ class Case(unittest.TestCase):
 
     def setUp(self):
         self.kind = self.id().split(".")[-1]
-        # The keys of the jobs that each finished activation has returned, by the name of its worker.
-        self.received, self.releasing = {}, threading.Lock()
 
     @property
     def api(self):
@@ -47,21 +44,7 @@ class Case(unittest.TestCase):
 
     def take(self, count=10, wait=-1, timeout=600_000, api=None):
         body = {"type": self.kind, "timeout": timeout, "maxJobsToActivate": count, "requestTimeout": wait}
-        worker = uuid.uuid4().hex
-        jobs = (api or self.api).call("POST", "/v2/jobs/activation", body | {"worker": worker})["jobs"]
-        self.received[worker] = {job["jobKey"] for job in jobs}
-        if not jobs and wait > 0 and len(self.thalweg.nodes) > 1:
-            self.release_lost_jobs()
-        return jobs
-
-    def release_lost_jobs(self):
-        """A job whose activation was lost in a change of leader would keep its room until its timeout."""
-        with self.releasing:
-            for job in self.api.search("/v2/jobs", type=self.kind):
-                received = self.received.get(job["worker"])
-                if received is not None and job["jobKey"] not in received:
-                    received.add(job["jobKey"])
-                    self.api.send("PATCH", f"/v2/jobs/{job['jobKey']}", {"changeset": {"timeout": 0}})
+        return (api or self.api).call("POST", "/v2/jobs/activation", body)["jobs"]
 
     def take_one(self, **options):
         (job,) = wait_for("a job", lambda: self.take(wait=5_000, **options))

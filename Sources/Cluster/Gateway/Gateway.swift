@@ -10,17 +10,24 @@ package struct RequestOptions: Hashable, Sendable {
     package var timeout: Duration
     /// For `activateJobs`: how long to wait for jobs when there are none; nil answers at once.
     package var longPolling: Duration?
+    /// For a `WorkRequest` with an idempotency key: the client's count of its attempts, from 1.
+    package var attempt: Int32?
 
     package init(idempotencyKey: String? = nil, timeout: Duration = .seconds(10), longPolling: Duration? = nil) {
         self.idempotencyKey = idempotencyKey
         self.timeout = timeout
         self.longPolling = longPolling
     }
+
+    /// Whether work that did not reach the caller may be taken back. Otherwise a repeat may have received it.
+    package var allowsTakingBack: Bool { idempotencyKey == nil || attempt != nil }
 }
 
 /// Sends commands to the leader of their group, and returns the outcomes.
 package protocol CommandGateway: Sendable {
     func submit(_ command: Command, options: RequestOptions) async -> RequestOutcome
+    /// Sends the `takingBack` of an answer that did not reach its caller, without waiting.
+    func takeBack(_ commands: [InternalCommand])
 }
 
 /// Why a query could not be answered.

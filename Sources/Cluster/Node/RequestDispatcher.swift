@@ -121,7 +121,7 @@ package final class RequestDispatcher: Sendable {
             if let newcomer { state.waiters[newcomer.caller] = newcomer.waiter }
             // Post to the replica under the lock, so that its inputs stay in order.
             follow(state.requests.take(input, now: clock.now), &state, &deliveries)
-            hasWaiters.store(!state.waiters.isEmpty, ordering: .relaxed)
+            hasWaiters.store(!state.waiters.isEmpty || state.requests.hasCalls, ordering: .relaxed)
         }
         for delivery in deliveries { deliver(delivery) }
     }
@@ -144,7 +144,7 @@ package final class RequestDispatcher: Sendable {
             case .ask(let id): mailbox.post(.read(id))
             case .forward(let caller, let forwardID, let node, let operation):
                 let ticket = RequestTicket()
-                state.forwards[caller] = ticket
+                if state.waiters[caller] != nil { state.forwards[caller] = ticket }
                 deliveries.append(.forward(caller, forwardID: forwardID, to: node, operation, ticket))
             case .withdraw(let caller):
                 if let ticket = state.forwards[caller] { deliveries.append(.withdraw(ticket)) }

@@ -184,7 +184,7 @@ package struct ReplicaLimits: Hashable, Sendable {
     package var shownQuarantines = 1_000
     /// How many idempotency keys are kept, and for how many milliseconds. None is evicted early: at the limit, new ones
     /// are refused.
-    package var rememberedKeys = 10_000_000
+    package var rememberedKeys = AnsweredRequest.keyLimit
     package var rememberedMilliseconds: Int64 = 24 * 60 * 60 * 1_000
     /// How long receipts are kept for requests that a gateway may resend after a leader change: longer than any gateway
     /// retries. They are deleted earlier once the gateway reports the request finished.

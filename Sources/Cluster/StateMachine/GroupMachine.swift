@@ -181,13 +181,7 @@ package final class GroupMachine {
             return .closed
         }
         guard let known = try state.answeredRequest(request.id) else { return .none }
-        guard known.commandHash == CommandHash.of(request.command) || known.commandHash == CommandHash.unknown else {
-            throw Rejection(
-                .alreadyExists,
-                "The idempotency key \(request.id) was already used for a different request. Use a new key "
-                    + "for each new request"
-            )
-        }
+        try known.check(isOf: CommandHash.of(request.command))
         if let access = request.command.requester.access {
             do {
                 try request.command.content.authorize(access, in: state)

@@ -116,6 +116,23 @@ import Testing
         #expect(last == [.finish(ClientFailure(code: .unavailable, message: "gone"))])
     }
 
+    @Test func `a lost poll is repeated before any other, and then beside them`() throws {
+        var state = self.worker(parallel: 2)
+        let job = try self.job("1")
+        _ = state.step(.started)
+
+        #expect(state.step(.pollLost(nil, jitter: 1)) == [.repeatPoll])
+        #expect(state.step(.repeated([])) == [.poll(count: 2, isLong: true)])
+        _ = state.step(.pollLost("gone", jitter: 1))
+        for number in 1...WorkerState.repeatLimit {
+            #expect(state.step(.waited) == [.repeatPoll])
+            let isLast = number == WorkerState.repeatLimit
+            #expect(state.step(.pollFailed("gone", jitter: 1)).contains(.repeatInBackground) == isLast)
+        }
+        #expect(state.step(.waited) == [.poll(count: 2, isLong: true)])
+        #expect(state.step(.recovered([job])) == [.run(job)])
+    }
+
     @Test func `the wait for a lost server grows to ten seconds`() {
         var state = self.worker()
         _ = state.step(.started)

@@ -34,6 +34,7 @@ extension CodingSamples {
             ),
             .createInstance(.init(definition: .key(key))),
             .createInstance(.init(definition: .processID("", version: nil))),
+            Command(KeyedActivation(.blank, attempt: PollAttempt(tenantID: "t", key: text, number: 2))),
             .cancelInstance(key), Command(WatchJobs(type: "w", tenantIDs: ["a", "b"], node: -3)),
             .activateJobs(
                 .init(
@@ -141,6 +142,9 @@ extension CodingSamples {
             .receive(outbox.content, sourceGroup: 0, sequence: 3), .acknowledge(targetGroup: 1, sequence: 4),
             .returnJob(key, activation: 2), .triggerTimer(key), .expireJob(key), .expireMessage(key),
             .continueSteps(key),
+            InternalCommand(
+                ReturnJob(key: key, activation: 2, attempt: PollAttempt(tenantID: "t", key: "k", number: 1))
+            ),
             .quarantine(subject: .transfer(sourceGroup: 0, sequence: 5), reason: text, mark: quarantine.mark),
             .passOver(2, through: 5),
             .forgetRequests(.polls, through: 6), .closeSubmissions(GatewayID(.results, incarnation: 7), below: 8),

@@ -164,6 +164,30 @@ import Testing
         }
     }
 
+    @Test(arguments: [0, 1] as [Int32]) func `a late release takes no job from a repeat`(first: Int32) throws {
+        try scenario("service-task") { engine in
+            try engine.finishUpgrade()
+            let activation = Command.ActivateJobs(type: "work", worker: "w", timeoutMilliseconds: 60_000, limit: 1)
+            func attempt(_ number: Int32, room: Int32) throws -> Answer {
+                var keyed = KeyedActivation(activation, attempt: .init(tenantID: "t", key: "k", number: number))
+                keyed.room = room
+                return try #require(try engine.send(Command(keyed)))
+            }
+            func isFree(after answer: Answer) throws -> Bool {
+                #expect(answer.activatedJobs?.count == 1)
+                for command in answer.takingBack { try engine.schedule(command) }
+                return try engine.send(.activateJobs(activation))?.activatedJobs?.count == 1
+            }
+            _ = try engine.start("service-task")
+            let lost = try attempt(first, room: 1)
+            let repeated = try attempt(2 * first, room: 0)
+
+            #expect(try !isFree(after: lost))
+            // Without numbers, nobody knows which attempt is the last.
+            #expect(try isFree(after: repeated) == (first == 1))
+        }
+    }
+
     @Test func `what a gateway has given up is executed no more`() throws {
         try scenario("service-task") { engine in
             let gateway = GatewayID(.commands, incarnation: 4)

@@ -77,6 +77,8 @@ final class ScriptedGateway: CommandGateway, QueryGateway, StatusGateway, Cluste
     /// Returns once a waiting command has been cancelled.
     func untilCancelled() async { for await _ in self.cancelled.stream { return } }
 
+    func takeBack(_ commands: [InternalCommand]) {}
+
     func submit(_ command: Command, options: RequestOptions) async -> RequestOutcome {
         let script = self.state.withLock { state in
             state.submissions.append(Submission(command: command, options: options))

@@ -137,7 +137,7 @@ extension APIRequest {
 /// The requests of a job worker.
 extension APIRequest {
     /// Requests up to `count` jobs. With a nil `longPoll`, the server responds immediately.
-    static func activateJobs(_ query: JobQuery, count: Int, longPoll: Duration?) -> APIRequest {
+    static func activateJobs(_ query: JobQuery, count: Int, longPoll: Duration?, attempt: Int? = nil) -> APIRequest {
         var body = JSONFields()
         body["type"] = .string(query.type)
         body["worker"] = .string(query.worker)
@@ -149,6 +149,7 @@ extension APIRequest {
         body["requestTimeout"] = .integer(longPoll.map { $0.wholeMilliseconds } ?? -1)
         if query.isForOwnTenants { body["tenantFilter"] = .string("ASSIGNED") }
         if query.isLeased { body["withLease"] = .bool(true) }
+        body["attempt"] = attempt.map { .integer($0) }
         return APIRequest(
             method: .post,
             path: "/jobs/activation",

@@ -16,6 +16,7 @@ package struct JobWorker: Sendable {
 
     let connection: ServerConnection
     let query: JobQuery
+    private let poller: JobPoller
     let settings: WorkerState.Settings
     let work: any JobWork
     /// The clock, in milliseconds, that stamps each job with the time of its poll.
@@ -38,6 +39,7 @@ package struct JobWorker: Sendable {
     ) {
         self.connection = connection
         self.query = query
+        self.poller = JobPoller(connection: connection, query: query, now: now)
         self.settings = settings
         self.work = work
         self.now = now
@@ -57,18 +59,27 @@ package struct JobWorker: Sendable {
             }
             var state = WorkerState(settings: self.settings)
             var pollCancellation: AsyncStream<Void>.Continuation?
+            var poll = JobPoll(count: 0, begunAt: 0)
             feed.yield(.started)
             for await input in inputs {
                 if case .ended(let report) = input { try self.onReport(report) }
                 for action in state.step(input) {
                     switch action {
                     case .poll(let count, let isLong):
+                        poll = JobPoll(count: count, begunAt: self.now())
                         let (cancelled, cancellation) = AsyncStream.makeStream(of: Void.self)
                         pollCancellation = cancellation
-                        group.addTask {
-                            guard let result = await self.poll(count, isLong: isLong, until: cancelled) else { return }
+                        group.addTask { [poll] in
+                            guard let result = await self.send(poll, isLong: isLong, until: cancelled) else { return }
                             feed.yield(result)
                         }
+                    case .repeatPoll:
+                        poll.attempt += 1
+                        group.addTask { [poll] in
+                            if let result = await self.input(from: poll, longPoll: nil) { feed.yield(result) }
+                        }
+                    case .repeatInBackground:
+                        group.addTask { [poll] in feed.yield(.recovered(await self.recover(poll))) }
                     case .cancelPoll: pollCancellation?.finish()
                     case .run(let job): group.addTask { feed.yield(.ended(await self.finish(job))) }
                     case .handBack(let job): group.addTask { await self.handBack(job) }
@@ -88,9 +99,10 @@ package struct JobWorker: Sendable {
     }
 
     /// The poll's result, or nil when `cancellation` ended first.
-    private func poll(_ count: Int, isLong: Bool, until cancellation: AsyncStream<Void>) async -> WorkerState.Input? {
+    private func send(_ poll: JobPoll, isLong: Bool, until cancellation: AsyncStream<Void>) async -> WorkerState.Input?
+    {
         await withTaskGroup(of: WorkerState.Input?.self) { race in
-            race.addTask { await self.poll(count, isLong: isLong) }
+            race.addTask { await self.send(poll, isLong: isLong) }
             race.addTask {
                 for await _ in cancellation {}
                 return nil
@@ -101,31 +113,45 @@ package struct JobWorker: Sendable {
         }
     }
 
-    private func poll(_ count: Int, isLong: Bool) async -> WorkerState.Input? {
+    private func send(_ poll: JobPoll, isLong: Bool) async -> WorkerState.Input? {
         while self.isPaused() {
             guard (try? await Task.sleep(for: .milliseconds(200))) != nil else { return nil }
         }
         // The worker must assume that a lease starts with its poll, so the poll must leave most of it.
         let wait = min(Self.longPoll, self.query.lease.map { $0 / 3 } ?? Self.longPoll)
-        let request = APIRequest.activateJobs(self.query, count: count, longPoll: isLong ? wait : nil)
-        let askedAt = self.now()
+        return await self.input(from: poll, longPoll: isLong ? wait : nil)
+    }
+
+    /// Sends one attempt. Nil if the task is cancelled.
+    private func input(from poll: JobPoll, longPoll: Duration?) async -> WorkerState.Input? {
         do {
-            let response = try await self.connection.exchange(request)
-            switch ResponseOutcome(response, to: request) {
-            case .success: return .polled(ActivatedJob.list(try response.document(), askedAt: askedAt))
-            case .retry(let failure): throw failure
-            // No jobs within the server's own limit is no error for a worker.
-            case .failure where response.status == 504 || response.status == 408: return .polled([])
-            case .failure(let failure): throw failure
-            }
+            let jobs = try await self.poller.send(poll, longPoll: longPoll)
+            return poll.attempt == 1 ? .polled(jobs) : .repeated(jobs)
         } catch let failure as ClientFailure {
-            if ReportPolicy.isPassing(failure) {
-                return .pollFailed(failure.message, jitter: Double.random(in: 0..<1))
+            guard ReportPolicy.isPassing(failure) else { return .pollRefused(failure) }
+            let jitter = Double.random(in: 0..<1)
+            if poll.attempt > 1 || failure.code == .unavailable || failure.status == 429 {
+                return .pollFailed(failure.message, jitter: jitter)
             }
-            return .pollRefused(failure)
+            // A server or proxy that ends a long poll early is no news for the user.
+            let isOverdue = longPoll != nil && (failure.status == 504 || failure.status == 408)
+            return .pollLost(isOverdue ? nil : failure.message, jitter: jitter)
         } catch {
             return nil
         }
+    }
+
+    /// Repeats a poll until it is answered, or its jobs have timed out anyway.
+    private func recover(_ poll: JobPoll) async -> [ActivatedJob] {
+        var poll = poll
+        let end = ContinuousClock.now + self.query.activationTimeout
+        while .now < end {
+            let wait = RetryDelay.worker.wait(after: poll.attempt, jitter: Double.random(in: 0..<1))
+            guard (try? await Task.sleep(for: wait)) != nil else { break }
+            poll.attempt += 1
+            if let jobs = try? await self.poller.send(poll) { return jobs }
+        }
+        return []
     }
 
     /// Runs the work and reports its outcome.
@@ -182,7 +208,7 @@ package struct JobWorker: Sendable {
     private func handBack(_ job: ActivatedJob) async {
         let outcome = JobOutcome.failed(
             retries: job.retries,
-            message: "handed back: the worker was ending",
+            message: "handed back: the worker was ending or had no room",
             backoff: .zero
         )
         _ = try? await self.connection.exchange(.report(outcome, for: job))

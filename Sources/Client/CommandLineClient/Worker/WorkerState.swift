@@ -27,7 +27,14 @@ package struct WorkerState: Equatable, Sendable {
         case started
         /// A poll brought jobs, or none.
         case polled([ActivatedJob])
+        /// A poll was not executed, or its repeat has failed.
         case pollFailed(String, jitter: Double)
+        /// A poll may have activated jobs, but no response says so. Without a reason, nothing is wrong with the server.
+        case pollLost(String?, jitter: Double)
+        /// The repeat of a lost poll has brought its jobs, or none.
+        case repeated([ActivatedJob])
+        /// The same for ``Action/repeatInBackground``.
+        case recovered([ActivatedJob])
         /// A poll was rejected permanently.
         case pollRefused(ClientFailure)
         /// The wait asked for by ``Action/wait(_:)`` is over.
@@ -41,6 +48,10 @@ package struct WorkerState: Equatable, Sendable {
     enum Action: Equatable, Sendable {
         /// Request up to `count` jobs, with or without long polling.
         case poll(count: Int, isLong: Bool)
+        /// Ask for the jobs of the last poll, under its key.
+        case repeatPoll
+        /// Keep doing so beside new polls.
+        case repeatInBackground
         case cancelPoll
         case run(ActivatedJob)
         /// Return a job unprocessed, so that other workers can take it immediately.
@@ -98,6 +109,8 @@ package struct WorkerState: Equatable, Sendable {
 
     /// How many polls in a row may fail for a worker that is to end by itself: enough for an election.
     static let onceAttemptLimit = 6
+    /// How often a lost poll is repeated before new ones go on. It may depend on a group that stays down.
+    static let repeatLimit = 3
     /// How long a free slot waits for others.
     static let gatheringTime = Duration.milliseconds(20)
 
@@ -107,6 +120,8 @@ package struct WorkerState: Equatable, Sendable {
     private var begun = 0
     private var asking: Asking = .idle
     private var failures = 0
+    /// How often the last poll has been repeated; nil unless it is lost.
+    private var repeats: Int?
     private var isStopping = false
     private var isFinished = false
     private var failure: ClientFailure?
@@ -131,7 +146,22 @@ package struct WorkerState: Equatable, Sendable {
         switch input {
         case .started: break
         case .polled(let jobs): actions += self.take(jobs)
-        case .pollFailed(let reason, let jitter): actions += self.loseServer(reason, jitter: jitter)
+        case .pollFailed(let reason, let jitter):
+            if self.repeats == Self.repeatLimit, !self.settings.endsWhenIdle {
+                self.repeats = nil
+                actions.append(.repeatInBackground)
+            }
+            actions += self.loseServer(reason, jitter: jitter)
+        case .pollLost(let reason, let jitter):
+            self.asking = .idle
+            self.repeats = 0
+            if let reason { actions += self.loseServer(reason, jitter: jitter) }
+        case .repeated(let jobs):
+            self.asking = .idle
+            self.repeats = nil
+            // An empty repeat shows neither that polls succeed nor that nothing is left to do.
+            if !jobs.isEmpty { actions += self.take(jobs) }
+        case .recovered(let jobs): actions += self.begin(jobs)
         case .pollRefused(let failure):
             self.asking = .idle
             self.failure = failure
@@ -159,6 +189,11 @@ package struct WorkerState: Equatable, Sendable {
         self.hasBacklog = jobs.count >= self.asked
         self.isDrained = jobs.isEmpty && !self.hasEndedWhilePolling
         self.hasEndedWhilePolling = false
+        return actions + self.begin(jobs)
+    }
+
+    private mutating func begin(_ jobs: [ActivatedJob]) -> [Action] {
+        var actions: [Action] = []
         for job in jobs {
             // Returns surplus jobs, and those that arrive after a stop was requested.
             guard !self.isStopping, self.places > 0 else {
@@ -228,7 +263,13 @@ package struct WorkerState: Equatable, Sendable {
             self.isFinished = true
             return [.finish(self.failure)]
         }
-        guard !self.isStopping, !hasAllJobs, self.asking == .idle, self.places > 0 else { return [] }
+        guard !self.isStopping, self.asking == .idle else { return [] }
+        if let repeats {
+            self.repeats = repeats + 1
+            self.asking = .polling
+            return [.repeatPoll]
+        }
+        guard !hasAllJobs, self.places > 0 else { return [] }
         // Drained, but jobs are running: their end may bring new ones, and asking before that is pointless.
         if self.settings.endsWhenIdle, self.isDrained { return [] }
         if self.settings.gathersPlaces, self.hasBacklog, 2 * self.places < self.settings.parallel {

@@ -23,12 +23,9 @@ final class LongPollDispatcher: Sendable {
         var isTickPlanned = false
     }
 
-    /// The longest that one group may keep a worker from asking the others.
-    private static let patience = Duration.seconds(2)
     /// A shorter poll might end before the hints arrive, so it asks every group first.
     private static let shortWait = Duration.seconds(1)
     private static let tickInterval = Duration.milliseconds(50)
-    private static let noLeader = RequestOutcome.refused(reason: "no group of instances has a leader at this moment")
 
     private let groups: NodeGroups
     private let node: NodeID
@@ -44,51 +41,43 @@ final class LongPollDispatcher: Sendable {
 
     // MARK: Asking every group
 
-    /// Returns the first non-empty result. Asks every group, whatever is known about it, since its hint may be in
-    /// flight. If all are empty, the caller may wait.
+    /// Asks every group, whatever is known about it, since its hint may be in flight. If all are empty, the caller may
+    /// wait.
     func askInTurn(_ order: [GroupID], _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
-        var outcomes: [RequestOutcome] = []
-        for group in order {
-            let outcome = await search(in: group, command, options)
-            if outcome.result.map({ $0 != command.content.emptyAnswer }) == true { return outcome }
-            outcomes.append(outcome)
+        guard var work = WorkCollection(command, options, in: groups) else {
+            return .failed(reason: "\(command.name) cannot be sent to several groups")
         }
-        // Respond with an empty result if any group gave one, and otherwise with an error.
-        guard let empty = outcomes.first(where: { $0.result != nil }) else {
-            return outcomes.first { $0.rejectionCode != nil } ?? outcomes.first ?? Self.noLeader
+        await work.sweep(order)
+        guard work.isEmpty, !work.isGivenUp, work.outcome.result != nil, let time = options.longPolling else {
+            return work.outcome
         }
-        guard let time = options.longPolling else { return empty }
         if let outcome = await wait(for: time, command, options) { return outcome }
         // The queues are full. Delay the empty response, because the client polls again at once.
         try? await Task.sleep(for: min(time, Self.shortWait))
-        return empty
-    }
-
-    private func search(in group: GroupID, _ command: Command, _ options: RequestOptions) async -> RequestOutcome {
-        guard let runner = groups[group] else { return .refused(reason: "this node has no group \(group)") }
-        return await runner.requests.ask(.command(command), timeout: min(options.timeout, Self.patience))
+        return work.outcome
     }
 
     // MARK: Waiting for hints
 
-    /// Serves a long poll by hints alone.
+    /// Serves a repeat from the receipts of its key, and a long poll by hints.
     ///
     /// - Returns: nil if the command must go to its own group, or to all groups in turn.
     func poll(_ command: Command, _ options: RequestOptions) async -> RequestOutcome? {
-        guard options.idempotencyKey == nil, let time = options.longPolling, time >= Self.shortWait else { return nil }
+        guard options.idempotencyKey == nil else { return nil }
+        var earlier = WorkCollection(command, options, in: groups)
+        if let outcome = await earlier?.recall() { return outcome }
+        guard let time = options.longPolling, time >= Self.shortWait else { return nil }
         return await wait(for: time, command, options)
     }
 
     /// - Returns: nil if the command cannot wait here.
     private func wait(for time: Duration, _ command: Command, _ options: RequestOptions) async -> RequestOutcome? {
         guard let watch = command.content.watch(for: command.requester, by: node),
-            let empty = command.content.emptyAnswer
+            let empty = command.content.emptyAnswer, var work = WorkCollection(command, options, in: groups)
         else { return nil }
-        let worker = lastWorker.add(1, ordering: .relaxed).newValue
-        var turn = await nextTurn(
-            of: worker,
-            after: .arrived(worker, watch: watch, until: clock.now + time.milliseconds)
-        )
+        let until = clock.now + time.milliseconds
+        var worker = lastWorker.add(1, ordering: .relaxed).newValue
+        var turn = await nextTurn(of: worker, after: .arrived(worker, watch: watch, until: until))
         var failed: Set<GroupID> = []
         while case .search(let group) = turn {
             guard !Task.isCancelled else {
@@ -96,30 +85,38 @@ final class LongPollDispatcher: Sendable {
                 return .answered(empty)
             }
             // The hint may be older than the loss of the leader.
-            var outcome = Self.noLeader
-            if groups.leader(of: group) != nil { outcome = await search(in: group, command, options) }
-            var finding = Self.finding(outcome, of: command)
+            var outcome = WorkCollection.noLeader
+            if groups.leader(of: group) != nil { outcome = await work.ask(group) }
+            var finding = Self.finding(outcome, of: command, work)
             if finding == .failed, failed.insert(group).inserted, failed.count >= groups.placement.visibleCount {
                 finding = .gaveUp
             }
             let input = WaitingWorkers.Input.looked(worker, finding, isLedHere: leads(group))
-            guard finding == .nothing || finding == .failed else {
-                take(input)
-                return outcome
+            if finding == .nothing || finding == .failed {
+                turn = await nextTurn(of: worker, after: input)
+                continue
             }
-            turn = await nextTurn(of: worker, after: input)
+            let others =
+                finding == .partial ? state.withLock { $0.workers.sources(beside: worker, now: clock.now) } : []
+            take(input)
+            guard finding == .partial else { return outcome }
+            await work.fill(from: others.filter { groups.leader(of: $0) != nil })
+            guard work.isEmpty, clock.now < until else { return work.outcome }
+            // Other workers have taken what was admitted for this one.
+            worker = lastWorker.add(1, ordering: .relaxed).newValue
+            turn = await nextTurn(of: worker, after: .arrived(worker, watch: watch, until: until))
         }
         guard case .dismissed = turn else { return nil }
-        let numbers = 1...UInt32(groups.placement.visibleCount)
-        return numbers.contains { groups.leader(of: GroupID($0)) != nil } ? .answered(empty) : Self.noLeader
+        let hasLeader = GroupCounts.groups(groups.placement.visibleCount).contains { groups.leader(of: $0) != nil }
+        return hasLeader ? .answered(empty) : WorkCollection.noLeader
     }
 
-    private static func finding(_ outcome: RequestOutcome, of command: Command) -> WaitingWorkers.Finding {
-        guard let answer = outcome.result else {
-            // A quarantine affects one group; every other rejection would be the same in all.
-            return outcome.rejectionCode == nil || outcome.rejectionCode == .invalidState ? .failed : .gaveUp
-        }
-        if answer == command.content.emptyAnswer { return .nothing }
+    private static func finding(_ outcome: RequestOutcome, of command: Command, _ work: WorkCollection)
+        -> WaitingWorkers.Finding
+    {
+        guard let answer = outcome.result else { return outcome.isRejectedEverywhere ? .gaveUp : .failed }
+        if work.isGivenUp { return .gaveUp }
+        if work.isEmpty, !work.hasOffers { return .nothing }
         return command.content.isFilled(by: answer) ? .full : .partial
     }
 
@@ -181,21 +178,10 @@ final class LongPollDispatcher: Sendable {
         Task { [self] in
             let time = Duration.milliseconds(WaitingWorkers.watchMilliseconds)
             let requests = groups[watch.group]?.requests
-            let outcome = await requests?.ask(.command(command), waits: time, timeout: Self.patience)
+            let outcome = await requests?.ask(.command(command), waits: time, timeout: WorkCollection.patience)
             var hint = WaitingWorkers.Hint.failed
             if case .answered(let answer)? = outcome { hint = answer == command.content.emptyAnswer ? .nothing : .ask }
             take(.watched(watch, hint, isLedHere: leads(watch.group)))
         }
-    }
-}
-
-extension RequestOutcome {
-    /// The answer, unless it is a rejection.
-    fileprivate var result: Answer? {
-        if case .answered(let answer) = self, rejectionCode == nil { answer } else { nil }
-    }
-
-    fileprivate var rejectionCode: Rejection.Code? {
-        if case .answered(.rejected(let rejection)) = self { rejection.code } else { nil }
     }
 }

@@ -8,6 +8,7 @@ package import StateMachine
 package struct NodeCommands: CommandGateway {
     /// How long a command waits for the feature level that it needs.
     private static let levelPatience = Duration.seconds(6)
+    private static let held = "no jobs are handed out during a hold"
 
     private let groups: NodeGroups
     private let hold: Hold
@@ -25,7 +26,10 @@ package struct NodeCommands: CommandGateway {
 
     package func submit(_ command: Command, options: RequestOptions) async -> RequestOutcome {
         var (command, options) = (command, options)
-        if hold.isHeld, let outcome = await hold.intercept(command, &options) { return outcome }
+        if hold.isHeld, let outcome = await hold.intercept(command, &options) {
+            // An empty answer would say that earlier attempts have activated nothing.
+            return options.attempt ?? 0 > 1 && outcome.result != nil ? .refused(reason: Self.held) : outcome
+        }
         if firstLevel.reason != nil {
             // A runner counts its lease from the start of its long poll, so the wait must not extend the poll.
             let pollEnd = options.longPolling.map { ContinuousClock.now + $0 }
@@ -36,6 +40,7 @@ package struct NodeCommands: CommandGateway {
             }
         }
         if command.traceParent != nil, groups.clusterLevel < TraceParent.since { command.traceParent = nil }
+        if let empty = command.content.emptyAnswer { return await poll(command, options, empty: empty) }
         var outcome = await submitOnce(command, options: options)
         var (pause, waited) = (Duration.milliseconds(50), Duration.zero)
         // An upgraded cluster, or a group that is added, reaches the supported level within seconds.
@@ -46,9 +51,27 @@ package struct NodeCommands: CommandGateway {
             pause = min(pause * 2, .seconds(1))
             outcome = await submitOnce(command, options: options)
         }
-        // A long poll may have waited since before the hold. Its jobs time out, as if the answer had been lost.
-        if hold.isHeld, let empty = command.content.emptyAnswer { return .answered(empty) }
         return outcome
+    }
+
+    package func takeBack(_ commands: [InternalCommand]) { groups.takeBack(commands) }
+
+    /// Submits a command that hands out work. It waits for no feature level, since its client can do without.
+    private func poll(_ command: Command, _ options: RequestOptions, empty: Answer) async -> RequestOutcome {
+        var (command, options) = (command, options)
+        if let key = options.idempotencyKey, let request = command.content as? any WorkRequest {
+            let keyed = request.keyed(key, tenantID: command.tenantID, attempt: options.attempt)
+            let isSpread = groups.placement.visibleCount > 1 && type(of: keyed).since <= groups.clusterLevel
+            if isSpread || options.attempt != nil {
+                command = command.replacing(keyed)
+                options.idempotencyKey = nil
+            }
+        }
+        let outcome = await submitOnce(command, options: options)
+        // A long poll may have waited since before the hold, or its client may have left.
+        guard hold.isHeld || Task.isCancelled && options.allowsTakingBack else { return outcome }
+        if options.allowsTakingBack { takeBack(outcome.result?.takingBack ?? []) }
+        return options.attempt ?? 0 > 1 ? .refused(reason: Self.held) : .answered(empty)
     }
 
     private func submitOnce(_ command: Command, options: RequestOptions) async -> RequestOutcome {

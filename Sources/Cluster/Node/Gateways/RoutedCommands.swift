@@ -23,7 +23,7 @@ final class RoutedCommands: Sendable {
         guard let counts = groups.placement.counts else {
             return .refused(reason: "this node has not received the placement of groups yet")
         }
-        if options.longPolling != nil, let outcome = await work.poll(command, options) { return outcome }
+        if command.content.emptyAnswer != nil, let outcome = await work.poll(command, options) { return outcome }
         let route = router.withLock { [groups, node] router in
             router.follow(counts)
             router.follow(groups.placement.slots, drained: groups.placement.drainedGroups)

@@ -164,10 +164,7 @@ final class BatchExecutor {
         guard request.id.lane == .client, try batch.state.clientRequestCount() >= limits.rememberedKeys,
             try batch.state.answeredRequest(request.id) == nil
         else { return true }
-        let reason = """
-            \(limits.rememberedKeys) idempotency keys are kept, each for a day, and there is room for no more; try \
-            again later, or send the request without a key
-            """
+        let reason = AnsweredRequest.noRoom(among: limits.rememberedKeys)
         batch.outcome.answers.append((request.id, .refused(reason: reason)))
         return false
     }

@@ -35,6 +35,8 @@ final class PendingCommands {
 
     /// Queues an internal command from outside. Dropping one is safe: its sender repeats it, or can do without.
     func admit(_ command: InternalCommand, isLeader: Bool) {
+        // What was sent to a leader for its own decision must not wait here for a later term.
+        if !isLeader, command.mayBeSent, command.source == .leader { return }
         let isTaken = isLeader && (!queue.isHeld || CommandQueue.Item.scheduled(command).passesHold)
         if isTaken || queue.urgentCount < limits.duePerBatch { schedule(command) }
     }

@@ -31,6 +31,12 @@ package struct OpenSubmissions: Sendable {
         return sequence >= lowestOpen && sequence <= last && !ended.contains(sequence)
     }
 
+    /// Whether a request is one of these, and will not be sent again.
+    func hasEnded(_ id: RequestID) -> Bool {
+        guard case .gateway(self.gateway, _) = id else { return false }
+        return !isOpen(id)
+    }
+
     func checkInvariants(_ expect: (Bool, @autoclosure () -> String) -> Void) {
         expect(lowestOpen <= last + 1, "the lowest open request of lane \(gateway.lane) never began")
         expect(!ended.contains(lowestOpen), "the lowest open request of lane \(gateway.lane) has ended")
@@ -55,6 +61,8 @@ struct OpenLanes: Sendable {
     mutating func begin(in lane: RequestLane) -> RequestID { lanes[Int(lane.rawValue)].begin() }
 
     mutating func end(_ id: RequestID) { lanes[Int(id.lane.rawValue)].end(id) }
+
+    func hasEnded(_ id: RequestID) -> Bool { self[id.lane].hasEnded(id) }
 }
 
 /// Tracks, on a leader, which requests the gateways have finished, so that their receipts can be deleted early.

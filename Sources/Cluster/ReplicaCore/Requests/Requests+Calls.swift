@@ -44,7 +44,7 @@ extension Requests {
             if isAlone { return end(caller, .refused(reason: "group \(group) has no leader at this moment")) }
             // An election takes a second or two; without a quorum there is nothing to wait for.
             let isHopeless = now - call.begun > Self.quorumPatience && !reach.hasQuorum(members)
-            if isHopeless { giveUp(caller) } else { park(caller) }
+            if isHopeless, !call.isOrphan { giveUp(caller) } else { park(caller) }
             return
         }
         if !looking.isEmpty { looking.remove(caller) }
@@ -104,9 +104,6 @@ extension Requests {
 
     mutating func returned(_ caller: Caller, _ forwardID: UInt64, _ outcome: RequestOutcome) {
         if leaderTransfers[caller] != nil { return heard(caller, forwardID, outcome) }
-        if !orphans.isEmpty, orphans.remove(forwardID) != nil, case .answered(let answer) = outcome {
-            for command in answer.takingBack { pass(command) }
-        }
         guard case .away(forwardID: forwardID, to: _)? = calls[caller]?.place else { return }
         conclude(caller, outcome)
     }
@@ -116,7 +113,9 @@ extension Requests {
         guard let call = calls[caller] else { return }
         switch outcome {
         case .misdirected(let reason):
-            guard !isAlone else { return end(caller, .refused(reason: reason)) }
+            guard !isAlone, !call.isOrphan || call.uncertainty != nil else {
+                return end(caller, .refused(reason: reason))
+            }
             calls[caller]?.lastReason = reason
             park(caller)
             if call.deadline <= now { giveUp(caller) }
@@ -127,12 +126,13 @@ extension Requests {
             // A request that only awaits a known instance may be repeated any number of times.
             let uncertainties = call.uncertainties + (instance == nil ? 1 : 0)
             calls[caller]?.uncertainties = uncertainties
-            if uncertainties >= Self.uncertaintyLimit || call.deadline <= now {
-                return end(caller, uncertainty.outcome)
-            }
+            if uncertainties >= Self.uncertaintyLimit { return end(caller, uncertainty.outcome) }
             park(caller)
+            if call.deadline <= now { endUnanswered(caller, uncertainty.outcome) }
         // Only the last attempt is known not to have been executed.
-        case .refused: end(caller, call.uncertainty?.outcome ?? outcome)
+        case .refused:
+            park(caller)
+            endUnanswered(caller, call.uncertainty?.outcome ?? outcome)
         case .answered, .failed, .impossible, .tooEarly: end(caller, outcome)
         }
     }
@@ -141,7 +141,8 @@ extension Requests {
         guard let call = calls.removeValue(forKey: caller) else { return }
         if !looking.isEmpty { looking.remove(caller) }
         lanes.end(call.id)
-        act(.answer(caller, outcome))
+        guard call.isOrphan else { return act(.answer(caller, outcome)) }
+        if case .answered(let answer) = outcome { for command in answer.takingBack { pass(command) } }
     }
 
     /// Ends a call for which no leader was found, or whose caller has left.
@@ -152,13 +153,12 @@ extension Requests {
         case .looking:
             let detail = call.lastReason.map { " (\($0))" } ?? ""
             let reason = reach.noQuorumReason(group: group, members) + detail
-            end(caller, call.uncertainty?.outcome ?? .refused(reason: reason))
+            endUnanswered(caller, call.uncertainty?.outcome ?? .refused(reason: reason))
         case .here:
             let instance = stopWaiting(caller, for: call.id)
-            end(caller, Self.farewell(emptyAnswer, instance ?? call.uncertainty?.instance))
-        case .away:
-            withdrawForGood(caller, call)
-            end(caller, Self.farewell(emptyAnswer, call.uncertainty?.instance))
+            park(caller)
+            endUnanswered(caller, Self.farewell(emptyAnswer, instance ?? call.uncertainty?.instance))
+        case .away: endUnanswered(caller, Self.farewell(emptyAnswer, call.uncertainty?.instance))
         }
     }
 
@@ -171,19 +171,30 @@ extension Requests {
             let instance = stopWaiting(caller, for: call.id)
             conclude(caller, .unknown(reason: Self.tooLate, instance: instance))
         case .away(_, let node):
-            withdrawForGood(caller, call)
-            conclude(caller, .unknown(reason: "node \(node) did not answer in time"))
+            let reason = "node \(node) did not answer in time"
+            endUnanswered(caller, .unknown(reason: reason, instance: call.uncertainty?.instance))
         }
     }
 
-    /// Ends the last attempt of a forwarded call. Jobs may already be in the response, and would be stuck until their
-    /// time-out, so the response is still awaited to release them. A client with an idempotency key can retry instead.
-    private mutating func withdrawForGood(_ caller: Caller, _ call: Call) {
-        guard case .away(let forwardID, let node) = call.place, call.operation.emptyAnswer != nil,
-            call.id.lane != .client
-        else { return act(.withdraw(caller)) }
-        orphans.insert(forwardID)
-        act(.dismiss(call.id, at: node))
+    /// Responds to a caller whose call is parked or forwarded. Jobs that it may have activated would be stuck until
+    /// their time-out, so such a call goes on until a leader has answered it.
+    private mutating func endUnanswered(_ caller: Caller, _ outcome: RequestOutcome) {
+        guard var call = calls[caller] else { return }
+        guard call.mayHoldJobs, !call.isOrphan else {
+            if case .away = call.place { act(.withdraw(caller)) }
+            return end(caller, outcome)
+        }
+        if case .away(_, let node) = call.place {
+            // A dismissed request is answered without a look at its receipt, which an earlier attempt may have left.
+            act(call.uncertainty == nil ? .dismiss(call.id, at: node) : .withdraw(caller))
+        }
+        act(.answer(caller, outcome))
+        call.isOrphan = true
+        call.waitsUntil = nil
+        call.deadline = max(call.deadline, now + Self.orphanPatience)
+        calls[caller] = call
+        if call.uncertainty != nil { park(caller) }
+        nextDeadline = min(nextDeadline, call.deadline)
     }
 
     /// Ends a call because the node is stopping.
@@ -196,6 +207,13 @@ extension Requests {
 }
 
 extension Requests.Call {
+    /// Whether a leader may have handed out something for it that only this node can ask for again. A client with an
+    /// idempotency key can do that itself.
+    var mayHoldJobs: Bool {
+        guard id.lane != .client, id.lane != .local, operation.emptyAnswer != nil else { return false }
+        return uncertainty != nil || place != .looking
+    }
+
     /// When the call times out. A remote leader gets a grace period for its final response.
     var end: WallTime {
         if case .away = place { deadline + Requests.lastWordPatience } else { deadline }

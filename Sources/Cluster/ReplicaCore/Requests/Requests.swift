@@ -45,6 +45,8 @@ package struct Requests: Sendable {
         var uncertainty: Uncertainty?
         /// Why the last attempt was certainly not executed.
         var lastReason: String?
+        /// Its caller has got a response without jobs. It goes on only to release those that it may have activated.
+        var isOrphan = false
     }
 
     /// A request that another node has forwarded here.
@@ -69,6 +71,8 @@ package struct Requests: Sendable {
     static let lastWordPatience: Int64 = 150
     /// How long a former leader may take to answer once another one is known, in milliseconds.
     static let formerLeaderPatience: Int64 = 200
+    /// How long a call without a caller goes on, in milliseconds. Its receipt is kept no longer.
+    static let orphanPatience: Int64 = 60_000
     /// The minimum interval between attempts to wake a group, in milliseconds.
     static let wakingPatience: Int64 = 100
     /// The longest time-outs accepted from another node, in milliseconds: for commands, and for operators' requests.
@@ -89,8 +93,6 @@ package struct Requests: Sendable {
     var questions: [ReadSource: ReadIndexRequests]
     var lanes: OpenLanes
     var lastForwardID: UInt64 = 0
-    /// Attempts whose callers have left, but whose response may carry jobs that must be released.
-    var orphans: Set<UInt64> = []
     /// A lower bound of all callers' deadlines.
     var nextDeadline = WallTime.max
     /// When to withdraw the calls that are still with a former leader.
@@ -221,7 +223,11 @@ package struct Requests: Sendable {
 
     private mutating func answered(_ id: RequestID, _ outcome: RequestOutcome) {
         guard waiting[id] == nil, case .answered(let answer) = outcome else { return notifyAll(id, outcome) }
-        for command in answer.takingBack { act(.takeBack(command)) }
+        // A deposed leader knows only of its own requests that no other leader is asked.
+        let isPassedOn = !isAlone && leader != node && lanes.hasEnded(id)
+        for command in answer.takingBack {
+            if isPassedOn { pass(command) } else { act(.takeBack(command)) }
+        }
     }
 
     private mutating func notifyAll(_ id: RequestID, _ outcome: RequestOutcome) {
@@ -295,8 +301,8 @@ package struct Requests: Sendable {
         if let remoteCaller = remoteCallers.removeValue(forKey: caller) {
             let instance = stopWaiting(caller, for: remoteCaller.id)
             act(.answer(caller, Self.farewell(remoteCaller.emptyAnswer, instance)))
-        } else if calls[caller] != nil {
-            giveUp(caller)
+        } else if let call = calls[caller] {
+            if !call.isOrphan { giveUp(caller) }
         } else if leaderTransfers[caller] != nil {
             endTransfer(caller, Self.farewell(nil, nil))
         } else if stopsReading(caller) {
@@ -307,6 +313,9 @@ package struct Requests: Sendable {
     static func farewell(_ emptyAnswer: Answer?, _ instance: Key?) -> RequestOutcome {
         emptyAnswer.map { .answered($0) } ?? .unknown(reason: "the caller is gone", instance: instance)
     }
+
+    /// Whether a call is open, with or without a caller.
+    package var hasCalls: Bool { !calls.isEmpty }
 
     /// Whether a tick would do anything. Watches wait for minutes, in every group.
     package func needsTick(now: WallTime) -> Bool {

@@ -74,6 +74,11 @@ package struct WaitingWorkers: Sendable {
 
     package var hasWorkers: Bool { !workers.isEmpty }
 
+    /// The other groups from which a worker that is asking one should fill its batch.
+    package func sources(beside worker: Worker, now: WallTime) -> [GroupID] {
+        workers[worker].flatMap { lines[$0.line]?.sources(beside: worker, now: now) } ?? []
+    }
+
     /// Takes an input and returns what is to be done, in order.
     ///
     /// - Parameter groups: how many groups of instances there are; at least one, and never fewer than before.
@@ -85,7 +90,7 @@ package struct WaitingWorkers: Sendable {
             guard let line = findLine(for: watch, groups: groups, &actions) else { return [.turnAway(worker)] }
             workers[worker] = (line, until)
             lines[line]?.enter(worker)
-            changed = line
+            lines[line]?.proceed(groups: groups, now: now, newcomer: worker, &actions)
         case .left(let worker): dismiss(worker, &actions)
         case .looked(let worker, let finding, let isLedHere):
             guard let (line, until) = workers[worker] else { break }

@@ -10,6 +10,8 @@ struct WorkerQueue: Sendable {
     private struct Source {
         /// Nil while no watch is in the group.
         var watchedSince: WallTime?
+        /// The worker on whose arrival the watch was sent.
+        var watchedFor: Worker?
         /// How many more workers may be sent there.
         var credit = 0
         /// How many workers are asking it now.
@@ -62,6 +64,15 @@ struct WorkerQueue: Sendable {
     private subscript(group: GroupID) -> Source {
         get { sources[Int(group.rawValue) - 1] }
         set { sources[Int(group.rawValue) - 1] = newValue }
+    }
+
+    /// The other groups that may have work for a worker that is asking one: those with credit, and those whose hint may
+    /// be in flight because nobody was watching them when it arrived.
+    func sources(beside worker: Worker, now: WallTime) -> [GroupID] {
+        let unknown = GroupCounts.groups(sources.count).filter { group in
+            self[group].watchedFor == worker && now - (self[group].watchedSince ?? now) < Self.shortestWatch
+        }
+        return (near + far + unknown).filter { $0 != looking[worker] }
     }
 
     // MARK: Inputs
@@ -125,7 +136,8 @@ struct WorkerQueue: Sendable {
     }
 
     /// Watches go out even if every worker can be sent somewhere: a backlog in one group must not hide the others.
-    mutating func proceed(groups: Int, now: WallTime, _ actions: inout [WaitingWorkers.Action]) {
+    mutating func proceed(groups: Int, now: WallTime, newcomer: Worker? = nil, _ actions: inout [WaitingWorkers.Action])
+    {
         guard !waiting.isEmpty else { return }
         while sources.count < groups {
             sources.append(Source())
@@ -134,6 +146,7 @@ struct WorkerQueue: Sendable {
         while let first = resting.first, first.until <= now { unwatched.append(resting.removeFirst().group) }
         for group in unwatched {
             self[group].watchedSince = now
+            self[group].watchedFor = newcomer
             actions.append(.watch(WaitingWorkers.Watch(line: id, group: group), watch))
         }
         unwatched.removeAll(keepingCapacity: true)

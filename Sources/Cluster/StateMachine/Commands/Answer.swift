@@ -23,7 +23,7 @@ package protocol AnswerKind: Hashable, Sendable, BinaryCodable {
     static var number: UInt16 { get }
     /// What is stored for retries of the request; nil if it created nothing.
     var receipt: Receipt? { get }
-    /// The commands that release what it hands out, if nobody receives it.
+    /// The commands that release what it hands out, if nobody receives it. Each has the key of its target as its mark.
     var takingBack: [InternalCommand] { get }
 }
 

@@ -36,7 +36,7 @@ package protocol InternalCommandKind: Hashable, Sendable, BinaryCodable {
 package enum InternalCommandSource: Hashable, Sendable {
     /// It follows from the state, where it is found again.
     case state
-    /// A leader decided it, and the next leader will decide the same.
+    /// A leader decided it, and the next leader decides anew.
     case leader
     /// It was sent once, and is kept until it is executed.
     case message

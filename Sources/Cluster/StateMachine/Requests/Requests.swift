@@ -130,3 +130,22 @@ public struct AnsweredRequest: Hashable, Sendable {
         self.answeredAt = answeredAt
     }
 }
+
+extension AnsweredRequest {
+    /// The most idempotency keys that a group keeps.
+    package static let keyLimit = 10_000_000
+
+    package static func noRoom(among keys: Int) -> String {
+        "\(keys) idempotency keys are kept, each for a day, and there is room for no more; try again later, or send "
+            + "the request without a key"
+    }
+
+    /// - Throws: a rejection if the request's id was used for another command than that with this hash.
+    package func check(isOf hash: Int64) throws {
+        guard commandHash != hash, commandHash != CommandHash.unknown else { return }
+        throw Rejection(
+            .alreadyExists,
+            "The idempotency key \(id) was already used for a different request. Use a new key for each new request"
+        )
+    }
+}

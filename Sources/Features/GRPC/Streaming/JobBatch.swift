@@ -14,10 +14,18 @@ struct JobBatch {
         let lease: String
 
         var bytes: Int { 512 + self.message.variables.utf8.count + self.message.customHeaders.utf8.count }
+
+        /// Releases it without using a retry. A lease ends with the number of its activation.
+        var takingBack: InternalCommand? {
+            let activation = self.lease.split(separator: "-").last.flatMap { Int32($0) }
+            return activation.map { .returnJob(Key(rawValue: self.message.key), activation: $0) }
+        }
     }
 
     private let jobs: [Job]
     private let call: GRPCCall
+    /// Under an idempotency key, a repeat may have received the jobs.
+    private let hasKey: Bool
 
     init(activating request: ZeebeActivateJobsRequest, for call: GRPCCall, headers: HeaderList) async throws {
         let answer = try await call.send(.POST, "/v2/jobs/activation", headers: headers) { body in
@@ -32,6 +40,7 @@ struct JobBatch {
         }
         self.jobs = try answer.items().map(Job.init)
         self.call = call
+        self.hasKey = headers.contains(name: "idempotency-key")
     }
 
     /// Writes the jobs, at least one at a time. Those that cannot be written are offered again.
@@ -39,7 +48,7 @@ struct JobBatch {
         var rest = self.jobs[...]
         let budget = self.call.stream.roomForAnswer()
         defer {
-            self.call.stream.backend.giveBack(rest.map { ($0.message.key, $0.lease) })
+            if !self.hasKey { self.call.stream.backend.commands.takeBack(rest.compactMap(\.takingBack)) }
             withExtendedLifetime(budget) {}
         }
         guard budget.resize(to: rest.reduce(0) { $0 + $1.bytes }) else { throw CallError(Problem.noRoomForAnswer) }

@@ -41,7 +41,7 @@ enum JobRoutes {
                 "maxJobsToActivate": .integer(in: 1...Int64(Int32.max)), "fetchVariable?": [.text],
                 "requestTimeout?": .integer, "tenantIds?": [.tenant],
                 "tenantFilter?": .words(["PROVIDED", "ASSIGNED"]),
-                "withLease?": .boolean,
+                "withLease?": .boolean, "attempt?": .integer(in: 1...Int64(Int32.max)),
             ],
             gives: ["jobs": [.named("ActivatedJob", jobShape)]],
             handler: activate
@@ -117,17 +117,37 @@ enum JobRoutes {
         let requestTimeout: Int64 = try body.integer("requestTimeout") ?? 0
 
         var options = try call.options()
-        guard requestTimeout >= 0 else {
-            return try Self.response(try await call.submit(.activateJobs(command)))
+        options.attempt = try body.integer("attempt", in: 1...Int32.max)
+        guard options.attempt == nil || options.idempotencyKey != nil else {
+            throw Problem.invalid("'attempt' counts the attempts under one key. Send an 'Idempotency-Key' with it")
+        }
+        let answer = try await Self.answer(to: command, options, requestTimeout: requestTimeout, call)
+        var response = try Self.response(answer)
+        if options.allowsTakingBack, answer.activatedJobs?.isEmpty == false {
+            response.onLoss = { [commands = call.backend.commands] in commands.takeBack(answer.takingBack) }
+        }
+        return response
+    }
+
+    private static func answer(
+        to command: Command.ActivateJobs,
+        _ options: RequestOptions,
+        requestTimeout: Int64,
+        _ call: Call
+    ) async throws -> Answer {
+        // A repeat takes no new jobs, so it has nothing to wait for.
+        guard requestTimeout >= 0, options.attempt ?? 1 == 1 else {
+            return try await call.submit(.activateJobs(command), options: options)
         }
         let wait =
             requestTimeout == 0
             ? call.limits.longPolling : min(.milliseconds(requestTimeout), call.limits.longestWait)
         guard command.processIDs(for: call.access) == nil else {
-            return try Self.response(try await Self.poll(.activateJobs(command), options, for: wait, call))
+            return try await Self.poll(.activateJobs(command), options, for: wait, call)
         }
+        var options = options
         options.longPolling = wait
-        return try Self.response(try await call.submitWaiting(.activateJobs(command), options: options))
+        return try await call.submitWaiting(.activateJobs(command), options: options)
     }
 
     /// Polls for a worker that may take only some of the jobs. A group wakes one waiting worker per job. If it woke

@@ -26,6 +26,7 @@ enum LoadModels {
         case .timer, .awaited: Shape(jobs: ["Task_Work": 1], elements: ["Event_Wait", "End"])
         case .message: Shape(jobs: [:], elements: ["Event_Message", "End"])
         case .mailbox: Shape(jobs: [:], elements: ["Event_Wait", "Event_Message", "End"])
+        case .command: Shape(jobs: ["Task_Command": 1], elements: ["End"])
         case .parallel: Shape(jobs: ["Task_Left": 1, "Task_Right": 1], elements: ["Join", "End"])
         case .retries: Shape(jobs: ["Task_Flaky": 1], elements: ["Scope", "End"])
         }
@@ -47,6 +48,16 @@ enum LoadModels {
             )
         case .message: self.waiting(self.processID(model), element: "Event_Message", message: self.messageName)
         case .mailbox: self.mailboxXML
+        case .command:
+            self.document(
+                self.processID(model),
+                """
+                <bpmn:startEvent id="Start" />
+                \(self.task("Task_Command", CommandWorkers.type))
+                <bpmn:endEvent id="End" />
+                \(self.flow(1, "Start", "Task_Command"))\(self.flow(2, "Task_Command", "End"))
+                """
+            )
         case .parallel:
             self.document(
                 self.processID(model),

@@ -33,6 +33,7 @@ struct Verdict: Hashable, Sendable {
                 )
             )
         }
+        if let limit = expected.jobDelay { result.append(Self.jobDelay(record, limit)) }
         if expected.refusesWithoutQuorum { result.append(Self.quorum(record)) }
         if let cleanup = record.cleanup { result.append(cleanup) }
         // Nothing watches the processes of a running cluster.
@@ -97,6 +98,14 @@ struct Verdict: Hashable, Sendable {
             verdict(expected.recoveryMedian, distribution.median, "median"),
             verdict(expected.recoveryMaximum, distribution.maximum, "longest"),
         ].compactMap { $0 }
+    }
+
+    private static func jobDelay(_ record: DrillRecord, _ limit: Double) -> Verdict {
+        Verdict(
+            expectation: "longest delay of a job of 'thalweg work' at most \(Figures.milliseconds(limit))",
+            found: record.jobDelayText ?? "the load had no such job",
+            holds: record.jobDelays.max() ?? .infinity <= limit
+        )
     }
 
     private static func alarms(_ record: DrillRecord) -> [Verdict] {

@@ -78,6 +78,7 @@ enum JSONReport {
         }
         members.set("instances", .object(instances))
         members.set("jobsCompleted", .int(Int64(record.jobsCompleted)))
+        members.set("longestJobDelaySeconds", record.jobDelays.max().map { Self.number($0) } ?? .null)
         members.set("messagesPublished", .int(Int64(record.messagesPublished)))
         members.set("registerOperations", .int(Int64(record.registerOperations)))
         members.set("acknowledgedPerInterval", .array(timeline.counts.map { .int(Int64($0)) }))

@@ -109,6 +109,7 @@ struct ReportTables {
             if let count = self.record.instances[model] { rows.append(["instances of \(model.rawValue)", "\(count)"]) }
         }
         rows.append(["jobs completed", "\(self.record.jobsCompleted)"])
+        if let delay = self.record.jobDelayText { rows.append(["delay of a job of 'thalweg work'", delay]) }
         rows.append(["messages published", "\(self.record.messagesPublished)"])
         rows.append(["operations on registers", "\(self.record.registerOperations)"])
         for (reason, count) in self.record.repeats.sorted(by: { $0.key < $1.key }) {

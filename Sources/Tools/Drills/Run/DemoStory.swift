@@ -161,6 +161,7 @@ final class DemoStory: DrillNarrator {
         case .parallel: "two jobs side by side"
         case .retries: "a job that fails and is tried again"
         case .awaited: "waited for by its creator"
+        case .command: "a shell command"
         case .mailbox: "an early or a late message"
         }
     }

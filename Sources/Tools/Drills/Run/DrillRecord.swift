@@ -17,6 +17,8 @@ struct DrillRecord: Sendable {
     /// Instances started and acknowledged, by model.
     var instances: [LoadModel: Int] = [:]
     var jobsCompleted = 0
+    /// Seconds from the creation to the completion of each job of `thalweg work`; infinite if it is still open.
+    var jobDelays: [Double] = []
     var messagesPublished = 0
     var repeats: [String: Int] = [:]
     var findings: [Finding] = []
@@ -54,6 +56,15 @@ struct DrillRecord: Sendable {
     /// From each fault to the next acknowledged command; nil where none came.
     var recoveries: [Double?] {
         self.faults.map { Timeline.recovery(since: $0.recoveryBase, self.acknowledgements) }
+    }
+
+    /// Nil without jobs of `thalweg work`.
+    var jobDelayText: String? {
+        let delays = Distribution(self.jobDelays)
+        guard let median = delays.median, let longest = delays.maximum else { return nil }
+        guard longest.isFinite else { return "\(self.jobDelays.count { !$0.isFinite }) jobs were not completed" }
+        let figures = "\(Figures.milliseconds(longest)) (longest), \(Figures.milliseconds(median)) (median)"
+        return "\(figures) of \(self.jobDelays.count) jobs"
     }
 
     var verdicts: [Verdict] { Verdict.all(of: self) }

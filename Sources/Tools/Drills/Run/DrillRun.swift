@@ -280,6 +280,9 @@ final class DrillRun: Sendable {
             record.doubled = shown.map { Audit(ledger: contents).count(.doubled, in: $0.records) }.max() ?? 0
         }
         record.findings += self.ballastFindings()
+        if self.scenario.load.instancesPerSecond[.command] != nil, let node = self.cluster.present.first {
+            record.jobDelays = (try? CommandWorkers.delays(at: self.cluster.addresses[node])) ?? []
+        }
         record.findings += Audit.differences(shown)
         let history = self.recorder.history
         record.registerOperations = history.operations.count

@@ -121,6 +121,9 @@ final class DrillStage: Sendable {
 
     /// Founds and starts the cluster and waits until it takes commands.
     func start() throws {
+        if self.isForeign, self.scenario.load.instancesPerSecond[.command] != nil {
+            throw DrillFailure("The model 'command' is not for a running cluster. Use another one, or omit --cluster")
+        }
         if !self.isForeign {
             for node in self.scenario.latecomers { self.cluster.change(node) { $0.isInCluster = false } }
             for (node, site) in self.scenario.sitesOfNodes.enumerated() where site.isStandby {
@@ -232,6 +235,11 @@ final class DrillStage: Sendable {
                     errors: "\(self.folder)/\(name).errors"
                 )
                 workers.append((process, log))
+                guard self.scenario.load.instancesPerSecond[.command] != nil else { continue }
+                let files = "\(self.folder)/\(name)-command"
+                let real = try CommandWorkers.start(self.options.ownExecutable, addresses: addresses, files: files)
+                // The audit finds its completions in the cluster.
+                workers.append((real, "/dev/null"))
             }
         }
         return workers

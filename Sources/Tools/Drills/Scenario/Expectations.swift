@@ -25,6 +25,8 @@ package struct Expectations: Hashable, Sendable {
     package var noAlarms: [String] = []
     /// On a running cluster, the alarm of a kill or a silence reaches its channels. Nil: if there are any.
     package var alarmDelivered: Bool?
+    /// Longest allowed time from the creation of a job of `thalweg work` to its completion, in seconds.
+    package var jobDelay: Double?
 }
 
 /// A sign of trouble for operators.

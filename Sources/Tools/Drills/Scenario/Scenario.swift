@@ -106,6 +106,8 @@ package enum LoadModel: String, CaseIterable, Hashable, Sendable {
     /// Like `message`, but the message is buffered or the instance waits for some seconds. It then listens for a
     /// duplicate.
     case mailbox
+    /// One job, which `thalweg work` does.
+    case command
 
     /// Whether the load publishes a message for each instance.
     var hasMessage: Bool { self == .message || self == .mailbox }

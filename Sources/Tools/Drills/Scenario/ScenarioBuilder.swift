@@ -147,7 +147,7 @@ enum ScenarioBuilder {
     private static func expectations(_ node: DocumentNode) throws(ScenarioError) -> Expectations {
         let members = try node.members([
             "recovery", "availability", "nothingLost", "nothingDoubled", "linearizable", "digestsEqual", "finishAll",
-            "alarms", "refusesWithoutQuorum", "detection", "noAlarms", "alarmDelivered",
+            "alarms", "refusesWithoutQuorum", "detection", "noAlarms", "alarmDelivered", "jobDelay",
         ])
         let recovery = try members["recovery"]?.members(["p50", "max"]) ?? [:]
         var alarms: [AlarmSign] = []
@@ -174,7 +174,8 @@ enum ScenarioBuilder {
             refusesWithoutQuorum: try members["refusesWithoutQuorum"]?.flag() ?? false,
             detectionMaximum: try members["detection"]?.duration(0.001...3_600),
             noAlarms: noAlarms,
-            alarmDelivered: try members["alarmDelivered"]?.flag()
+            alarmDelivered: try members["alarmDelivered"]?.flag(),
+            jobDelay: try members["jobDelay"]?.duration(0.001...3_600)
         )
     }
 

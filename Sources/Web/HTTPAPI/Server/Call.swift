@@ -100,7 +100,10 @@ extension Call {
 
     /// Submits a command and returns its result. A rejection is thrown.
     package func submit(_ command: Command) async throws(Problem) -> Answer {
-        let options = try self.options()
+        try await self.submit(command, options: self.options())
+    }
+
+    package func submit(_ command: Command, options: RequestOptions) async throws(Problem) -> Answer {
         let outcome = await self.backend.commands.submit(self.signed(command), options: options)
         let answer = try Self.answer(outcome, command.name)
         if case .made(let key, let tenantID) = answer { self.note?.set(created: key, tenantID: tenantID) }

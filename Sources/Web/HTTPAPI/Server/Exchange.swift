@@ -201,7 +201,10 @@ final class Exchange {
     private func answer(_ response: Response) {
         self.client.working(nil)
         self.closePipe(.cutOff)
-        guard !self.isAbandoned else { return self.end(isAnswered: false) }
+        guard !self.isAbandoned else {
+            response.onLoss?()
+            return self.end(isAnswered: false)
+        }
         self.phase = .sending
         self.idleness.touch()
         guard self.isRequestOpen, !self.waitsForContinue, response.status != 408 else { return self.send(response) }
@@ -216,17 +219,19 @@ final class Exchange {
             carrier.respond(status: response.status, headers: headers, body: .feed(isSent: self.wantsBody))
             return self.wantsBody ? self.follow(feed) : self.end(isAnswered: true)
         }
-        guard self.wantsBody, let send = response.largeBody(spool: self.responder.backend.spool) else {
+        let probe = self.client.hasLeft ? response.probingBody() : nil
+        guard self.wantsBody, let send = probe ?? response.largeBody(spool: self.responder.backend.spool) else {
             let body = ResponseBody.whole(self.wantsBody ? response.body ?? [] : [], share: response.share)
             carrier.respond(status: response.status, headers: headers, body: body)
             return self.end(isAnswered: true)
         }
         carrier.respond(status: response.status, headers: headers, body: .pieces)
         let writer = FeedWriter(self, on: self.loop)
-        let isDownload = response.download != nil
+        let (isDownload, onLoss) = (response.download != nil, response.onLoss)
         self.perform {
             (try? await send { try await writer.sendPiece($0, ofDownload: isDownload) }) != nil
         } then: { exchange, isComplete in
+            if !isComplete { onLoss?() }
             // The client detects a truncated body from `Content-Length`.
             if isComplete { exchange.end(isAnswered: true) } else { exchange.cutOff() }
         }

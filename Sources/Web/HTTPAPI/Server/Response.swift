@@ -16,6 +16,8 @@ package struct Response: Sendable {
     package var download: Download?
     /// Holds the memory reservation of a large body until it is written.
     var share: BodyBudget.Share?
+    /// Called if the client has certainly not received the whole body.
+    package var onLoss: (@Sendable () -> Void)?
 
     package init(
         status: Int,
@@ -62,6 +64,17 @@ package struct Response: Sendable {
         if let spooled { return OutgoingBody(spooled).send }
         guard let body, body.count > Spool.blockBytes else { return nil }
         return OutgoingBody(body, share: self.share, spool: spool).send
+    }
+
+    /// Sends the body to a client that has closed its side, which may still read or be gone. One that is gone resets
+    /// the connection when data arrives, so the last byte waits for that, and then fails. Nil without `onLoss`.
+    func probingBody() -> Download.Sender? {
+        guard self.onLoss != nil, let body, let last = body.last else { return nil }
+        return { write in
+            try await write(body.dropLast())
+            try await Task.sleep(for: .milliseconds(200))
+            try await write([last])
+        }
     }
 
     private func hasField(_ name: String) -> Bool { self.fields.contains { $0.name == name } }

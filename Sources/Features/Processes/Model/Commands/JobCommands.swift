@@ -3,7 +3,7 @@ package import Records
 extension EngineCommands {
     static let jobs: [any CommandKind.Type] = [
         Command.ActivateJobs.self, Command.CompleteJob.self, Command.FailJob.self, Command.ThrowJobError.self,
-        Command.JobChange.self, WatchJobs.self,
+        Command.JobChange.self, WatchJobs.self, KeyedActivation.self,
     ]
 }
 
@@ -156,7 +156,7 @@ extension Command.ActivateJobs: EngineCommand, FieldCoded {
     package var emptyAnswer: Answer? { .jobsActivated([]) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.addedGroups.redirection(of: request) ?? execution.jobs.activateJobs(self)
+        try execution.addedGroups.redirection(of: request) ?? .content(execution.jobs.activateJobs(self))
     }
 
     package func repetition(_ receipt: Receipt, in execution: Execution) throws -> Repetition {

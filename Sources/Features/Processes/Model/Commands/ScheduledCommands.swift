@@ -134,18 +134,25 @@ struct ContinueSteps: DueCommand {
 struct ReturnJob: EngineInternalCommand, FieldCoded {
     static let number: UInt16 = 2
     static let mayBeSent = true
+    /// It must not outlast a change of leader: the next one may deliver the job to a resent request.
+    static let source = InternalCommandSource.leader
     static let blank = Self()
 
     var key = Key(0)
     var activation: Int32 = 0
+    /// Under an idempotency key, the attempt that did not receive the job.
+    var attempt: PollAttempt?
 
     mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("jobKey", &key)
         try visitor.field("activation", &activation)
+        try visitor.field("attempt", &attempt, since: 4)
     }
 
     var mark: ExecutionMark { ExecutionMark(kind: .job, id: key.rawValue) }
-    func execute(in execution: Execution) throws { try execution.jobs.returnJob(key, activation: activation) }
+    func execute(in execution: Execution) throws {
+        try execution.jobPolls.returnJob(Receipt.Activation(job: key, number: activation), of: attempt)
+    }
 }
 
 struct ReceiveTransfer: EngineInternalCommand, FieldCoded {

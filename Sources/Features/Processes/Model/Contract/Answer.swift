@@ -23,6 +23,18 @@ extension Answer {
 
     package struct JobsActivated: Hashable, Sendable {
         package var jobs: [ActivatedJob]
+        /// Under an idempotency key, the attempt that gets them. Without jobs, one that a later attempt has replaced.
+        package var attempt: PollAttempt?
+        /// Set if job limits may hold further jobs that other groups must be asked for.
+        package var admission: Admission?
+    }
+
+    /// What an activation in one of several groups has found out about job limits.
+    package struct Admission: Hashable, Sendable {
+        /// From group 1: the groups whose jobs it has admitted. The offers are on their way there.
+        package var offeredIn: [GroupID] = []
+        /// From another group: whether it has waiting or ended jobs that group 1 does not know of yet.
+        package var isReporting = false
     }
 
     package struct MessageCorrelated: Hashable, Sendable {

@@ -54,6 +54,9 @@ extension UsesInstances { var instances: Instances { part() } }
 protocol UsesJobAdmission: PartUser {}
 extension UsesJobAdmission { var jobAdmission: JobAdmission { part() } }
 
+protocol UsesJobPolls: PartUser {}
+extension UsesJobPolls { var jobPolls: JobPolls { part() } }
+
 protocol UsesJobTickets: PartUser {}
 extension UsesJobTickets { var jobTickets: JobTickets { part() } }
 
@@ -200,5 +203,5 @@ extension Execution: UsesAdHocSubProcesses, UsesAddedGroups, UsesBatchOperations
     UsesServiceData,
     UsesServiceNodes, UsesServiceSelector, UsesSharedSettings, UsesSignals, UsesSlots, UsesStartTriggers,
     UsesSuspensions, UsesTimers, UsesTransfers, UsesTriggers, UsesUndo, UsesUndoLog, UsesUserTasks, UsesVariableLocks,
-    UsesVariables, UsesJobAdmission, UsesJobTickets, UsesMessageLookups, UsesMessageWaits, UsesReplies
+    UsesVariables, UsesJobAdmission, UsesJobPolls, UsesJobTickets, UsesMessageLookups, UsesMessageWaits, UsesReplies
 {}

@@ -11,6 +11,7 @@ extension Receipt {
         static let userTaskChange: UInt16 = 31
         static let transfer: UInt16 = 32
         static let redirection: UInt16 = 33
+        static let repeatedJobs: UInt16 = 54
     }
 
     /// One activation of a job.
@@ -35,8 +36,11 @@ extension Receipt {
         Receipt(kind: Kind.instance, numbers: [key.rawValue, definition.rawValue])
     }
 
-    package static func jobs(_ activations: [Activation]) -> Receipt {
-        Receipt(kind: Kind.jobs, numbers: activations.flatMap { [$0.job.rawValue, Int64($0.number)] })
+    /// - Parameter repeatedBy: the number of the latest attempt that has asked for them again, if one has.
+    package static func jobs(_ activations: [Activation], repeatedBy: Int32? = nil) -> Receipt {
+        let pairs = activations.flatMap { [$0.job.rawValue, Int64($0.number)] }
+        guard let repeatedBy else { return Receipt(kind: Kind.jobs, numbers: pairs) }
+        return Receipt(kind: Kind.repeatedJobs, numbers: pairs + [Int64(repeatedBy)])
     }
 
     package static func correlation(message: Key, processInstance: Key) -> Receipt {
@@ -112,8 +116,10 @@ extension Receipt {
         return new.message != old.message || old.processInstance == Self.undecided
     }
 
+    var repeatedBy: Int32? { kind == Kind.repeatedJobs ? numbers.last.map { Int32(truncatingIfNeeded: $0) } : nil }
+
     package var activations: [Activation]? {
-        guard kind == Kind.jobs else { return nil }
+        guard kind == Kind.jobs || kind == Kind.repeatedJobs else { return nil }
         return stride(from: 1, to: numbers.count, by: 2).map { place in
             Activation(job: Key(numbers[place - 1]), number: Int32(truncatingIfNeeded: numbers[place]))
         }

@@ -25,7 +25,9 @@ struct JobAdmission: EnginePart, EmitsEvents, UsesTransfers {
     }
 
     /// Jobs of this group become activatable at once, and those of other groups when the offer arrives.
-    func admit(for command: Command.ActivateJobs, limit: Int) throws {
+    ///
+    /// - Returns: the other groups that get an offer.
+    func admit(for command: Command.ActivateJobs, limit: Int) throws -> [GroupID] {
         var remote: [GroupID: [JobTicketRecord]] = [:]
         for var ticket in try admissible(for: command, limit: limit) {
             let isHere = ticket.id.group == group
@@ -33,9 +35,9 @@ struct JobAdmission: EnginePart, EmitsEvents, UsesTransfers {
             try emit(JobTicketSaved(ticket))
             if !isHere, let owner = ticket.id.group { remote[owner, default: []].append(ticket) }
         }
-        for (target, tickets) in remote.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
-            try transfers.send(target, .tickets(tickets))
-        }
+        let offers = remote.sorted { $0.key.rawValue < $1.key.rawValue }
+        for (target, tickets) in offers { try transfers.send(target, .tickets(tickets)) }
+        return offers.map(\.key)
     }
 
     /// Counts the starts among a command's tickets, and wakes the workers for which there is room now.

@@ -51,6 +51,13 @@ package struct JobTicketRecord: Record, Hashable {
     }
 
     func precedes(_ other: Self) -> Bool { (other.priority, createdAt, id) < (priority, other.createdAt, other.id) }
+
+    /// Whether group 1 may admit more jobs for an activation once it knows of this.
+    func mayAdmit(for command: Command.ActivateJobs) -> Bool {
+        let queue = JobQueueRecord(named: queue)
+        guard state != .running, command.tenantIDs.contains(queue.tenantID) else { return false }
+        return queue.type.hasSameBytes(as: command.type) || state == .ended && queue.mayShareLimits
+    }
 }
 
 /// Counts the tickets of one tenant, job type and set of connections. All of them are under the same limits, so only
@@ -69,6 +76,8 @@ struct JobQueueRecord: Record, Hashable {
 
     var id: TextID { TextID(name) }
     var type: String { part(2) }
+    /// Whether jobs of other types may be under one of its limits.
+    var mayShareLimits: Bool { !part(1).isEmpty || type.hasPrefix("thalweg:") }
 
     mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("queue", &name)

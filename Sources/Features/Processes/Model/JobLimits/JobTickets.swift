@@ -6,6 +6,8 @@ struct JobTickets: EnginePart, EmitsEvents, UsesTransaction, UsesJobAdmission, U
     /// How long room stays set aside for a job that no worker activates, in milliseconds.
     static let offerTime: Int64 = 10_000
     private static let rowsPerStep = 500
+    /// How many unacknowledged transfers an activation looks through.
+    private static let transfersPerLook = 32
 
     let core: Core<Self>
 
@@ -39,6 +41,30 @@ struct JobTickets: EnginePart, EmitsEvents, UsesTransaction, UsesJobAdmission, U
         event.as(JobCreated.self)?.row.key ?? event.as(JobActivated.self)?.key ?? event.as(JobEnded.self)?.key
             ?? event.as(JobChanged.self)?.row.key ?? event.as(JobHeld.self)?.key ?? event.as(JobReleased.self)?.key
             ?? event.as(JobWithheld.self)?.key
+    }
+
+    /// Lets group 1 admit jobs for an activation.
+    ///
+    /// - Returns: what its node needs in order to find the admitted jobs in other groups.
+    func admit(for command: Command.ActivateJobs, limit: Int) throws -> Answer.Admission? {
+        guard try isInUse() else { return nil }
+        let offeredIn = try jobAdmission.admit(for: command, limit: limit)
+        guard transaction.featureLevel >= 4 else { return nil }
+        if group == EngineGroups.instances { return offeredIn.isEmpty ? nil : Answer.Admission(offeredIn: offeredIn) }
+        let sent = try state.outbox(targetGroup: EngineGroups.instances, limit: Self.transfersPerLook)
+        let isReporting = sent.contains { record in
+            guard case .tickets(let tickets) = record.content else { return false }
+            return tickets.contains { $0.mayAdmit(for: command) }
+        }
+        return Answer.Admission(isReporting: isReporting)
+    }
+
+    /// Turns the ticket of a job that reached no worker back into an offer, so it need not wait for the rate again.
+    func keepAdmission(of job: JobRecord) throws {
+        guard try isInUse(), var ticket = try ticket(job.key) else { return }
+        ticket.state = .offered
+        ticket.expiresAt = now + Self.offerTime
+        try emit(JobTicketSaved(ticket))
     }
 
     /// Whether a job must not be handed out. That is only so for one which the sweep has not reached yet.

@@ -10,12 +10,12 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
     let core: Core<Self>
 
     /// Activates jobs by priority, then by age. Those that do not fit into the response or its events stay activatable.
-    func activateJobs(_ command: Command.ActivateJobs) throws -> Answer {
+    func activateJobs(_ command: Command.ActivateJobs) throws -> Answer.JobsActivated {
         let limits = environment.limits
         // Each activation is an event with the worker's name and a place in the receipt.
         let eventBytes = Self.activationEventBytes + command.worker.utf8.count
         let most = min(Int(command.limit), limits.jobsPerActivation, max(1, limits.activationEventBytes / eventBytes))
-        if try jobTickets.isInUse() { try jobAdmission.admit(for: command, limit: most) }
+        let admission = try jobTickets.admit(for: command, limit: most)
         var jobs: [Answer.ActivatedJob] = []
         var bytesLeft = limits.activationBytes
         var (seen, page, hasRoom) = (0, Self.firstPageSize, true)
@@ -29,7 +29,12 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
             page *= 4
         }
         transaction.foundNoWork = jobs.isEmpty
-        return .jobsActivated(jobs)
+        return Answer.JobsActivated(jobs: jobs, admission: admission)
+    }
+
+    /// When an activation that begins now ends.
+    func deadline(for command: Command.ActivateJobs, under policy: JobPolicy?) -> GroupTime {
+        now.later(by: min(command.timeoutMilliseconds, policy?.timeout ?? .max))
     }
 
     /// The first jobs that the requester may have.
@@ -87,7 +92,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
             activated,
             record: record,
             variables: variables,
-            deadline: now.later(by: min(command.timeoutMilliseconds, policy?.timeout ?? .max)),
+            deadline: deadline(for: command, under: policy),
             command: command
         )
         // The first job may exceed the limit by its metadata.
@@ -339,9 +344,10 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         try offerAgain(job)
     }
 
-    /// Undoes an activation that reached no worker. A later activation is kept.
-    func returnJob(_ key: Key, activation: Int32) throws {
-        guard var job = try state.job(key), job.state == .activated, job.activations == activation else { return }
+    /// Offers an activated job again that reached no worker.
+    func takeBack(_ job: JobRecord) throws {
+        try jobTickets.keepAdmission(of: job)
+        var job = job
         job.worker = ""
         try offerAgain(job)
     }

@@ -1,3 +1,4 @@
+import Identifiers
 package import Records
 
 extension Answer.Deployment: AnswerKind, PackedValue {
@@ -148,13 +149,36 @@ extension Answer.JobsActivated: AnswerKind {
     package static let number: UInt16 = 3
 
     /// An empty result leaves no receipt, because the request may be waiting for jobs.
-    package var receipt: Receipt? {
-        jobs.isEmpty ? nil : .jobs(jobs.map { Receipt.Activation(job: $0.key, number: $0.activation) })
-    }
-    package var takingBack: [InternalCommand] { jobs.map { .returnJob($0.key, activation: $0.activation) } }
+    package var receipt: Receipt? { jobs.isEmpty ? nil : .jobs(activations) }
+    var activations: [Receipt.Activation] { jobs.map { Receipt.Activation(job: $0.key, number: $0.activation) } }
 
-    package func write(to writer: inout ByteWriter) { writer.write(list: jobs) }
-    package init(from reader: inout ByteReader) throws { jobs = try reader.list { try Answer.ActivatedJob(from: &$0) } }
+    package var takingBack: [InternalCommand] {
+        jobs.map { InternalCommand(ReturnJob(key: $0.key, activation: $0.activation, attempt: attempt)) }
+    }
+
+    package func write(to writer: inout ByteWriter) {
+        var copy = self
+        writer.write(list: jobs)
+        writer.field("attempt", &copy.attempt, since: 4)
+        writer.field("admission", &copy.admission, since: 4)
+    }
+
+    package init(from reader: inout ByteReader) throws {
+        self.init(jobs: try reader.list { try Answer.ActivatedJob(from: &$0) })
+        try reader.field("attempt", &attempt, since: 4)
+        try reader.field("admission", &admission, since: 4)
+    }
+}
+
+extension Answer.Admission: PackedValue {
+    package func write(to writer: inout ByteWriter) {
+        writer.write(list: offeredIn)
+        isReporting.write(to: &writer)
+    }
+
+    package init(from reader: inout ByteReader) throws {
+        self.init(offeredIn: try reader.list { try GroupID(from: &$0) }, isReporting: try Bool(from: &reader))
+    }
 }
 
 extension Answer.MessageCorrelated: AnswerKind {

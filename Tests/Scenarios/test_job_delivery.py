@@ -1,0 +1,186 @@
+"""A job whose activation reaches no worker does not wait for its timeout, and several groups hand out jobs like one."""
+
+import json
+import socket
+import socketserver
+import subprocess
+import threading
+import unittest
+import uuid
+from http.client import HTTPConnection
+from urllib.parse import urlsplit
+
+from harness import start_thalweg, wait_for
+from projects import model
+
+PATH = "/v2/jobs/activation"
+MODEL = model("delivered", "start work end").replace('type="work"', 'type="=kind"')
+
+
+class LosingLine(socketserver.ThreadingTCPServer):
+    """Leads to a server, and breaks the connection instead of delivering the first response that has a job."""
+
+    daemon_threads = True
+
+    def __init__(self, address):
+        super().__init__(("127.0.0.1", 0), None)
+        self.address, self.has_lost = address, False
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def finish_request(self, client, _):
+        with socket.create_connection(self.address) as node:
+            threading.Thread(target=self.carry, args=(client, node), daemon=True).start()
+            self.carry(node, client)
+
+    def carry(self, source, target):
+        try:
+            while data := source.recv(65536):
+                if b'"jobKey"' in data and not self.has_lost:
+                    self.has_lost = True
+                    break
+                target.sendall(data)
+            target.shutdown(socket.SHUT_RDWR)
+        except OSError:
+            pass
+
+
+class Delivery:
+    """What holds with any number of groups."""
+
+    groups = 1
+
+    @classmethod
+    def setUpClass(cls):
+        cls.thalweg = start_thalweg(cls.addClassCleanup, runner=False, options=["--groups", str(cls.groups)])
+        cls.api = cls.thalweg.api
+        cls.api.deploy({"delivered.bpmn": MODEL})
+        url = urlsplit(cls.api.url)
+        cls.address = (url.hostname, url.port)
+
+    def setUp(self):
+        self.kind = self.id().split(".")[-1]
+
+    def start(self, count):
+        body = {"processDefinitionId": "delivered", "variables": {"kind": self.kind}}
+        return [self.api.call("POST", "/v2/process-instances", body)["processInstanceKey"] for _ in range(count)]
+
+    def body(self, count=100, wait=-1, **more):
+        return json.dumps(
+            {"type": self.kind, "timeout": 3_600_000, "maxJobsToActivate": count, "requestTimeout": wait, **more}
+        )
+
+    def send(self, key=None, **fields):
+        connection = HTTPConnection(*self.address, timeout=60)
+        self.addCleanup(connection.close)
+        headers = {"Content-Type": "application/json"} | ({"Idempotency-Key": key} if key else {})
+        connection.request("POST", PATH, self.body(**fields), headers)
+        return connection
+
+    def take(self, key=None, **fields):
+        response = self.send(key, **fields).getresponse()
+        document = json.load(response)
+        self.assertEqual(response.status, 200, document)
+        return document["jobs"]
+
+    def keys(self, key=None, **fields):
+        return sorted(job["jobKey"] for job in self.take(key, **fields))
+
+    def limit(self, **limit):
+        self.api.call("PUT", f"/thalweg/v1/job-limits/job-types/{self.kind}", limit)
+
+    def raw_poll(self):
+        """Sends a short poll together with the end of the client's input."""
+        body = self.body()
+        client = socket.create_connection(self.address, timeout=60)
+        client.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
+        client.sendall(f"POST {PATH} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+        return client
+
+    def test_a_batch_is_filled(self):
+        for key in (False, True):
+            for wait in (-1, 30_000):
+                instances = self.start(8)
+                self.assertEqual(len({int(instance) >> 51 for instance in instances}), self.groups)
+                counts = [len(self.take(key and uuid.uuid4().hex, count=count, wait=wait)) for count in (7, 7)]
+                self.assertEqual(counts, [7, 1], (key, wait))
+
+    def test_a_repeat_gets_the_same_jobs(self):
+        self.start(8)
+        first = self.take(self.kind, count=5)
+        for _ in range(self.groups):
+            self.assertCountEqual(self.take(self.kind, count=5, wait=30_000), first)
+        self.assertEqual(self.send(self.kind, count=4).getresponse().status, 409)
+        self.assertEqual(len(self.take()), 3)
+
+    def test_a_numbered_repeat_renews_the_jobs_and_takes_no_others(self):
+        self.start(5)
+        first = {job["jobKey"]: job for job in self.take(self.kind, attempt=1, withLease=True)}
+        self.start(1)
+        again = self.take(self.kind, attempt=2, withLease=True, wait=30_000)
+        self.assertCountEqual([job["jobKey"] for job in again], first)
+        for job in again:
+            self.assertGreater(job["deadline"], first[job["jobKey"]]["deadline"])
+            self.assertEqual(job | {"deadline": 0}, first[job["jobKey"]] | {"deadline": 0})
+        self.assertEqual(len(self.keys(self.kind, attempt=3, withLease=True)), 5)
+        self.assertEqual(self.keys(self.kind, attempt=2, withLease=True), [])
+        self.assertEqual(self.send(attempt=1).getresponse().status, 400)
+
+    def test_an_attempt_that_was_given_up_takes_no_job(self):
+        stale = self.send(self.kind, attempt=1, wait=600_000)
+        self.assertEqual(self.take(self.kind, attempt=2), [])
+        waiting = self.send(wait=60_000)
+        self.start(1)
+        self.assertEqual(len(json.load(waiting.getresponse())["jobs"]), 1)
+        self.start(1)
+        self.assertEqual(json.load(stale.getresponse())["jobs"], [])
+
+    def test_the_jobs_of_a_client_that_has_left_are_released_with_their_admission(self):
+        self.limit(concurrency=3, rate="3/1h")
+        self.start(4)
+        self.raw_poll().close()
+
+        def released():
+            jobs = self.api.search("/v2/jobs", type=self.kind)
+            changed = [job for job in jobs if job["lastUpdateTime"] != job["creationTime"]]
+            return len(changed) == 3 and not any(job["deadline"] for job in changed)
+
+        wait_for("the release", released)
+        jobs = self.take(withLease=True)
+        self.assertEqual([(job["retries"], job["jobLeaseToken"][-2:]) for job in jobs], [(3, "-2")] * 3)
+        self.assertEqual(self.take(), [])
+
+    def test_a_client_that_closes_only_its_input_keeps_its_jobs(self):
+        self.start(1)
+        with self.raw_poll() as client:
+            client.shutdown(socket.SHUT_WR)
+            response = client.makefile("rb").read()
+        self.assertEqual(len(json.loads(response.partition(b"\r\n\r\n")[2])["jobs"]), 1)
+        self.assertEqual(self.take(), [])
+
+    def test_a_limit_starves_no_short_poll(self):
+        self.limit(concurrency=2)
+        self.start(7)
+        for expected in (2, 2, 2, 1, 0):
+            keys = self.keys()
+            self.assertEqual(len(keys), expected)
+            for key in keys:
+                self.api.call("POST", f"/v2/jobs/{key}/completion")
+
+    def test_the_worker_gets_the_jobs_of_a_lost_response(self):
+        self.start(4)
+        line = LosingLine(self.address)
+        self.addCleanup(line.server_close)
+        self.addCleanup(line.shutdown)
+        url = f"http://127.0.0.1:{line.server_address[1]}"
+        work = ["work", self.kind, "--exec", "true", "--timeout", "1h", "--once", "--url", url]
+        result = subprocess.run([self.thalweg.binary, *work], capture_output=True, text=True, timeout=120, check=True)
+        self.assertTrue(line.has_lost)
+        self.assertIn("4 completed", result.stderr)
+
+
+class OneGroup(Delivery, unittest.TestCase):
+    pass
+
+
+class FourGroups(Delivery, unittest.TestCase):
+    groups = 4
