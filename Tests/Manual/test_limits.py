@@ -35,7 +35,7 @@ CONSTANTS = {
     "Large bodies buffered on disk": "HTTPAPIConfiguration.spoolBytes",
     "Request bodies over 16 KiB in memory": "HTTPAPIConfiguration.bytesInFlight",
     "Queued commands per group": "ReplicaLimits.queuedCommands",
-    "Stored idempotency keys": "ReplicaLimits.rememberedKeys",
+    "Stored idempotency keys": "AnsweredRequest.keyLimit",
     "Messages of one name and key that wait for another group": "EngineLimits.heldMessages",
     "Signals kept for a suspended instance": "EngineLimits.keptSignals",
     "Items in a batch operation": "EngineLimits.batchItems",
