@@ -121,9 +121,6 @@ final class DrillStage: Sendable {
 
     /// Founds and starts the cluster and waits until it takes commands.
     func start() throws {
-        if self.isForeign, self.scenario.load.instancesPerSecond[.command] != nil {
-            throw DrillFailure("The model 'command' is not for a running cluster. Use another one, or omit --cluster")
-        }
         if !self.isForeign {
             for node in self.scenario.latecomers { self.cluster.change(node) { $0.isInCluster = false } }
             for (node, site) in self.scenario.sitesOfNodes.enumerated() where site.isStandby {

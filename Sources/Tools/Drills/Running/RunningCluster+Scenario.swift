@@ -8,6 +8,9 @@ extension RunningCluster {
 
     /// What can be checked without asking the cluster.
     static func checkKinds(of scenario: Scenario) throws {
+        if scenario.load.instancesPerSecond[.command] != nil {
+            throw DrillFailure("The model 'command' is not for a running cluster. Use another one, or omit --cluster")
+        }
         guard let fault = scenario.faults.first(where: { !$0.kind.suitsRunningCluster }) else { return }
         let kinds = FaultKind.allCases.filter(\.suitsRunningCluster).map(\.rawValue).joined(separator: ", ")
         throw DrillFailure(
