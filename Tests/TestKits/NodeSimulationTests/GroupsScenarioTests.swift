@@ -16,7 +16,7 @@ import Tiers
     }
 
     @Test(.long) func `the comparison notices that groups below feature level 4 differ`() {
-        let differs = (1...10).contains { seed in
+        let differs = (UInt64(1)...10).contains { seed in
             let report = GroupsScenario().run(seed: seed, options: ScenarioOptions(), raisesLevel: false)
             return report.violations.contains { $0.contains("groups change no result") }
         }
