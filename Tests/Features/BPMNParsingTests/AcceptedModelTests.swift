@@ -49,6 +49,13 @@ import Testing
         #expect(throws: BPMNError.self) { try parse("formId='=f'") }
     }
 
+    @Test(arguments: [("string(x)", UInt32(1)), ("format number(x, pattern)", 4), ("format date (x, pattern)", 4)])
+    func `a model that formats values waits until all nodes can read it`(source: String, level: UInt32) throws {
+        let script = "<zeebe:script expression='=\(source)' resultVariable='text'/>"
+
+        #expect(try TestModels.parse(TestModels.extended("scriptTask", "id=\"a\"", script)).featureLevel == level)
+    }
+
     @Test func `pools, lanes, data and processes that are not executable have no meaning`() throws {
         let bytes = try TestModels.bytes("good/collaboration.bpmn")
 
