@@ -147,7 +147,7 @@ let targets: [Target] = [
     .library("Base/Checksum", .hot, uses: ["CProcessor"]),
     .library("Base/CommandParsing"),
     .library("Base/Compression", .hot, uses: ["CZlib", "CZstd"]),
-    .library("Base/DMN", uses: ["FEEL", "JSON", "XMLReading"]),
+    .library("Base/DMN", uses: ["FEEL", "FEELChecking", "JSON", "XMLReading"]),
     .library("Base/Encodings", .hot),
     .library("Base/Encryption", uses: ["COpenSSL"]),
     .library("Base/FEEL", .hot, uses: ["Encodings", "Randomness"]),
@@ -156,7 +156,7 @@ let targets: [Target] = [
         "Base/FileStores",
         uses: ["Encodings", "Hashing", "HTTPMessages", "OutboundHTTP", "ProcessKit", "XMLReading"]
     ),
-    .library("Base/Forms", uses: ["FEEL", "JSON"]),
+    .library("Base/Forms", uses: ["FEEL", "FEELChecking", "JSON"]),
     .library("Base/Hashing", uses: ["COpenSSL"]),
     .library("Base/HTTPFraming", .hot, uses: ["CNghttp2", "HTTPMessages"]),
     .library("Base/HTTPMessages", .hot),
@@ -334,7 +334,7 @@ let targets: [Target] = [
     .clang("Runner/CMIME"),
     .clang("Runner/CPDFRenderer", exclude: ["renderer.py"]),
     .clang("Runner/CSSH"),
-    .library("Runner/ConnectorKit", uses: ["BPMNModel", "FEEL", "JSON", "Rows"]),
+    .library("Runner/ConnectorKit", uses: ["BPMNModel", "FEEL", "FEELChecking", "JSON", "Rows"]),
     .library(
         "Runner/Databases",
         uses: ["CSQLite", "Encodings", "FEEL", "JobKit", "JobSchema", "JSON", "ProcessKit", "Rows"]
@@ -441,8 +441,8 @@ let targets: [Target] = [
         named: "AuthoringFeature",
         uses: [
             "Authentication", "BuiltInJobs", "CAuthoringConsole", "Console", "DMN", "Encodings", "FeatureKit", "FEEL",
-            "Forms", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JobSchema", "JSON", "ProcessEngine",
-            "ProcessesFeature", "TimeZones",
+            "FEELChecking", "Forms", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JobSchema", "JSON",
+            "ProcessEngine", "ProcessesFeature", "TimeZones",
         ]
     ),
     .clang("Features/Authoring/Console", named: "CAuthoringConsole", exclude: ["assets"]),
@@ -468,8 +468,9 @@ let targets: [Target] = [
         named: "BundlesFeature",
         uses: [
             "Authentication", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "BundlesCommands",
-            "CBundlesConsole", "CommandLineClient", "Console", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages",
-            "Identifiers", "JSON", "Node", "PluginManifest", "PluginStore", "ProcessEngine", "StateMachine",
+            "CBundlesConsole", "CommandLineClient", "Console", "FeatureKit", "FEELChecking", "Gateway", "HTTPAPI",
+            "HTTPMessages", "Identifiers", "JSON", "Node", "PluginManifest", "PluginStore", "ProcessEngine",
+            "ProcessesCommands", "StateMachine",
         ]
     ),
     .library(
@@ -807,18 +808,18 @@ let targets: [Target] = [
         named: "ProcessesFeature",
         uses: [
             "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "Bundles", "ClusterTransport",
-            "CommandLineClient", "CommandParsing", "Console", "CProcessesConsole", "DMN", "FeatureKit", "Gateway",
-            "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "JSONSchema", "Networking", "Node", "Outcomes",
+            "CommandLineClient", "CommandParsing", "Console", "CProcessesConsole", "DMN", "FeatureKit", "FEELChecking",
+            "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "JSONSchema", "Networking", "Node", "Outcomes",
             "ProcessEngine", "ProcessesCommands", "RaftCore", "RaftLog", "Records", "ReplicaCore",
             "ServiceDescriptions", "StateMachine", "StateStore", "TextFiles", "TimeZones",
         ]
     ),
-    .library("Features/Processes/BPMNParsing", uses: ["BPMNModel", "FEEL", "Forms", "XMLReading"]),
+    .library("Features/Processes/BPMNParsing", uses: ["BPMNModel", "FEEL", "FEELChecking", "Forms", "XMLReading"]),
     .library(
         "Features/Processes/BundleCompiler",
         named: "Bundles",
         uses: [
-            "BPMNModel", "BPMNParsing", "CYaml", "Encodings", "FEEL", "JobSchema", "JSON", "JSONSchema",
+            "BPMNModel", "BPMNParsing", "CYaml", "Encodings", "FEEL", "FEELChecking", "JobSchema", "JSON", "JSONSchema",
             "PluginManifest", "Suggestions",
         ]
     ),
@@ -829,8 +830,8 @@ let targets: [Target] = [
         .cold,
         uses: [
             "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "CommandParsing", "ConnectorKit",
-            "DMN", "Forms", "JobSchema", "JSON", "JSONSchema", "ProcessKit", "ResourceFiles", "ServiceDescriptions",
-            "XMLReading",
+            "DMN", "FEEL", "FEELChecking", "Forms", "JobSchema", "JSON", "JSONSchema", "ProcessKit", "ResourceFiles",
+            "ServiceDescriptions", "XMLReading",
         ]
     ),
     .clang("Features/Processes/Console", named: "CProcessesConsole", exclude: ["assets"]),
@@ -861,9 +862,9 @@ let targets: [Target] = [
         .cold,
         uses: [
             "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "CommandParsing",
-            "DataTypesCommands", "Hashing", "Identifiers", "JobLimitsCommands", "JSON", "JSONSchema", "ProcessEngine",
-            "ProcessesCommands", "ProcessKit", "ProjectTesting", "Records", "ResourceFiles", "Schedules",
-            "ServiceDescriptions", "StateMachine", "Subscriptions", "Suggestions",
+            "DataTypesCommands", "FEELChecking", "Hashing", "Identifiers", "JobLimitsCommands", "JSON", "JSONSchema",
+            "ProcessEngine", "ProcessesCommands", "ProcessKit", "ProjectTesting", "Records", "ResourceFiles",
+            "Schedules", "ServiceDescriptions", "StateMachine", "Subscriptions", "Suggestions",
         ]
     ),
     .library(
@@ -914,7 +915,7 @@ let targets: [Target] = [
         "Features/Schedules/Commands",
         named: "SchedulesCommands",
         .cold,
-        uses: ["Bundles", "CommandLineClient", "CommandParsing", "Encodings", "JSON", "ProcessKit"]
+        uses: ["Bundles", "CommandLineClient", "CommandParsing", "Encodings", "FEELChecking", "JSON", "ProcessKit"]
     ),
     .clang("Features/Schedules/Console", named: "CSchedulesConsole", exclude: ["assets"]),
     .library(
@@ -960,7 +961,7 @@ let targets: [Target] = [
         "Features/Subscriptions/Commands",
         named: "SubscriptionsCommands",
         .cold,
-        uses: ["CommandLineClient", "CommandParsing", "JSON"]
+        uses: ["CommandLineClient", "CommandParsing", "FEELChecking", "JSON"]
     ),
     .clang("Features/Subscriptions/Console", named: "CSubscriptionsConsole", exclude: ["assets"]),
     .library(
@@ -1049,6 +1050,14 @@ let targets: [Target] = [
         "Features/BPMNParsingTests",
         uses: ["BPMNModel", "BPMNParsing", "Randomness", "Tiers"],
         exclude: ["Models"]
+    ),
+    .tests(
+        "Features/AuthorMistakeTests",
+        uses: [
+            "BuiltInJobs", "CommandParsing", "FEEL", "FEELChecking", "Forms", "JobKit", "JobSchema", "JSON",
+            "ProcessEngine", "ProcessesCommands", "ProjectsCommands", "ProjectTesting", "Tiers",
+        ],
+        exclude: ["survivors.txt"]
     ),
     .tests("Features/BundlesTests", uses: ["BPMNParsing", "BuiltInJobs", "Bundles", "FEEL", "JobKit", "JSON"]),
     .tests("Features/ChannelsTests", uses: ["Channels", "Health", "MailTransport", "OutboundHTTP"]),

@@ -51,8 +51,10 @@ package struct NameScope: Sendable {
     package func intended(by name: String) -> String? {
         guard self.types.count <= Self.searchLimit, (3...64).contains(name.utf8.count) else { return nil }
         let typed = Array(name.utf8)
-        return self.types.keys.filter { abs($0.utf8.count - typed.count) < 2 && Self.isSlip(typed, Array($0.utf8)) }
-            .min()
+        return (self.types.keys + ["true", "false", "null"]).filter {
+            abs($0.utf8.count - typed.count) < 2 && Self.isSlip(typed, Array($0.utf8))
+        }
+        .min()
     }
 
     private static func isSlip(_ one: [UInt8], _ other: [UInt8]) -> Bool {
@@ -62,17 +64,20 @@ package struct NameScope: Sendable {
         let short = one.count <= other.count ? one : other
         let long = one.count <= other.count ? other : one
         // Names that differ in their first letter, or at the end of a word, are mostly different words.
-        guard let at = short.indices.first(where: { short[$0] != long[$0] }), at > 0, isLower(long[at]),
-            isLower(long[at - 1] | 0x20), at + 1 < long.count, isLower(long[at + 1])
+        guard let at = short.indices.first(where: { short[$0] != long[$0] }), at > 0, at + 1 < long.count,
+            long[(at - 1)...(at + 1)].allSatisfy({ isLower(folded($0)) })
         else { return false }
+        let isInWord = isLower(long[at]) && isLower(long[at + 1])
         let isNear: Bool
         if short.count < long.count {
-            isNear = short.count >= 5 && short[at...] == long[(at + 1)...]
+            isNear = isInWord && short.count >= 5 && short[at...] == long[(at + 1)...]
         } else if short[at] == long[at + 1], short[at + 1] == long[at] {
-            isNear = short.count >= 4 && short[(at + 2)...] == long[(at + 2)...]
+            // `cellAB` and `cellBA` are two names.
+            let hasLower = isLower(long[at]) || isLower(long[at + 1])
+            isNear = hasLower && short.count >= 4 && short[(at + 2)...] == long[(at + 2)...]
         } else {
             let areVowels = [short[at], long[at]].allSatisfy("aeiou".utf8.contains)
-            isNear = short.count >= 7 && areVowels && short[(at + 1)...] == long[(at + 1)...]
+            isNear = isInWord && short.count >= 7 && areVowels && short[(at + 1)...] == long[(at + 1)...]
         }
         return isNear && !(Self.isWord(at, of: short) && Self.isWord(at, of: long))
     }

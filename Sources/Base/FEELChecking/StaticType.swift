@@ -34,7 +34,6 @@ package struct StaticType: Sendable {
 
     /// Empty for null, which fits everywhere.
     package private(set) var kinds: Kinds
-    /// Only a value of one kind has one.
     private var detail: Detail?
     /// How many lists and contexts are known inside each other. It is bounded, because they are released recursively.
     private var depth = 0
@@ -58,6 +57,13 @@ package struct StaticType: Sendable {
         StaticType(.context, .entries(entries), around: entries.types.values.map(\.depth).max() ?? 0)
     }
 
+    /// Any value. If it is a context, it probably has these entries.
+    package static func any(withEntries names: some Sequence<String>) -> StaticType {
+        var entries = NameScope()
+        entries.declare(names)
+        return StaticType(.all, .entries(entries), around: 0)
+    }
+
     package static func function(_ parameters: [String]) -> StaticType {
         StaticType(.function, .parameters(parameters), around: 0)
     }
@@ -75,7 +81,7 @@ package struct StaticType: Sendable {
     /// only the entries of a context stay known.
     package var stored: StaticType {
         guard self.kinds.isDisjoint(with: [.range, .function]), !self.kinds.isEmpty else { return .any }
-        if var entries = self.entries {
+        if self.kinds == .context, var entries = self.entries {
             entries.types = entries.types.mapValues { $0.kinds == .context ? StaticType(.context) : $0.stored }
             return .context(entries)
         }
@@ -124,6 +130,7 @@ extension StaticType.Kinds {
     }
 
     var phrase: String {
+        if self == .days || self == .months { return "a duration in \(self == .days ? "days and time" : "months")" }
         let phrases = Self.names.filter { !self.isDisjoint(with: $0.kinds) }.map(\.phrase)
         return phrases.count > 4 ? "any value" : phrases.joined(separator: " or ")
     }

@@ -13,14 +13,18 @@ extension Walk {
             case .variable(let other, _): if listed.count < 200 { listed.append(other) }
             case .item(let element):
                 if let type = element.entries?[name] { return open.isEmpty ? type : .any }
-                if name == "item" { return open.isEmpty ? element : .any }
+                // An element of which nothing is known may have an entry of that name too.
+                let isOpaque = element.entries == nil && element.mayBe(.context)
+                if name == "item" { return open.isEmpty && !isOpaque ? element : .any }
                 guard element.mayBe(.context) else { continue }
-                guard let entries = element.entries else { return .any }
+                listed.append("item")
+                let entries = element.entries ?? NameScope()
                 if entries.others == nil { listed += entries.types.keys.prefix(200) } else { open.append(entries) }
             }
         }
         if open.isEmpty { self.names.append(name) }
-        if let type = self.scope[name] { return open.isEmpty ? type : .any }
+        // A variable may have the name of one of the host's functions.
+        if let type = self.scope[name] { return open.isEmpty && type.kinds != .function ? type : .any }
         guard !self.isFull else { return .any }
         if open.isEmpty, self.scope.others == nil {
             // A name of several words can only be the built-in function, as an argument.
@@ -29,7 +33,10 @@ extension Walk {
         }
         var own = NameScope()
         own.declare(listed)
-        if let meant = (open + [self.scope, own]).lazy.compactMap({ $0.intended(by: name) }).first {
+        // Elements may well spell an entry like a variable, but in another case.
+        let outer = [self.scope, own].compactMap { $0.intended(by: name) }
+            .filter { open.isEmpty || $0.lowercased() != name.lowercased() }
+        if let meant = (open.compactMap { $0.intended(by: name) } + outer).first {
             self.reportSlip(name, for: meant, at: place)
             return .any
         }

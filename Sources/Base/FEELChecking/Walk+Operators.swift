@@ -93,6 +93,7 @@ extension Walk {
     private mutating func mismatch(_ consequence: String, sign: String, _ left: Operand, _ right: Operand) {
         let known = [left, right].filter { $0.type.kinds != .all }
         let message = "\(consequence), because \(known.map(self.describe).joined(separator: " and "))."
+        for operand in known where operand.type.kinds == .list { return self.mismatch(message, operand, wanted: []) }
         // What is wrong is mostly a text, unless texts are being joined.
         let isRight = left.range == nil || right.type.kinds == .string || left.type.kinds == .all
         let culprit = isRight ? right : left
@@ -132,7 +133,9 @@ extension Walk {
         } else if wanted == .string, culprit.type.kinds.isSubset(of: [.number, .boolean, .temporal]) {
             suggestion = "string(\(self.text(range)))"
         }
-        let advice = suggestion.map { "Write \(excerpt($0))." } ?? "Correct the expression."
+        let isList = culprit.type.kinds == .list
+        let general = isList ? "Take one element, as in list[1], or use 'list contains'." : "Correct the expression."
+        let advice = suggestion.map { "Write \(excerpt($0))." } ?? general
         let sentence = message.prefix(1).uppercased() + message.dropFirst()
         self.add(FEELFinding(code, range: range, sentence, advice: advice, suggestion: suggestion))
     }

@@ -1,4 +1,5 @@
 package import FEEL
+import FEELChecking
 package import JSON
 import Rows
 
@@ -54,14 +55,19 @@ package struct ConnectorExpressions: Sendable {
     /// Checks the syntax of those that are present.
     package func check(_ names: [String]) throws(Fault) { for name in names { _ = try expression(name) } }
 
-    /// The faults of these expressions, and their calls of functions that FEEL would replace with null.
+    /// The faults of these expressions, and what the checker finds in them.
     func findings(in names: [String], isCurrent: Bool) -> [ConnectorFinding] {
         names.flatMap { name -> [ConnectorFinding] in
             do throws(Fault) {
-                guard let parsed = try expression(name) else { return [] }
-                let source = FEELSource(parsed.source)
-                return parsed.variableNames.filter(source.calls).map { function in
-                    SettingTable.expressionFunctions.finding(function, function, isCurrent: isCurrent)
+                guard try expression(name) != nil else { return [] }
+                var scope = NameScope()
+                scope.declare(name == "errorExpression" ? Self.functionNames : [])
+                let source = (settings[name] ?? "").drop { $0.isWhitespace }.trimmingPrefix("=")
+                return FEELChecker(scope).check(String(source)).findings.map { finding in
+                    guard finding.code == .unknownFunction, let function = finding.name else {
+                        return .init(isUnsupported: false, "In '\(name)': \(finding.message.dropLast())")
+                    }
+                    return SettingTable.expressionFunctions.finding(function, function, isCurrent: isCurrent)
                         ?? .init(isUnsupported: isCurrent, "Only 'errorExpression' can call '\(function)'")
                 }
             } catch {

@@ -32,13 +32,6 @@ struct FEELSource {
         }
     }
 
-    func calls(_ function: String) -> Bool {
-        pieces.contains { bytes, isString in
-            !isString
-                && bytes.indices.contains { bytes[$0] == UInt8(ascii: "(") && Self.ends(bytes[..<$0], with: function) }
-        }
-    }
-
     /// Whether this whole name is the last token.
     private static func ends(_ code: ArraySlice<UInt8>, with name: String) -> Bool {
         let before = code.reversed().drop { $0 <= 32 }

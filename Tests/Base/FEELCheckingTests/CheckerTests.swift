@@ -40,6 +40,8 @@ struct CheckerTests {
         ("upper case(price)", "wrong-arguments: upper case(string(price))"),
         ("sum(customer.orders)", "wrong-arguments: sum(_)"),
         ("pirce * 2", "similar-name: price * 2"),
+        ("x = ture", "similar-name: x = true"),
+        ("rows[ietm > 1]", "similar-name: rows[item > 1]"),
         ("contactID", "similar-name: contactId"),
         ("quantty + 1", "similar-name: quantity + 1"),
         ("customer.orders[amuont > 1]", "similar-name: customer.orders[amount > 1]"),
@@ -67,7 +69,8 @@ struct CheckerTests {
     }
 
     @Test(arguments: [
-        "orders[1]", "contractId", "approver", "line2", #"rows[price = "free"]"#, "rows[item.id = order.id]",
+        "orders[1]", "rows[Price > price]", "[{item: 1}, {item: 2}][item = 2]", "contractId", "approver", "line2",
+        #"rows[price = "free"]"#, "rows[item.id = order.id]",
         "rows[some id in ids satisfies item.id = id]", "customer.friend.anything", "customer.orders[1].note",
         "sum(customer.orders.amount) / count(customer.orders)", "upper case(rows[id = 1].name)", "price != null",
         "{f: function(n) if n < 2 then 1 else n * f(n - 1), r: f(3)}.r", "(function(g) g(1))(abs)", "acme.check(x)",

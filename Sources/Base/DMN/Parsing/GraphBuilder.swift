@@ -175,13 +175,7 @@ final class GraphBuilder {
             return
         }
         node.requirements = self.requirements(source, element).filter { $0.node != index || node.role == .decision }
-        var own = node.requirements.flatMap { $0.names + $0.fallbacks.map(\.name) }
-        if node.role == .knowledge { own.append(node.variable) }
-        var names = shared
-        for name in own where !Source.isWord(name) || node.role == .knowledge || FEELFunction.builtin(name) != nil {
-            names.insert(name)
-        }
-        var builder = LogicBuilder(graph: self, source: source, names: names)
+        var builder = LogicBuilder(graph: self, source: source, names: Self.names(of: node, shared))
         if node.role == .knowledge {
             let definition = source.child(of: element, "encapsulatedLogic")
             node.logic = definition.map { builder.function($0, result: node.type) }
@@ -198,6 +192,17 @@ final class GraphBuilder {
                 builder.reads.contains($0.name)
             }
         }
+    }
+
+    /// The names that FEEL must be told of for the expressions of a node.
+    static func names(of node: Graph.Node, _ shared: FEELNames) -> FEELNames {
+        var own = node.requirements.flatMap { $0.names + $0.fallbacks.map(\.name) }
+        if node.role == .knowledge { own.append(node.variable) }
+        var names = shared
+        for name in own where !Source.isWord(name) || node.role == .knowledge || FEELFunction.builtin(name) != nil {
+            names.insert(name)
+        }
+        return names
     }
 
     private func requirements(_ source: Source, _ element: Int) -> [Graph.Requirement] {

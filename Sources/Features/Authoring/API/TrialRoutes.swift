@@ -1,6 +1,7 @@
 import Authentication
 import DMN
 import FEEL
+import FEELChecking
 import Forms
 import HTTPAPI
 import HTTPMessages
@@ -25,6 +26,7 @@ enum TrialRoutes {
             takes: ["content": .text, "variables? values?": .variables],
             gives: [
                 "findings": findingsShape, "components?": .list(.variables), "isValid?": .boolean, "result?": .text,
+                "warnings?": [.text],
             ],
             note: "`variables` are those of a task, and `values` what is entered. `result` is the JSON that it submits"
         ) { call in
@@ -101,6 +103,7 @@ enum TrialRoutes {
             return JSONValue(members: [
                 "findings": .array([]), "components": .array(resolved.components),
                 "isValid": .bool(resolved.violations.isEmpty),
+                "warnings": .array(form.review().map { .string($0.text) }),
                 "result": .string(String(decoding: JSONValue.object(resolved.variables).serialized(), as: UTF8.self)),
             ])
         } catch {
@@ -118,8 +121,8 @@ enum TrialRoutes {
             return refusal(error.findings.map { ($0.line, $0.elementID, $0.message) })
         }
         guard let id else {
-            let warnings = model.warnings().map { JSONValue.string($0.message) }
-            return JSONValue(members: ["findings": .array([]), "warnings": .array(warnings)])
+            let warnings = model.warnings().map(\.message) + DecisionModel.review(file, others: imports).map(\.text)
+            return JSONValue(members: ["findings": .array([]), "warnings": .array(warnings.map { .string($0) })])
         }
         let scope = FEELContext(variables.members.map { ($0.key, VariableConversion.value(of: $0.value)) })
         let evaluation = model.evaluate(id, variables: scope, environment: environment)

@@ -2,12 +2,14 @@ import BPMNModel
 import BPMNParsing
 import BuiltInJobs
 import Bundles
+import FEELChecking
 import HTTPAPI
 import HTTPMessages
 import JSON
 import PluginManifest
 import PluginStore
 import ProcessEngine
+import ProcessesCommands
 import StateMachine
 
 /// Checks a file as a deployment does, for editors that ask while the user types.
@@ -54,10 +56,12 @@ enum ValidationRoute {
                     plugins: plugins
                 )
                 (warnings, model) = (bundle.warnings, .string(String(decoding: bundle.model, as: UTF8.self)))
+                warnings += bundle.review.map { $0.warning(in: name) }
             } else {
                 warnings = try BPMNParser.parse(content, resourceName: name).warnings
                 // These come as text, without the position that a finding has.
                 if let tasks = BundleRoutes.tasks(in: resource, plugins) { warnings += tasks.errors + tasks.warnings }
+                warnings += ExpressionReview([(name, content)]).warnings
             }
         } catch {
             findings = error.findings

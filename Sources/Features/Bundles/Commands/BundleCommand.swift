@@ -99,7 +99,9 @@ struct BundleLintCommand: ParsableCommand {
     @Flag(name: .customLong("json"), help: "Print JSON instead of text.")
     var isJSON = false
 
-    func run() throws { try LintCommand.check(self.files, isJSON: self.isJSON) }
+    @OptionGroup var strict: StrictOption
+
+    func run() throws { try LintCommand.check(self.files, isJSON: self.isJSON, isStrict: self.strict.isOn) }
 }
 
 struct BundleShowCommand: AsyncParsableCommand {

@@ -47,11 +47,11 @@ struct BundleRunCommand: AsyncParsableCommand {
             let bundle = try BundleCommand.compile(self.file)
             let variables = try Self.variables(self.inputs, over: try self.variables.load(), of: bundle)
             let connection = session.connection
-            let form = try DeployCommand.form(
+            let (form, warnings) = try DeployCommand.reviewedForm(
                 of: [self.file] + self.others,
-                tenantID: connection.tenant,
-                read: BundleCommand.read
+                tenantID: connection.tenant
             )
+            try StrictOption.report(warnings, isStrict: false)
             let started = try await Self.deployAndStart(bundle.name, form, variables: variables, on: connection)
             let key = started.text("processInstanceKey")
             if self.isDetached || !session.isJSON { try session.show(started) { [key] } }

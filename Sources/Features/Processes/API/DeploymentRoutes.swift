@@ -81,6 +81,7 @@ struct DeploymentRoutes {
             throw Problem.invalid("A deployment must have 1 to \(Self.resourceLimit) resources, not \(resources.count)")
         }
         try await call.checkQuota(of: tenantID, startsInstance: false)
+        let written = resources
         let warnings: [String]
         (resources, warnings) = try await compile(resources, call)
         let answer = try await call.submit(.deploy(resources: resources, tenantID: tenantID))
@@ -93,7 +94,8 @@ struct DeploymentRoutes {
         }.value
         let decisions = await DecisionReader.warnings(of: resources)
         let services = (try? await Self.serviceWarnings(of: deployment, resources, call)) ?? []
-        return Self.response(deployment, warnings: warnings + missing + decisions + unused + services)
+        let mistakes = await call.expressionWarnings(in: written, tenantID: tenantID)
+        return Self.response(deployment, warnings: warnings + missing + decisions + unused + services + mistakes)
     }
 
     /// The settings of service nodes and descriptions that have no effect.

@@ -1,3 +1,5 @@
+import BPMNParsing
+import FEELChecking
 import Gateway
 import HTTPAPI
 import HTTPMessages
@@ -141,6 +143,13 @@ private struct MigrationPreview {
     init(rules: [String], targets: [Key]) {
         self.rules = zip(rules, targets).map { ($0, $1) }
         byRule = rules.map { _ in (0, 0) }
+        for (place, rule) in rules.enumerated() {
+            // The rehearsal has already refused rules of another form.
+            guard let match = rule.firstMatch(of: #/(?is)IF(.*)THEN\s*MIGRATE\s*TO/#) else { continue }
+            let condition = String(match.1)
+            let findings = FEELChecker(.instanceFunctions).check(condition, expecting: .boolean).findings
+            warnings += findings.map { "Rule \(place + 1): \(PlacedFinding($0, elementID: nil).text)" }
+        }
     }
 
     mutating func add(_ verdict: MigrationVerdict) {

@@ -19,6 +19,7 @@ extension ModelBuilder {
         guard text.hasPrefix("=") else { return .literal(text) }
         let source = String(text.dropFirst())
         self.checkFEEL(source, named: name, at: node, position: position)
+        self.sites?.append(ExpressionSite(source: source, name: name, node: node))
         return .feel(source)
     }
 

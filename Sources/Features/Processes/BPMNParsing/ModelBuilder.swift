@@ -11,6 +11,8 @@ struct ModelBuilder {
     var ignoresLinkedForms = false
     var findings: FindingCollector
     var warnings: [String] = []
+    /// Every expression that was read; nil unless they are wanted for a review.
+    var sites: [ExpressionSite]?
     /// The XML nodes of the root elements (`message`, `error`, …), by name and id.
     private(set) var roots: [String: [String: Int]] = [:]
     /// Caches messages and error codes, so that their faults are reported once.

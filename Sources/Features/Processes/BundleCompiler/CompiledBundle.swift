@@ -1,5 +1,6 @@
 import BPMNModel
 package import BPMNParsing
+package import FEELChecking
 package import JSON
 package import JobSchema
 package import PluginManifest
@@ -24,6 +25,8 @@ package struct CompiledBundle: Hashable, Sendable {
     package var model: [UInt8]
     /// Risks that do not prevent a deployment, each with its file and line.
     package var warnings: [String] = []
+    /// What the checker finds in its expressions and jobs.
+    package var review: [PlacedFinding] = []
     /// The jobs of plug-ins that were not checked, because no plug-ins were given.
     package var uncheckedJobs: [String] = []
 
@@ -31,17 +34,20 @@ package struct CompiledBundle: Hashable, Sendable {
     ///   - fileName: for findings only.
     ///   - jobs: the built-in jobs that steps may use.
     ///   - plugins: the enabled ones. With nil, their steps are not checked.
+    ///   - schemas: of the data types of inputs, for `review`.
     /// - Throws: everything that is wrong with the file; malformed YAML stops at its first error.
     package static func compile(
         _ file: [UInt8],
         fileName: String,
         jobs: [JobDeclaration],
-        plugins: [PluginManifest]? = nil
+        plugins: [PluginManifest]? = nil,
+        schemas: DataTypeSchemas = DataTypeSchemas()
     ) throws(BPMNError)
         -> CompiledBundle
     {
         var compiler = Compiler(findings: Findings(fileName: fileName, vocabulary: Vocabulary(jobs: jobs)))
         compiler.plugins = plugins
+        compiler.schemas = schemas
         let bundle = compiler.compile(file)
         if let error = compiler.findings.error { throw error }
         return bundle

@@ -1,6 +1,6 @@
 package import CommandLineClient
 package import CommandParsing
-import DMN
+import FEELChecking
 import JSON
 import JSONSchema
 import ResourceFiles
@@ -31,24 +31,26 @@ package struct DeployCommand: AsyncParsableCommand {
     )
     var files: [String]
 
+    @OptionGroup var strict: StrictOption
     @OptionGroup var common: CommonOptions
 
     package init() {}
 
     package func run() async throws {
         try await self.common.perform { session in
-            let form = try Self.form(of: self.files, tenantID: session.connection.tenant) {
-                path throws(ClientFailure) in
-                try FileContents.resource(at: path)
-            }
+            let (form, warnings) = try Self.reviewedForm(of: self.files, tenantID: session.connection.tenant)
+            try StrictOption.report(warnings, isStrict: self.strict.isOn)
             let answer = try await session.withProgress({ "deploying" }) {
                 try await session.connection.send(.deploy(form))
             }
             try session.show(answer) { Self.lines(answer, width: session.terminal.width) }
-            // The other warnings were printed before.
-            for warning in answer.member("warnings")?.arrayValue ?? []
-            where warning.text("message").contains(TypeName.warningStart) {
-                Console.note(TerminalText.sanitized(warning.text("message")))
+            // Only the server knows the deployed data types. The other warnings were printed before.
+            let printed = warnings.compactMap(\.placed?.text)
+            for text in (answer.member("warnings")?.arrayValue ?? []).map({ $0.text("message") })
+            where text.contains(TypeName.warningStart)
+                || text.hasSuffix("]") && !printed.contains(where: text.hasSuffix)
+            {
+                Console.note(TerminalText.sanitized(text))
             }
             for name in self.files.compactMap({ $0.split(separator: "/").last.map { String($0) } })
             where name.lowercased().hasSuffix(TypeName.fileSuffix) && TypeName(fileName: name) == nil {
@@ -66,28 +68,26 @@ package struct DeployCommand: AsyncParsableCommand {
         }
     }
 
-    /// The form of all files, each under its base name; two files of one name are refused. Prints their warnings.
+    /// The form of files on disk, and their warnings.
+    package static func reviewedForm(of paths: [String], tenantID: String?) throws -> (MultipartForm, [FileWarning]) {
+        let files = try paths.map { (name: $0, content: try FileContents.resource(at: $0)) }
+        let contents = Dictionary(files.map { ($0.name, $0.content) }) { $1 }
+        return (try Self.form(of: paths, tenantID: tenantID) { contents[$0] ?? [] }, FileWarning.all(in: files))
+    }
+
+    /// The form of all files, each under its base name; two files of one name are refused.
     package static func form(
         of paths: [String],
         tenantID: String?,
         read: (String) throws(ClientFailure) -> [UInt8]
     ) throws(ClientFailure) -> MultipartForm {
         var files: [MultipartForm.File] = []
-        var decisions: [DMNFile] = []
         for path in paths {
             let name = path.split(separator: "/").last.map { String($0) } ?? path
             guard !files.contains(where: { $0.name == name }) else {
                 throw .usage("two files are named \(name); rename one, or deploy them separately")
             }
-            let content = try read(path)
-            LintCommand.warn(of: content, in: path)
-            if ResourceLint.hasDecisions(name) { decisions.append(DMNFile(name: name, bytes: content)) }
-            files.append(MultipartForm.File(name: name, content: content))
-        }
-        for file in decisions {
-            for warning in ResourceLint.warnings(in: file.bytes, of: file.name, beside: decisions) {
-                Console.note(TerminalText.sanitized(warning))
-            }
+            files.append(MultipartForm.File(name: name, content: try read(path)))
         }
         return MultipartForm(files: files, tenantID: tenantID)
     }

@@ -5,6 +5,7 @@ import Bundles
 import CommandLineClient
 import ConnectorKit
 import DMN
+import FEELChecking
 import Forms
 import Glibc
 import JSON
@@ -45,10 +46,18 @@ struct FileReport {
         let decisions = files.filter(ResourceLint.hasDecisions).compactMap { file in
             (try? FileContents.resource(at: file)).map { DMNFile(name: file, bytes: $0) }
         }
+        let review = ExpressionReview(
+            files.filter { !BuildFile.isNamed($0) }.compactMap { file in
+                (try? FileContents.resource(at: file)).map { (file, $0) }
+            }
+        )
         let reports = try files.map { file in
             if BuildFile.isNamed(file) { return FileReport(file, build: try FileContents.read(file, limit: 64 << 20)) }
             do throws(ClientFailure) {
-                return FileReport(file, content: try FileContents.resource(at: file), beside: decisions)
+                let content = try FileContents.resource(at: file)
+                var report = FileReport(file, content: content, beside: decisions)
+                for placed in review.findings(in: (file, content)) { report.add(placed) }
+                return report
             } catch {
                 // A wrong encoding or size is a finding, and must not hide those of the other files.
                 guard access(file, R_OK) == 0 else { throw error }
@@ -131,6 +140,11 @@ struct FileReport {
             let detail = finding.message + (finding.advice.isEmpty ? "" : " " + finding.advice)
             add(.unsupported, finding.elementID, "line \(finding.line)", detail)
         }
+    }
+
+    private mutating func add(_ placed: PlacedFinding) {
+        let subject = placed.line.map { "line \($0)" } ?? placed.finding.code.rawValue
+        add(.warning, placed.elementID, subject, "\(placed.finding.message) \(placed.finding.advice)")
     }
 
     /// - Returns: whether all that was found is a warning.

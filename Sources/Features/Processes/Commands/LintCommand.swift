@@ -14,10 +14,12 @@ package struct LintCommand: ParsableCommand {
         abstract: "Check models, bundles, decisions, forms and types without a server.",
         discussion: """
             Reports what a deployment would reject. Each finding is one line with file, line, element (a dash if there \
-            is none) and reason. The exit code is 1 if there are findings.
+            is none) and reason. The exit code is 1 if there are findings. Warnings, such as those about \
+            expressions that can only give null, go to standard error and count only with --strict.
 
             Examples:
               thalweg lint order.bpmn
+              thalweg lint --strict *.bpmn *.dmn *.form *.schema.json
               thalweg lint models/*.bpmn --json | jq -r .rule
 
             With --json each finding is one line of JSON with the fields file, line, column, elementId, rule, message \
@@ -34,42 +36,33 @@ package struct LintCommand: ParsableCommand {
     @Flag(name: .customLong("json"), help: "Print JSON instead of text.")
     var isJSON = false
 
+    @OptionGroup var strict: StrictOption
+
     package init() {}
 
-    package func run() throws { try Self.check(self.files, isJSON: self.isJSON) }
+    package func run() throws { try Self.check(self.files, isJSON: self.isJSON, isStrict: self.strict.isOn) }
 
-    package static func check(_ files: [String], isJSON: Bool) throws {
+    package static func check(_ files: [String], isJSON: Bool, isStrict: Bool) throws {
         var count = 0
         try ClientCommands.readingFiles(isJSON: isJSON) {
             let decisions = try files.filter(ResourceLint.hasDecisions).map {
                 DMNFile(name: $0, bytes: try FileContents.read($0, limit: FileContents.deploymentBytesLimit))
             }
-            var read: [(name: String, content: [UInt8])] = []
+            var read: [ExpressionReview.File] = []
             for file in files {
                 let content = try FileContents.resource(at: file)
                 read.append((file, content))
                 let lines = Self.lines(for: content, of: file, beside: decisions, isJSON: isJSON)
-                Self.warn(of: content, in: file)
                 Self.warnOfPlugins(in: content, of: file)
-                for warning in ResourceLint.warnings(in: content, of: file, beside: decisions) {
-                    Console.note(TerminalText.sanitized(warning))
-                }
                 count += lines.count
                 try Console.lines(lines)
             }
-            for warning in ResourceLint.serviceWarnings(in: read, beside: decisions) {
-                Console.note(TerminalText.sanitized(warning))
-            }
+            let warnings = FileWarning.all(in: read) + FileWarning.ofServices(in: read, beside: decisions)
+            guard isStrict else { return try StrictOption.report(warnings, isStrict: false) }
+            count += warnings.count
+            try Console.lines(warnings.map { isJSON ? $0.document.compactText : TerminalText.sanitized($0.text) })
         }
         if count > 0 { throw ExitCode(ClientFailure.Code.refused.rawValue) }
-    }
-
-    /// Prints the warnings of a model, form or bundle to standard error. They do not change the exit code.
-    static func warn(of content: [UInt8], in file: String) {
-        let warnings = CompiledBundle.warnings(of: content, fileName: file, jobs: BuiltInJobs.declarations)
-        for warning in warnings + SettingReview.warnings(in: content, of: file) {
-            Console.note(TerminalText.sanitized(warning))
-        }
     }
 
     private static func warnOfPlugins(in content: [UInt8], of file: String) {

@@ -35,6 +35,7 @@ package struct ApplyCommand: AsyncParsableCommand {
     @Flag(help: "Remove what an earlier apply of this project made, and the folder no longer has.")
     var prune = false
 
+    @OptionGroup var strict: StrictOption
     @OptionGroup var environment: EnvironmentOptions
     @OptionGroup var common: CommonOptions
 
@@ -54,6 +55,8 @@ package struct ApplyCommand: AsyncParsableCommand {
             else {
                 throw ClientFailure.usage("\(folder) has no resources and no settings. Check the path")
             }
+            let warnings = Project.warnings(of: plan.resources, try project.settings(environment))
+            try StrictOption.report(warnings, isStrict: strict.isOn)
             if dryRun || check {
                 for place in plan.changes.indices {
                     plan.changes[place].details += try await outlook(plan.changes[place], session)

@@ -3,10 +3,12 @@ import BPMNParsing
 import BuiltInJobs
 import Bundles
 import CommandLineClient
+import FEELChecking
 import Foundation
 import JSON
 import ProcessEngine
 import ProcessKit
+import ProcessesCommands
 import ProjectTesting
 import ResourceFiles
 import Suggestions
@@ -27,7 +29,7 @@ struct Project {
     /// YAML files that are nothing that a project knows.
     private(set) var unusedPaths: [String] = []
     private let manifest: YAMLValue?
-    private var settingsPaths: [String] = []
+    private(set) var settingsPaths: [String] = []
 
     static func isResource(_ name: String) -> Bool { resourceSuffixes.contains(where: name.lowercased().hasSuffix) }
     static func isTest(_ name: String) -> Bool { name.hasSuffix(".test.yaml") || name.hasSuffix(".test.yml") }
@@ -131,6 +133,20 @@ struct Project {
             }
         }
         return settings
+    }
+
+    /// What stops no deployment, in the resources and in the filters of subscriptions and triggers.
+    static func warnings(of resources: [ProjectResource], _ settings: [Setting]) -> [FileWarning] {
+        FileWarning.all(in: resources.map { ($0.path, $0.file.content) })
+            + settings.flatMap { setting -> [FileWarning] in
+                let owner = setting.kind == .schedule ? setting.definition.member("event") : setting.definition
+                guard setting.kind == .schedule || setting.kind == .subscription,
+                    let filter = owner?.member("filter")?.stringValue
+                else { return [] }
+                return FEELChecker.findings(inEventFilter: filter).map {
+                    FileWarning(PlacedFinding($0, elementID: setting.name), in: setting.kind.section)
+                }
+            }
     }
 
     private func values(_ options: EnvironmentOptions) throws -> JSONObject {

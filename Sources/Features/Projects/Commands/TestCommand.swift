@@ -2,6 +2,7 @@ import CommandLineClient
 package import CommandParsing
 import JSON
 import ProcessKit
+import ProcessesCommands
 import ProjectTesting
 
 package struct TestCommand: AsyncParsableCommand {
@@ -25,7 +26,7 @@ package struct TestCommand: AsyncParsableCommand {
             abstract: "Run every *.test.yaml in a project's folder.",
             discussion: """
                 The exit code is 0 if all tests pass, 1 if one fails or the coverage is too low, and 2 if a file is \
-                invalid or there is no test.
+                invalid or there is no test. With --strict, a file with a warning is invalid.
 
                 Examples:
                   thalweg test . --junit report.xml --coverage coverage.html
@@ -48,6 +49,7 @@ package struct TestCommand: AsyncParsableCommand {
         @Option(help: ArgumentHelp("Fail if less of all flows and rules is covered.", valueName: "percent"))
         var minCoverage = 0
 
+        @OptionGroup var strict: StrictOption
         @OptionGroup var environment: EnvironmentOptions
 
         @Flag(name: .customLong("json"), help: "Print JSON instead of text.")
@@ -114,7 +116,14 @@ package struct TestCommand: AsyncParsableCommand {
             for setting in try project.settings(environment, sections: [SettingKind.variable.section]) {
                 variables.set(setting.name, setting.definition)
             }
-            let bench = try TestBench(try project.resources().map(\.stored), variables: variables)
+            let resources = try project.resources()
+            // Tests need no schedules and subscriptions, so those may lack the values of an environment.
+            let filtered = try? project.settings(
+                environment,
+                sections: [SettingKind.schedule, .subscription].map(\.section)
+            )
+            try StrictOption.report(Project.warnings(of: resources, filtered ?? []), isStrict: strict.isOn)
+            let bench = try TestBench(resources.map(\.stored), variables: variables)
             for path in paths {
                 let (file, folder) = (prefix + path, path.split(separator: "/").dropLast().joined(separator: "/"))
                 var tests: [TestCase] = []

@@ -9,7 +9,7 @@ import Records
 final class TestRun {
     private let test: TestCase
     private let bench: TestBench
-    private let workers: TestWorkers
+    let workers: TestWorkers
     private var sandbox: Sandbox { bench.sandbox }
     private var definitionKey = Key(0)
     /// The instance under test; nil until it has started.

@@ -1,4 +1,5 @@
 import CommandLineClient
+import FEELChecking
 import JSON
 import ProcessKit
 
@@ -37,6 +38,10 @@ extension Session {
         let result = try await self.connection.send(self.request(.put, collection, name, body: definition)).text(
             "result"
         )
+        let filter = definition.member("event")?.member("filter")?.stringValue
+        for finding in filter.map(FEELChecker.findings(inEventFilter:)) ?? [] {
+            Console.note(TerminalText.sanitized(PlacedFinding(finding, elementID: name).warning(in: "schedules")))
+        }
         try self.show(JSONFields(texts: [collection.rawValue: name, "result": result]).value) {
             [TerminalText.sanitized("\(collection) \(name) \(result.lowercased())")]
         }

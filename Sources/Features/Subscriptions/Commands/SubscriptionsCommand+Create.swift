@@ -1,5 +1,6 @@
 import CommandLineClient
 import CommandParsing
+import FEELChecking
 import JSON
 
 extension SubscriptionsCommand {
@@ -80,6 +81,9 @@ extension SubscriptionsCommand {
                 body["types"] = .array(type.map { .string($0) })
                 body["webhook"] = try webhookSettings()
                 let answer = try await session.connection.send(named.request(session, .put, "", body))
+                for finding in filter.map(FEELChecker.findings(inEventFilter:)) ?? [] {
+                    Console.note(TerminalText.sanitized(PlacedFinding(finding, elementID: nil).warning(in: "--filter")))
+                }
                 try session.show(answer) {
                     let result = answer.text("result").lowercased()
                     let note = result != "created" && from != nil ? "; it keeps its position, which 'seek' moves" : ""

@@ -43,7 +43,7 @@ extension FileJob: BuiltInJob {
                 "to",
                 .text,
                 "The target. An archive ends in `.zip`, `.tar`, `.tar.gz`, `.tgz` or `.gz`; `extract` takes a folder."
-            ).written(as: .path).only(for: "copy", "move", "archive", "extract", "download", "upload"),
+            ).written(as: .path).required.only(for: "copy", "move", "archive", "extract", "download", "upload"),
             JobArgument("content", .any, "A string as is, anything else as JSON.").only(for: "write"),
             JobArgument(
                 "format",

@@ -10,6 +10,7 @@ extension Compiler {
         if let zone = self.zone { body = Self.script("_zone", name: zone.name, sets: "_timeZone", to: zone.check) }
         body.append(self.sequence(root["steps"]))
         if let outputs = root["outputs"] {
+            for entry in outputs.entries ?? [] { self.reviewText(entry.value, isLikely: true) }
             body.append(Self.script("_outputs", name: "outputs", sets: "outputs", to: self.value(outputs)))
         }
         if root["timeout"] != nil {

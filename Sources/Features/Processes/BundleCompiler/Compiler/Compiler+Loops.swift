@@ -1,4 +1,5 @@
 import BPMNParsing
+import FEELChecking
 import JSON
 import JobSchema
 
@@ -9,7 +10,7 @@ extension Compiler {
         guard let node = step["each"] else { return Block() }
         let title = step.title ?? "each \(step["as"]?.scalar ?? "item")"
         guard node.entries != nil else {
-            let list = self.computed(node).attribute
+            let list = self.computed(node, expecting: .list).attribute
             return self.items(of: step, id: step.id, name: title, over: list, into: step.variable)
         }
         let (source, collects) = (self.source(node), step["collect"] != nil)

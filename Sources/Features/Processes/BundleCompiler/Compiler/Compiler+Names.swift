@@ -1,4 +1,5 @@
 import BPMNParsing
+import FEELChecking
 
 /// The names that expressions can read: inputs, results of steps, and items of loops.
 struct Names {
@@ -14,11 +15,13 @@ struct Names {
 
     /// The names that have a value at the current step.
     var visible: Set<String> = ["camunda"]
+    /// Of inputs, and of the results that the bundle computes itself.
+    var types = ["loopCounter": StaticType(.number)]
     var declared: [String: (kind: Kind, line: Int)] = [:]
     /// For each enclosing loop: the variables that are local to each item.
     var locals: [[String]] = []
     /// Names that were read where they have no value. Why not is known only at the end of the walk.
-    var unknown: [(name: String, node: YAMLNode, stepID: String?)] = []
+    var unknown: [(finding: FEELFinding, node: YAMLNode, stepID: String?)] = []
 
     /// Notes a variable that a step writes.
     mutating func write(_ name: String) {
@@ -43,18 +46,9 @@ extension Compiler {
         if kind != .step { self.names.visible.insert(name) }
     }
 
-    /// Notes which of the names that an expression reads have no value there.
-    mutating func checkVisible(_ read: [String], in source: String, at node: YAMLNode) {
-        let missing = read.filter { !self.names.visible.contains($0) }
-        guard !missing.isEmpty else { return }
-        let certain = Self.wordsOutsideFilters(source)
-        for name in missing where certain.contains(name) {
-            self.names.unknown.append((name, node, self.findings.stepID))
-        }
-    }
-
-    /// Inside a filter, a name may be an entry of the items, of which nothing is known.
-    private static func wordsOutsideFilters(_ source: String) -> Set<String> {
+    /// Only these are refused if they have no value. Earlier releases accepted any name in what looks like a filter, so
+    /// there it is a warning.
+    static func wordsOutsideFilters(_ source: String) -> Set<String> {
         var words: Set<String> = []
         var (word, last) = ("", Character(" "))
         var (isInText, isEscaped) = (false, false)
@@ -86,9 +80,11 @@ extension Compiler {
     mutating func reportUnknownNames() {
         let candidates = self.names.declared.keys.sorted()
         var told: Set<String> = []
-        for (name, node, stepID) in self.names.unknown where told.insert("\(node.line) \(name)").inserted {
+        for (finding, node, stepID) in self.names.unknown {
+            guard let name = finding.name, told.insert("\(node.line) \(name)").inserted else { continue }
             let advice: String
             switch (name, self.names.declared[name]) {
+            case _ where finding.code == .unknownFunction: advice = finding.advice
             case ("error", _): advice = "It is there only in 'onError', 'finally' and 'undo'."
             case ("loopCounter", _), ("item", _), (_, (.item, _)?):
                 advice = "It is there only in the steps of its 'each'."
@@ -103,8 +99,7 @@ extension Compiler {
                     ?? "Declare it under 'inputs', or put it in double quotes if it is a text."
             }
             self.findings.stepID = stepID
-            let message = "The name \(quoted(name)) has no value here."
-            self.findings.add(.bundleName, at: node, message, advice: advice)
+            self.findings.add(.bundleName, at: node, finding.message, advice: advice)
         }
     }
 }

@@ -39,7 +39,7 @@ extension Compiler {
     }
 
     /// - Parameter unknown: gets the paths of the computed values.
-    private static func json(_ node: YAMLNode, at path: [String], unknown: inout [[String]]) -> JSONValue {
+    static func json(_ node: YAMLNode, at path: [String], unknown: inout [[String]]) -> JSONValue {
         switch node.content {
         case .scalar:
             if node.isComputed { unknown.append(path) }

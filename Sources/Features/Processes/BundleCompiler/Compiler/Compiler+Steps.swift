@@ -1,4 +1,5 @@
 import BPMNParsing
+import FEELChecking
 import JSON
 
 /// A step of a bundle, or the whole bundle, for which elements are generated.
@@ -80,7 +81,7 @@ extension Compiler {
     }
 
     private mutating func conditional(_ step: Step, on test: YAMLNode) -> Block {
-        let condition = self.computed(test).source
+        let condition = self.computed(test, expecting: .boolean).source
         let before = self.names.visible
         let body = self.guarded(step)
         let after = self.names.visible

@@ -1,5 +1,6 @@
 import BPMNParsing
 import FEEL
+import FEELChecking
 import JSON
 
 /// A value of a bundle as FEEL.
@@ -96,6 +97,7 @@ extension Compiler {
     mutating func text(_ node: YAMLNode) -> Formula {
         let text = node.scalar ?? ""
         if text.hasPrefix("=") { return self.expression(text.dropFirst(), at: node) }
+        self.reviewText(node)
         return node.isTemplate ? self.template(text, at: node) : Formula(text: text)
     }
 
@@ -106,17 +108,19 @@ extension Compiler {
     }
 
     /// A value at a place where a fixed text would make no sense, so that `=` may be left out.
-    mutating func computed(_ node: YAMLNode) -> Formula {
-        guard let text = node.value?.stringValue, !node.isComputed else { return self.value(node) }
-        return self.expression(text[...], at: node)
+    mutating func computed(_ node: YAMLNode, expecting kinds: StaticType.Kinds = .all) -> Formula {
+        guard let text = node.value?.stringValue, !node.isTemplate else { return self.value(node) }
+        return self.expression(text.trimmingPrefix("="), at: node, expecting: kinds)
     }
 
-    private mutating func expression(_ text: Substring, at node: YAMLNode) -> Formula {
+    private mutating func expression(_ text: Substring, at node: YAMLNode, expecting kinds: StaticType.Kinds = .all)
+        -> Formula
+    {
         let source = String(text.trimmed)
         var formula = Formula(source: "null")
         formula.isLiteral = false
         guard let names = self.parsed(source, at: node)?.variableNames else { return formula }
-        self.checkVisible(names, in: source, at: node)
+        self.review(source, at: node, expecting: kinds)
         formula.names = Set(names)
         let isPath = source.allSatisfy { $0.isLetter || $0.isNumber || $0 == "_" || $0 == "." }
         let zoned = self.zone?.applied(to: source) ?? source

@@ -1,6 +1,7 @@
 import BPMNModel
 import BPMNParsing
 import FEEL
+import FEELChecking
 import JSON
 import JobSchema
 
@@ -9,6 +10,7 @@ extension Compiler {
     mutating func work(_ step: Step) -> Block {
         guard let node = step[step.action] else { return Block() }
         if let job = self.vocabulary.jobs.first(where: { $0.name == step.action }) {
+            self.review(job, node, into: step.variable)
             return self.builtIn(job, node, step)
         }
         if self.vocabulary.isOfPlugin(step.action) { return self.pluginJob(node, step) }
@@ -21,7 +23,9 @@ extension Compiler {
         case "approval": return self.approval(node, step)
         default:
             self.requireID(of: step, "a 'set' step")
-            return Self.script(step.id, name: step.title, sets: step.variable ?? "", to: self.value(node))
+            let value = self.value(node)
+            self.names.types[step.variable ?? ""] = self.checker.check(value.source).type.stored
+            return Self.script(step.id, name: step.title, sets: step.variable ?? "", to: value)
         }
     }
 
@@ -39,6 +43,7 @@ extension Compiler {
 
     private mutating func inputs(_ with: YAMLNode?) -> [(target: String, source: String)] {
         let entries = self.entries(with)
+        self.reviewNamesakes(in: with)
         var inputs = entries.map { (target: $0.key, source: $0.value.attribute) }
         if Formula.hideEachOther(entries) {
             // No key can have this name.

@@ -1,5 +1,6 @@
 import BPMNParsing
 import FEEL
+import FEELChecking
 import JSON
 import PluginManifest
 
@@ -33,6 +34,10 @@ struct Compiler {
     /// For the templates of the job that is being read, by their position in the file.
     var escapings: [[Int]: Escaping] = [:]
     var warnings: [String] = []
+    var review: [PlacedFinding] = []
+    var schemas = DataTypeSchemas()
+    /// The positions of the texts that a runner evaluates as FEEL.
+    var rowExpressions: Set<[Int]> = []
     var uncheckedJobs: [String] = []
 
     var vocabulary: Vocabulary { self.findings.vocabulary }
@@ -66,6 +71,7 @@ struct Compiler {
         )
         bundle.name = self.bundleName
         bundle.stepIDs = self.workIDs
+        bundle.review = self.review
         (bundle.warnings, bundle.uncheckedJobs) = (self.warnings, self.uncheckedJobs)
         bundle.model = ModelWriter.file(process: process, id: bundle.name, content: content, roots: self.roots)
         self.check(model: bundle.model, of: root)
@@ -103,6 +109,13 @@ struct Compiler {
             elements.append(self.input(entry.name, type, entry.value))
             self.declare(entry.key, as: .input)
             bundle.inputs.append(.init(name: entry.name, type: type))
+        }
+        // Only now, because a default sees the earlier ones before they have become variables.
+        for entry in entries.prefix(BundleLimits.inputs) {
+            guard let name = (entry.value["type"] ?? entry.value).scalar else { continue }
+            self.names.types[entry.name] =
+                InputType(rawValue: name).map { StaticType($0.kinds) } ?? self.schemas.type(named: name)
+            if entry.name == "trigger", name == "object" { self.names.types["trigger"] = Self.triggerType }
         }
         return elements
     }

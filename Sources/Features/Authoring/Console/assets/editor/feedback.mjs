@@ -21,12 +21,18 @@ export function findings(draft, show) {
             h('button', { type: 'button', class: 'plain', onclick: () => show(finding) }, place(finding)),
             h('span', null, finding.message, ' ', h('small', null, finding.advice)),
         );
-    const state = !draft.report ? 'ended' : all.length > 0 ? 'bad' : 'done';
-    const summary = { ended: 'editor.checking', bad: 'editor.problems', done: 'editor.valid' }[state];
+    const state = !draft.report ? 'ended' : all.length > 0 ? 'bad' : told.length > 0 ? 'warning' : 'done';
+    const summary = {
+        ended: 'editor.checking',
+        bad: 'editor.problems',
+        warning: 'editor.warnings',
+        done: 'editor.valid',
+    }[state];
+    const count = all.length || warnings.size;
     return h(
         'section',
         { class: 'card findings', key: 'findings', 'aria-busy': String(!draft.isChecked && !draft.problem) },
-        h('h2', null, h('span', { class: `sign is-${state}`, role: 'status' }, t(summary, { count: all.length }))),
+        h('h2', null, h('span', { class: `sign is-${state}`, role: 'status' }, t(summary, { count }))),
         draft.problem && h('p', { class: 'problem', role: 'alert' }, draft.problem),
         all.length + warnings.size > 0 &&
             h(

@@ -56,6 +56,7 @@ export const authoringTexts = {
     ],
     'editor.checking': ['Checking …', 'Wird geprüft …'],
     'editor.valid': ['No problems', 'Keine Probleme'],
+    'editor.warnings': ['{count} {count|warning|warnings}', '{count} {count|Warnung|Warnungen}'],
     'editor.problems': ['{count} {count|problem|problems}', '{count} {count|Problem|Probleme}'],
     'editor.warning': ['Warning', 'Warnung'],
     'editor.line': ['Line {line}', 'Zeile {line}'],

@@ -1,0 +1,105 @@
+package import FEELChecking
+package import JSON
+package import JobSchema
+import Suggestions
+
+/// Compares the arguments of a built-in job with its declaration, and checks the expressions that the runner will
+/// evaluate. Bundles and models share it.
+package struct JobReview {
+    /// Stands for a value that is known only at run time, as does every text that a bundle computes.
+    package static let computed = JSONValue.string("=")
+
+    private static let conditions = ["where", "check"]
+    private static let fieldKinds: [String: StaticType.Kinds] = [
+        "string": .string, "number": .number, "integer": .number, "boolean": .boolean, "date": .date, "time": .time,
+        "datetime": .dateTime,
+    ]
+
+    /// Each with the keys and positions that lead to its value.
+    package private(set) var findings: [(path: [String], finding: FEELFinding)] = []
+    /// The paths of the expressions that the runner evaluates.
+    private(set) var expressions: [[String]] = []
+    private let jobName: String
+
+    package init(_ job: JobDeclaration, arguments: JSONObject) {
+        self.jobName = job.name
+        self.check(arguments, against: job.arguments, at: [], Self.rowScope(of: arguments))
+    }
+
+    /// Nil if it is no text, or is computed.
+    private static func text(_ value: JSONValue?) -> String? {
+        value?.stringValue.flatMap { $0.hasPrefix("=") || $0.contains("${{") ? nil : $0 }
+    }
+
+    private mutating func check(_ object: JSONObject, against all: [JobArgument], at path: [String], _ row: NameScope) {
+        let choice = all.first { $0.name == "action" }
+        var action = Self.text(object["action"] ?? choice?.defaultValue)
+        if case .words(let words)? = choice?.type, !words.contains(action ?? "") { action = nil }
+        let certain = all.filter { $0.actions.isEmpty || $0.actions.contains(action ?? "") }
+        let possible = action == nil ? all : certain
+        let subject = "The job '\(self.jobName)'" + (action.map { " with the action '\($0)'" } ?? "")
+        func name(_ key: String) -> String { excerpt((path + [key]).joined(separator: ".")) }
+        for group in certain.requirements where group.allSatisfy({ object[$0]?.isNull ?? true }) {
+            let message = "\(subject) needs \(group.map(name).joined(separator: " or ")), and fails without it."
+            self.findings.append((path, FEELFinding(.missingArgument, message, advice: "Add the argument.")))
+        }
+        for member in object.members where !member.value.isNull && self.findings.count < PlacedFinding.limit {
+            guard let argument = possible.first(where: { $0.name == member.key }) else {
+                let advice =
+                    NearestWord.hint(for: member.key, among: Set(possible.map(\.name)).sorted()) ?? "Remove it."
+                let message = "\(subject) has no argument \(name(member.key)), and fails with it."
+                self.findings.append((path + [member.key], FEELFinding(.unknownArgument, message, advice: advice)))
+                continue
+            }
+            // A schema's checks see the rows that it is for. Expressions of a source or target see no rows.
+            let isEnd = member.key == "from" || member.key == "to"
+            let scope = member.key == "schema" ? Self.rowScope(of: object) : isEnd ? NameScope() : row
+            self.check(member.value, as: argument.type, at: path + [member.key], scope)
+        }
+    }
+
+    private mutating func check(_ value: JSONValue, as type: JobArgument.ValueType, at path: [String], _ row: NameScope)
+    {
+        switch type {
+        case .expression:
+            guard let source = Self.text(value) else { return }
+            self.expressions.append(path)
+            // The members of `map` are named by the author.
+            let isCondition = Self.conditions.contains(path.last ?? "") && path.dropLast().last != "map"
+            let report = FEELChecker(row).check(source, expecting: isCondition ? .boolean : .all)
+            self.findings += report.findings.map { (path, $0) }
+        case .list(let inner):
+            for (index, item) in (value.arrayValue ?? []).enumerated() {
+                self.check(item, as: inner, at: path + ["\(index + 1)"], row)
+            }
+        case .map(let inner):
+            for member in value.objectValue?.members ?? [] {
+                self.check(member.value, as: inner, at: path + [member.key], row)
+            }
+        case .object(let members):
+            if let object = value.objectValue { self.check(object, against: members, at: path, row) }
+        default: break
+        }
+    }
+
+    /// The names that expressions on rows see. A schema need not name all columns.
+    private static func rowScope(of arguments: JSONObject) -> NameScope {
+        var scope = NameScope()
+        // Computed variables may hide any column.
+        guard ["variables", "lookup", "schema"].allSatisfy({ arguments[$0]?.stringValue == nil }) else { return scope }
+        scope.ignoresSpelling = true
+        for field in arguments["schema"]?.objectValue?.members ?? [] {
+            let type = field.value.objectValue.flatMap { Self.text($0["type"] ?? .string("string")) }
+            scope.types[field.key] = StaticType(type.flatMap { Self.fieldKinds[$0] } ?? .all)
+        }
+        let added = ["variables", "lookup"].flatMap { arguments[$0]?.objectValue?.keys ?? [] }
+        for name in added + ["row"] + (arguments["decide"] == nil ? [] : ["decision"]) { scope.types[name] = .any }
+        scope.declare(["index"])
+        let from = arguments["from"]?.objectValue
+        let file = from?["file"]?.stringValue.flatMap { $0.hasPrefix("=") ? nil : $0.lowercased() }
+        let format = from?["format"].map(Self.text) ?? file?.split(separator: ".").last.map(String.init)
+        // These formats have only texts.
+        if ["csv", "tsv", "fixed"].contains(format) { scope.others = .string }
+        return scope
+    }
+}

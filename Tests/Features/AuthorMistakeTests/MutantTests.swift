@@ -1,0 +1,169 @@
+import BuiltInJobs
+import CommandParsing
+import FEEL
+import Forms
+import Foundation
+import JSON
+import JobKit
+import JobSchema
+import ProcessEngine
+import Testing
+import Tiers
+
+@testable import ProcessesCommands
+@testable import ProjectTesting
+@testable import ProjectsCommands
+
+/// Makes mistakes in the example projects. Each must be refused, be warned of, fail visibly, or change nothing. What a
+/// project's tests expect does not count as noticing it, because most projects have no tests.
+struct MutantTests {
+    private static let here = URL(filePath: #filePath).resolvingSymlinksInPath().deletingLastPathComponent()
+    private static let examples = here.appending(path: "../../../docs/examples").standardized.path
+
+    @Test func `every mistake in an example is noticed, or is a known survivor`() async throws {
+        let copy = FileManager.default.temporaryDirectory.appending(path: "mutants-\(UUID())").path
+        try FileManager.default.copyItem(atPath: Self.examples, toPath: copy)
+        defer { try? FileManager.default.removeItem(atPath: copy) }
+        var names: Set<String> = []
+        var tried: Set<String> = []
+        var survivors: Set<String> = []
+        var counts: [String: Int] = [:]
+        for folder in [""] + (try Project(at: copy).subprojects.map { $0 + "/" }) {
+            let example = try await Example(at: "\(copy)/\(folder)")
+            for path in example.paths {
+                let text = try String(contentsOfFile: "\(copy)/\(folder)\(path)", encoding: .utf8)
+                for mutant in try Mutant.all(of: text, named: folder + path) {
+                    names.insert(mutant.name)
+                    guard Tier.isLong || mutant.number % 8 == 0 else { continue }
+                    let fate = try await example.fate(of: mutant, at: path, restoring: text)
+                    tried.insert(mutant.name)
+                    counts["\(fate)", default: 0] += 1
+                    if fate == .survives { survivors.insert(mutant.name) }
+                }
+            }
+        }
+        print("Mutants:", counts.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)" }.joined(separator: ", "))
+        let list = try String(contentsOf: Self.here.appending(path: "survivors.txt"), encoding: .utf8)
+        let listed = Set(list.split(separator: "\n").filter { !$0.hasPrefix("#") }.map(String.init))
+        #expect(tried.count > 50)
+        for name in survivors.subtracting(listed).sorted() { Issue.record("Not in survivors.txt: \(name)") }
+        for name in listed.subtracting(survivors).sorted() where tried.contains(name) || !names.contains(name) {
+            Issue.record("No longer a survivor: \(name)")
+        }
+    }
+}
+
+/// A project in a folder that may be changed.
+private struct Example {
+    enum Fate {
+        case refused, warned, fails, same, survives
+    }
+
+    /// What a project does.
+    private struct Behaviour {
+        /// Incidents, failed expressions, refused commands and jobs that a runner would refuse.
+        var failures: [String] = []
+        var results: [String] = []
+    }
+
+    /// The resources and the files with settings.
+    let paths: [String]
+    private let root: String
+    private let original: Behaviour
+
+    init(at root: String) async throws {
+        let project = try Project(at: root)
+        self.root = root
+        self.paths = (project.resourcePaths + project.settingsPaths).filter {
+            !$0.hasPrefix("..") && !$0.hasSuffix(".schema.json")
+        }
+        let resources = try project.resources()
+        let settings = try project.settings(EnvironmentOptions.parse([]))
+        #expect(Project.warnings(of: resources, settings).map(\.text) == [], "An example has warnings")
+        self.original = try await Self.behaviour(of: project, resources, settings)
+    }
+
+    func fate(of mutant: Mutant, at path: String, restoring text: String) async throws -> Fate {
+        let content = Array(mutant.text.utf8)
+        // Most mistakes show in the file alone, which is much quicker to check.
+        if Project.isResource(path) {
+            if !LintCommand.lines(for: content, of: path, isJSON: false).isEmpty { return .refused }
+            if !FileWarning.all(in: [(path, content)]).isEmpty { return .warned }
+        }
+        try mutant.text.write(toFile: self.root + path, atomically: false, encoding: .utf8)
+        let fate = (try? await self.fate()) ?? .refused
+        try text.write(toFile: self.root + path, atomically: false, encoding: .utf8)
+        return fate
+    }
+
+    private func fate() async throws -> Fate {
+        let project = try Project(at: self.root)
+        let resources = try project.resources()
+        let settings = try project.settings(EnvironmentOptions.parse([]))
+        // `apply` names the YAML files in which it finds no settings.
+        guard project.unusedPaths.allSatisfy({ !self.paths.contains($0) }),
+            Project.warnings(of: resources, settings).isEmpty
+        else { return .warned }
+        let behaviour = try await Self.behaviour(of: project, resources, settings)
+        if !Set(behaviour.failures).isSubset(of: self.original.failures) { return .fails }
+        return behaviour.results == self.original.results ? .same : .survives
+    }
+
+    private static func behaviour(of project: Project, _ resources: [ProjectResource], _ settings: [Setting])
+        async throws -> Behaviour
+    {
+        var behaviour = Behaviour(results: settings.map { $0.name + $0.definition.written })
+        let bench = try TestBench(resources.map(\.stored), variables: JSONObject())
+        let forms = try resources.filter { $0.path.hasSuffix(".form") }.map { try Form($0.file.content) }
+        for path in project.testPaths {
+            let file = try YAMLValue(contentsOf: "\(project.root)/\(path)", named: path)
+            let folder = URL(filePath: "\(project.root)/\(path)").deletingLastPathComponent().path
+            for test in try TestCase.all(in: file, folder: folder) {
+                try await Self.run(test, on: bench, showing: forms, into: &behaviour)
+            }
+        }
+        return behaviour
+    }
+
+    private static func run(
+        _ test: TestCase,
+        on bench: TestBench,
+        showing forms: [Form],
+        into behaviour: inout Behaviour
+    )
+        async throws
+    {
+        try bench.sandbox.reset(to: test.now)
+        let run = TestRun(test, on: bench)
+        do {
+            try await run.execute()
+        } catch let failure as TestFailure {
+            behaviour.results += failure.lines
+            behaviour.failures += failure.lines.filter { $0.hasPrefix("The decision failed") }
+        } catch {
+            behaviour.failures.append("\(test.name): \(error)")
+        }
+        let seen = try Observation(bench.sandbox, root: run.root)
+        let variables = try seen.variables
+        behaviour.failures += seen.incidents.map { "\(test.name): \($0.summary)" }
+        behaviour.failures += bench.sandbox.failedExpressions.take().map { "\(test.name): \($0)" }
+        behaviour.results += seen.path + [seen.state, JSONValue.object(variables).written]
+        for job in run.workers.attempts {
+            let sent = try job.variables.object()
+            behaviour.results.append(job.type + JSONValue.object(sent).written)
+            // The test answers in place of a runner, which would check the arguments first.
+            guard let kind = BuiltInJobs.declarations.first(where: { job.type == JobDeclaration.typePrefix + $0.name }),
+                (try? JobArguments(sent["with"] ?? .null, declared: kind.arguments)) == nil
+            else { continue }
+            behaviour.failures.append("\(test.name): the arguments of \(job.elementID)")
+        }
+        for form in forms {
+            let shown = try form.resolve(variables: variables, entered: JSONObject(), environment: FEELEnvironment())
+            behaviour.results.append(JSONValue.array(shown.components).written)
+        }
+    }
+}
+
+extension JSONValue {
+    fileprivate var written: String { String(decoding: self.serialized(), as: UTF8.self) }
+}
