@@ -70,6 +70,7 @@ class ServiceTests(FileCase):
             ("page=0", {"parameter": "page", "total": "meta.total"}, 0),
             ("", {"offset": "skip", "total": "meta.total"}, 0),
             ("skip=3", {"offset": "skip", "total": "meta.total"}, 3),
+            ("page=2", {"parameter": "page"}, 20),
             ("", {"parameter": "page", "next": "meta.nextPage"}, 0),
         ]:
             result = self.fetch(query, **paging).result()
@@ -79,6 +80,8 @@ class ServiceTests(FileCase):
         (warning,) = self.fetch(parameter="page", next="meta.nextPgae").result()["warnings"]
         self.assertRegex(warning, "no 'meta.nextPgae', so only one page was read. Did you mean 'meta.nextPage'")
         self.assertRegex(self.fetch(parameter="page", total="meta.total").failure(), "^INCOMPLETE: The pages have 15 items")
+        (warning,) = self.fetch(parameter="page").result()["warnings"]
+        self.assertRegex(warning, "have 15 items, but 'meta.total' is 25. If the server counts pages from 0")
         self.assertRegex(self.fetch(offset="skipp").failure(), "^BAD_ANSWER: Page 3 has the same items")
         self.assertRegex(self.fetch("page=first", parameter="page").failure(), "^INVALID: Paging cannot count")
 

@@ -9,6 +9,12 @@ struct Paging {
     /// Where OData 4, 4.01, 3 and 2 name the next page.
     private static let odataLinks = ["@odata.nextLink", "@nextLink", "odata.nextLink", "d.__next"]
 
+    /// What servers call the number of all items, in lower case and without `_` and `-`.
+    private static let totalNames: Set = [
+        "total", "totalcount", "totalelements", "totalitems", "totalresults", "totalrecords", "xtotal", "xtotalcount",
+        "xwptotal",
+    ]
+
     /// So many pages in a row with the same items mean that the server ignores the parameter.
     private static let repetitionLimit = 3
 
@@ -65,7 +71,7 @@ struct Paging {
         count += list.count
         let pointer = try counted(after: list, page: page) ?? named(in: body, headers: headers, page: page)
         guard let pointer, !pointer.isEmpty else {
-            try checkEnd(body, page: page)
+            try checkEnd(body, headers: headers, page: page)
             return (list, nil)
         }
         if let parameter { return (list, url.setting([(parameter, pointer)])) }
@@ -103,7 +109,7 @@ struct Paging {
         return pointer ?? Self.odataLinks.compactMap { Self.value(at: $0, in: body)?.stringValue }.first
     }
 
-    private mutating func checkEnd(_ body: JSONValue, page: Int) throws {
+    private mutating func checkEnd(_ body: JSONValue, headers: HeaderList, page: Int) throws {
         if let total {
             guard let expected = Self.value(at: total, in: body)?.scalarText.flatMap({ Int($0) }) else {
                 throw Self.badAnswer("Page \(page) has no whole number at \(quoted(total)). Correct 'paging.total'")
@@ -116,10 +122,30 @@ struct Paging {
             )
         }
         // It may be the only page, since many servers leave the member out of the last one.
-        guard let next, page == 1, count > 0, Self.value(at: next, in: body) == nil else { return }
+        guard let next, page == 1, count > 0, Self.value(at: next, in: body) == nil else {
+            return compareWithTotals(in: body, headers: headers)
+        }
         let hint =
             NearestWord.hint(for: next, among: Self.paths(in: body)) ?? "If there are more, correct 'paging.next'."
         warnings.append("The response has no \(quoted(next)), so only one page was read. \(hint)")
+    }
+
+    /// Only a warning, because the name alone suggests that such a number counts these items.
+    private mutating func compareWithTotals(in body: JSONValue, headers: HeaderList) {
+        guard (start ?? 0) <= (countsItems ? 0 : 1) else { return }
+        var stated = Self.paths(in: body).map { ($0, Self.value(at: $0, in: body)?.scalarText) }
+        stated += ["X-Total", "X-Total-Count", "X-WP-Total"].map { ($0, headers[$0].first) }
+        for (path, text) in stated {
+            let name = (path.split(separator: ".").last ?? "").lowercased().filter(\.isLetter)
+            guard Self.totalNames.contains(name), let expected = text.flatMap({ Int($0) }), expected > count else {
+                continue
+            }
+            let advice =
+                start == 1
+                ? "If the server counts pages from 0, set \(quoted(parameter ?? "")) to 0 in 'query'."
+                : "Check 'paging' against the server's description."
+            return warnings.append("The pages have \(count) items, but \(quoted(path)) is \(expected). \(advice)")
+        }
     }
 
     private static func badAnswer(_ text: String) -> JobFailure { JobFailure("BAD_ANSWER", text, isFinal: true) }
