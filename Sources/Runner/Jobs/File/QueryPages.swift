@@ -25,12 +25,7 @@ struct QueryPages {
         let object = try with.text("path").flatMap { try ObjectPath($0) }
         if let items = page["items"] {
             // Pages are read in order, so nothing needs the object any more.
-            if let object {
-                try context.files.objects.delete(
-                    ObjectPath(collection: object.collection, name: object.name),
-                    sparesOlder: false
-                )
-            }
+            if let object { try remove(ObjectPath(collection: object.collection, name: object.name)) }
             return JSONValue(members: ["items": items])
         }
         page.set("stamp", object?.pin.map { .string($0) } ?? .null)
@@ -75,6 +70,15 @@ struct QueryPages {
             "count": .count(before + rows.count), "path": path.map { .string($0) } ?? .null, "pages": .array(pages),
             "before": .count(before), "rows": .array(rows),
         ])
+    }
+
+    /// Most items are done by now, so a missing permission must not stop the loop.
+    private func remove(_ object: ObjectPath) throws {
+        do {
+            _ = try context.files.objects.delete(object, sparesOlder: false)
+        } catch let failure as JobFailure where failure.code == "REFUSED" {
+            context.attempt.note("The query's rows stay until they expire: \(failure.text)")
+        }
     }
 
     private func newObject() throws -> FileDraft {
