@@ -373,6 +373,9 @@ class Jobs(unittest.TestCase):
             self.assertIn(entry, Path(path).read_bytes())
         self.assertEqual(Path(self.make(invoiceOf=path, saveTo="taken.xml")["path"]).read_bytes(), xml)
         self.make(html="x", attachments=["hours.csv"], saveTo="plain.pdf")
+        (folder / "factur-x.xml").rename(folder / "C:\\Temp\\Factur-X.xml")
+        poppler("pdfattach", self.files / "plain.pdf", folder / "C:\\Temp\\Factur-X.xml", self.files / "foreign.pdf")
+        self.assertEqual(Path(self.make(invoiceOf="foreign.pdf", saveTo="foreign.xml")["path"]).read_bytes(), xml)
         self.assert_failures(
             ({"invoiceOf": "plain.pdf"}, "NO_INVOICE", "but 'hours.csv'"),
             ({"invoiceOf": "hours.csv"}, "BAD_CONTENT", "not a PDF"),

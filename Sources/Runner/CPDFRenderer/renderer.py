@@ -390,7 +390,8 @@ def detach_invoice(request: Message) -> Message:
         return result.stdout
 
     files = re.findall(r"^(\d+): (.*)$", detach("-list"), re.MULTILINE)
-    found = [file for wanted in INVOICE_NAMES for file in files if file[1].lower() == wanted]
+    # Some programs store the whole path that the file had.
+    found = [file for wanted in INVOICE_NAMES for file in files if re.split(r"[/\\]", file[1].lower())[-1] == wanted]
     if not found:
         others = ", ".join(f"'{name[:60]}'" for _, name in files[:20]) or "no attachments"
         raise Failure("NO_INVOICE", f"'{request['name']}' has no e-invoice, but {others}. Ask its sender for one")
