@@ -106,6 +106,11 @@ class ReminderTests(unittest.TestCase):
         local = [time.astimezone(ZoneInfo("Europe/Berlin")) for time in times]
         lines = [f"{german(amount)};{long_date(time)} {time:%H:%M}" for amount, time in zip(rounded, local)]
         self.assertEqual(text.splitlines(), ["sum;at", *lines, ";"])
+        # None of the first three is a formula.
+        row = {"a": -1234.5, "b": -0.05, "c": -2, "d": "-5+A1 kg", "e": "-A1", "f": "-x"}
+        swiss = target | {"formats": {"a": "#,##0.00 €", "b": "0%", "c": "0 kg"}, "locale": "de-CH"}
+        line = self.transform([row], swiss).result()["text"].splitlines()[1]
+        self.assertEqual(line, "-1'234.50 €;-5%;-2 kg;'-5+A1 kg;'-A1;'-x")
         for change, message in [
             ({"locale": "de-XX"}, "^INVALID: The locale 'de-XX' is unknown"),
             ({"formats": {"sum": "#.##0,00"}}, "^INVALID: The pattern .* is not like"),

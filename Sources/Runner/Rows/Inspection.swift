@@ -109,8 +109,9 @@ private struct TypeGuess {
         hasMark = hasMark || kind == .text && text.contains { $0 == .point || $0 == .comma }
         // Postal codes and phone numbers would lose their first character.
         let isCode = text.count > 1 && (text[0] == .zeroDigit && text[1].isDigit || text[0] == .plus && text.count > 8)
+        let isOrdinal = text.last == .point || text.last == .comma
         candidates.removeAll { [scratch] field in
-            if isCode, field.type == .integer || field.type == .number { return true }
+            if isCode || isOrdinal, field.type == .integer || field.type == .number { return true }
             if kind == .dateTime, field.type == .date { return true }
             scratch.reset()
             return (try? field.convert(text, of: kind, into: scratch)) == nil

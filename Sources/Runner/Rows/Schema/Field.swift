@@ -115,7 +115,13 @@ final class Field {
 
     /// - Parameter isTyped: whether the source has it as a number, so that no convention applies.
     private func addNumber(_ text: ByteSpan, isTyped: Bool, to row: Row) throws(Problem) {
-        var amount = Amount(text)
+        // XML Schema and SWIFT allow `300.` and `300,` for a whole amount. Elsewhere that may be an ordinal.
+        let mark = decimal ?? .point
+        let endsInMark = text.last == mark && text.firstIndex(of: mark) == text.count - 1
+        guard !endsInMark || decimal != nil else {
+            throw .advice("If that is how the file writes numbers, set decimal: \".\"")
+        }
+        var amount = Amount(endsInMark ? text.part(0..<text.count - 1) : text)
         if let found = amount.currency {
             guard currency ?? found == found else { throw .advice("Earlier rows have another currency") }
             currency = found

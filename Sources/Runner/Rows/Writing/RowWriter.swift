@@ -184,8 +184,21 @@ enum Formulas {
         guard index < text.count else { return false }
         switch Unicode.Scalar(text[index]) {
         case "=", "@": return true
-        case "+", "-": return !isNumber(text.part(index + 1..<text.count))
+        case "+": return !isNumber(text.part(index + 1..<text.count))
+        case "-":
+            // A rejects file of any release is read by the rule that wrote it.
+            return !isNumber(text.part(index + 1..<text.count)) && (isReversible || !isAmount(text.trimmed))
         default: return false
+        }
+    }
+
+    /// Whether it is a number as written for people, like `-1'234.50`, `-1.234,50 €`, `-5%` or `-5 kg`.
+    private static func isAmount(_ text: ByteSpan) -> Bool {
+        let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
+        let unit = text.suffix(3).reversed().prefix { letters.contains($0 | 0x20) || $0 == UInt8(ascii: "%") }
+        return [UInt8.point, .comma].contains { decimal in
+            var amount = Amount(text.part(0..<text.count - unit.count).trimmed)
+            return (try? amount.write(to: ByteStore(), decimal: decimal, isInteger: false)) != nil
         }
     }
 
