@@ -3,6 +3,7 @@
 
 import collections
 import datetime
+import hashlib
 import json
 import random
 import threading
@@ -183,7 +184,8 @@ class Joins(FileCase):
 
         for version in ("02", "08"):
             accounts = {f"DE0212030000000020205{n}": [entry() for _ in range(SIZE // 5)] for n in range(2)}
-            file = self.put(f"camt{version}.xml", camt(accounts, version, chance))
+            text = camt(accounts, version, chance).replace(".00<", ".<")
+            file, digest = self.put("statement.xml", text), hashlib.sha256(text.encode()).hexdigest()
             expected, paid, totals = [], set(), collections.defaultdict(list)
             for iban, entries in accounts.items():
                 for booked in (each for each in entries if (each.direction, each.status) == ("CRDT", "BOOK")):
@@ -199,7 +201,7 @@ class Joins(FileCase):
             self.run_example("bank-statement", file=file, recipient=f"v{version}@example.com")
 
             columns = "account, payer, amount, invoice, outcome"
-            found = self.erp.sql(f"select {columns} from payment where file = '{file}' order by line")
+            found = self.erp.sql(f"select {columns} from payment where file = '{digest}' order by line")
             self.assertEqual([(*row[:2], Decimal(row[2]), *row[3:]) for row in found], expected)
             (mail,) = map(smtp.message, smtp.mails(f"v{version}"))
             self.assertEqual(mail["Subject"], f"Bank statement: {len(expected)} credits")
@@ -207,6 +209,9 @@ class Joins(FileCase):
             self.assertEqual(mail.get_content().splitlines(), lines)
             # The next statement finds these closed.
             invoices = {number: amount for number, amount in invoices.items() if number not in paid}
+
+        self.run_example("bank-statement", file=self.put("statement.xml", camt({"DE02": []}, "08", chance)), recipient="idle@example.com")
+        self.assertEqual([smtp.message(mail)["Subject"] for mail in smtp.mails("idle")], ["Bank statement: 0 credits"])
 
     def test_changed_prices_reach_the_shop(self):
         chance = random.Random(SEED)

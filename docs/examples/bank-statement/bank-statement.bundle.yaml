@@ -2,17 +2,18 @@ name: bank-statement
 description: Matches the credits of a CAMT.053 statement, version 02 or 08, to open invoices, and mails a summary.
 inputs: {file: string, recipient: string}
 steps:
+  - {id: content, file: {action: hash, path: =file}}     # banks reuse names, and send a file twice
   - id: booked
     transform:
-      from: {file: =file, format: xml, element: Ntry}
+      from: {file: =file, format: xml, element: Ntry, allowEmpty: true}     # a day without bookings
       split: NtryDtls/TxDtls                  # a batch booking has several; ../.. is the Ntry
       schema:
         account: {path: ../../../Acct/Id/IBAN, required: true}
         status: {path: [../../Sts/Cd, ../../Sts], required: true}
         direction: {path: [CdtDbtInd, ../../CdtDbtInd], required: true}
-        total: {path: ../../Amt, type: number, required: true}
+        total: {path: ../../Amt, type: number, decimal: ".", required: true}
         currency: {path: ../../Amt/@Ccy, required: true}
-        part: {path: [Amt, AmtDtls/TxAmt/Amt], type: number}
+        part: {path: [Amt, AmtDtls/TxAmt/Amt], type: number, decimal: "."}
         parts: {path: count(../../NtryDtls/TxDtls), type: integer, check: parts < 2 or part != null}
         payer: {path: [RltdPties/Dbtr/Pty/Nm, RltdPties/Dbtr/Nm]}
         purpose: {path: [RmtInf/Strd/CdtrRefInf/Ref, RmtInf/Ustrd, ../../AddtlNtryInf], join: ""}
@@ -24,11 +25,11 @@ steps:
             query: >
               select number, amount, currency from invoice where number not in
               (select invoice from payment where outcome = 'paid' and file <> :file) order by number
-            parameters: {file: =file}
+            parameters: {file: =content.hash}
           key: [number]
           match: extract(upper case(get or else(purpose, "")), "R-[0-9]{5}")[1]
           onMissing: keep
-      variables: {file: =file}
+      variables: {file: =content.hash}
       map: >
         {file: file, line: index, account: account, payer: payer, purpose: purpose, currency: currency,
          amount: if parts > 1 then part else total,
@@ -41,14 +42,14 @@ steps:
       statement: >
         update payment set outcome = 'paid twice' where file = :file and outcome = 'paid' and line not in
         (select min(line) from payment where file = :file and outcome = 'paid' group by invoice)
-      parameters: {file: =file}
+      parameters: {file: =content.hash}
   - id: totals
     sql:
       connection: erp
       query: >
         select outcome, currency, count(*) as payments, round(sum(amount), 2) as amount from payment
         where file = :file group by outcome, currency order by outcome, currency
-      parameters: {file: =file}
+      parameters: {file: =content.hash}
   - mail:
       connection: office
       to: =recipient
