@@ -46,6 +46,20 @@ import Testing
         #expect(record.recoveries.compactMap { $0 }.map { ($0 * 1_000).rounded() } == [201])
     }
 
+    @Test func `a group that pauses is not hidden by one that answers`() throws {
+        var record = try Self.record()
+        record.isOfRunningCluster = true
+        record.acknowledgements += [
+            Acknowledgement(sent: 2, answered: 2.01, group: 1), Acknowledgement(sent: 10, answered: 10.01, group: 1),
+            Acknowledgement(sent: 3, answered: 3.01, group: 2), Acknowledgement(sent: 8.4, answered: 8.5, group: 2),
+            Acknowledgement(sent: 8.9, answered: 9, firstSent: 6.5, group: 2),
+        ]
+
+        #expect(record.longestPause == 2)
+        #expect(record.recoveries == [2])
+        #expect(!record.hasPassed)
+    }
+
     /// One thing that spoils a drill, and a word of the verdict that says so.
     struct Spoiler: Sendable, CustomTestStringConvertible {
         var testDescription: String

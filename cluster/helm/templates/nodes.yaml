@@ -18,6 +18,8 @@ spec:
         app.kubernetes.io/component: node
     spec:
       {{- include "thalweg.pod" . | nindent 6 }}
+      # Otherwise the node is the first process, which a drill cannot silence.
+      shareProcessNamespace: true
       {{- with .Values.node.spreadBy }}
       affinity:
         podAntiAffinity:

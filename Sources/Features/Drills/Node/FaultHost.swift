@@ -23,7 +23,8 @@ enum NodeFault: String, CaseIterable {
                 + "the nodes one at a time"
         }
         guard self == .silence, getpid() == 1 else { return nil }
-        return "The first process of a container cannot be stopped. Run the container with an init process"
+        return "The first process of a container cannot be stopped. Use 'docker run --init', 'init: true' in Compose, "
+            + "or 'shareProcessNamespace: true' in the pod"
     }
 }
 

@@ -110,12 +110,17 @@ struct InstanceLoad: Sendable {
         _ what: String,
         _ client: inout RetryingClient
     ) -> (JSONValue, Acknowledgement)? {
+        let firstSent = self.stopwatch.seconds
         switch client.settle(request, isOver: { self.isOver.value }) {
-        case .answered(let reply, let acknowledgement):
+        case .answered(let reply, var acknowledgement):
             guard reply.status == 200 else {
                 self.ledger.violation("\(what) was answered with \(reply.status): \(reply.text)")
                 return nil
             }
+            let key = reply.json["processInstanceKey"].stringValue ?? reply.json.text("messageKey")
+            acknowledgement.firstSent = firstSent
+            // A key has its group above its 51 lowest bits.
+            acknowledgement.group = UInt64(key).map { UInt32($0 >> 51) }
             self.ledger.acknowledge(acknowledgement)
             return (reply.json, acknowledgement)
         case .notExecuted, .unknown: return nil

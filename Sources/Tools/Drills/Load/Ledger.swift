@@ -7,6 +7,10 @@ struct Acknowledgement: Hashable, Sendable {
     var answered: Double
     /// The URL of the node that responded.
     var server = ""
+    /// When the first attempt was sent, if the command may have been repeated.
+    var firstSent: Double?
+    /// The group that executed it, where the response tells.
+    var group: UInt32?
 }
 
 /// What the load knows of an instance that it started.

@@ -15,7 +15,6 @@ struct ReportTables {
 
     /// One sentence with the numbers that matter most.
     var sentence: String {
-        let timeline = self.record.timeline
         let recoveries = Distribution(self.record.recoveries.compactMap { $0 })
         var text = "\(self.record.acknowledgements.count) commands acknowledged"
         if !self.record.faults.isEmpty {
@@ -25,7 +24,8 @@ struct ReportTables {
                 text += "\(Figures.milliseconds(maximum)) (longest)"
             }
         }
-        if let gap = timeline.gaps.first { text += "; longest time without any: \(Figures.milliseconds(gap.length))" }
+        let pause = self.record.longestPause
+        if pause > 0 { text += "; longest pause: \(Figures.milliseconds(pause))" }
         return text
     }
 

@@ -50,12 +50,17 @@ struct DrillRecord: Sendable {
         Timeline(answered: self.acknowledgements.map { $0.answered }, start: self.loadBegan, end: self.loadEnded)
     }
 
-    /// The longest time in which no command was acknowledged.
-    var longestPause: Double { self.timeline.gaps.first?.length ?? 0 }
+    /// The longest time in which no command was acknowledged, by any group or by one that had some to answer.
+    var longestPause: Double { max(self.timeline.gaps.first?.length ?? 0, GroupPauses(self.acknowledgements).longest) }
 
-    /// From each fault to the next acknowledged command; nil where none came.
+    /// From each fault to the next acknowledged command; nil where none came. An operator's cluster has not recovered
+    /// before all its groups have, whereas the scenarios for temporary ones may take a group down on purpose.
     var recoveries: [Double?] {
-        self.faults.map { Timeline.recovery(since: $0.recoveryBase, self.acknowledgements) }
+        let pauses = GroupPauses(self.isOfRunningCluster ? self.acknowledgements : [])
+        return self.faults.map { fault in
+            let slowest = pauses.longest(from: fault.recoveryBase, to: fault.ended ?? .infinity)
+            return Timeline.recovery(since: fault.recoveryBase, self.acknowledgements).map { max($0, slowest) }
+        }
     }
 
     /// Nil without jobs of `thalweg work`.
