@@ -7,6 +7,8 @@ final class MemberDiscovery: Sendable {
     private static let refresh: Duration = .seconds(30)
     /// After an attempt that has failed, or has left some addresses unknown.
     private static let retry: Duration = .seconds(2)
+    /// After the credentials were refused. Each refusal is logged, and may count as a failed login.
+    private static let afterRefusal: Duration = .seconds(3_600)
     private static let request = APIRequest(
         method: .get,
         root: APIRequest.ownRoot,
@@ -55,8 +57,13 @@ final class MemberDiscovery: Sendable {
         while (try? await Task.sleep(for: pause)) != nil {
             // A worker's first poll may stay open for long.
             guard self.state.withLock({ $0.isWelcome }) ?? self.watch.hasLongWait else { continue }
-            let isWhole = (try? await self.learn(on: connection)) ?? false
-            pause = isWhole ? Self.refresh : min(max(Self.retry, pause * 2), Self.refresh)
+            let soon = min(max(Self.retry, pause * 2), Self.refresh)
+            do {
+                pause = try await self.learn(on: connection) ? Self.refresh : soon
+            } catch {
+                let status = (error as? ClientFailure)?.status
+                pause = status == 401 || status == 403 ? Self.afterRefusal : soon
+            }
         }
     }
 
