@@ -15,7 +15,7 @@ struct Expectation: Hashable {
     init?(_ definition: Properties) throws(Rejection) {
         guard let value = definition["expect"] else { return nil }
         let given = try Properties(value, allowed: ["successEvery", "finishWithin"], path: "expect.")
-        let expected = "a duration from one second to 400 days, like '25h', '1h30m' or 'P2D',"
+        let expected = "a duration from one second to 400 days, like '25h', '1h30m' or 'P2D'"
         successEvery = try given.value("successEvery", expected, Self.seconds)
         finishWithin = try given.value("finishWithin", expected, Self.seconds)
         guard successEvery != nil || finishWithin != nil else {
