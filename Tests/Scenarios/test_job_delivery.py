@@ -1,5 +1,6 @@
 """A job whose activation reaches no worker does not wait for its timeout, and several groups hand out jobs like one."""
 
+import http.server
 import json
 import socket
 import socketserver
@@ -10,7 +11,7 @@ import uuid
 from http.client import HTTPConnection
 from urllib.parse import urlsplit
 
-from harness import start_thalweg, wait_for
+from harness import binary_under_test, start_thalweg, wait_for
 from projects import model
 
 PATH = "/v2/jobs/activation"
@@ -125,6 +126,14 @@ class Delivery:
         self.assertEqual(self.keys(self.kind, attempt=2, withLease=True), [])
         self.assertEqual(self.send(attempt=1).getresponse().status, 400)
 
+    def test_a_numbered_poll_uses_up_no_idempotency_key(self):
+        self.start(1)
+        [job] = self.keys(self.kind, attempt=1)
+        link = HTTPConnection(*self.address)
+        self.addCleanup(link.close)
+        link.request("POST", f"/v2/jobs/{job}/completion", headers={"Idempotency-Key": self.kind})
+        self.assertEqual(link.getresponse().status, 204)
+
     def test_an_attempt_that_was_given_up_takes_no_job(self):
         stale = self.send(self.kind, attempt=1, wait=600_000)
         self.assertEqual(self.take(self.kind, attempt=2), [])
@@ -176,6 +185,38 @@ class Delivery:
         result = subprocess.run([self.thalweg.binary, *work], capture_output=True, text=True, timeout=120, check=True)
         self.assertTrue(line.has_lost)
         self.assertIn("4 completed", result.stderr)
+
+
+class FullGroup(http.server.BaseHTTPRequestHandler):
+    """A server with one job, and without room for idempotency keys."""
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        status, answer = 200, {"jobs": self.server.jobs}
+        if self.path == PATH:
+            self.server.jobs = []
+        elif "Idempotency-Key" in self.headers:
+            status, answer = 503, {"detail": "There is room for no more; try again later, or send the request without a key"}
+        body = json.dumps(answer).encode()
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+class AtTheLimitOfKeys(unittest.TestCase):
+    def test_the_worker_reports_without_a_key(self):
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), FullGroup)
+        server.jobs = [{"jobKey": "1", "type": "work", "retries": 3, "variables": {}}]
+        threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        work = ["work", "work", "--exec", "true", "--once", "--url", f"http://127.0.0.1:{server.server_port}"]
+        result = subprocess.run([binary_under_test(), *work], capture_output=True, text=True, timeout=30, check=True)
+        self.assertIn("1 completed", result.stderr)
 
 
 class OneGroup(Delivery, unittest.TestCase):

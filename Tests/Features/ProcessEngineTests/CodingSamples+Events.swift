@@ -32,6 +32,9 @@ extension CodingSamples {
         ),
         ("evaluationDeleted", EvaluationDeleted(key: key)),
         ("expressionFailed", ExpressionFailed(FailedExpressionRecord(key: key, decisionID: text, reason: text))),
+        ("pollReceiptStored", PollReceiptStored(.make { ($0.key, $0.idempotencyKey) = (key, text) })),
+        ("pollReceiptChanged", PollReceiptChanged(.make { ($0.key, $0.receipt) = (key, .made(key)) })),
+        ("pollReceiptRemoved", PollReceiptRemoved(key)),
         ("typeArrived", TypeArrived(.make { ($0.id, $0.arrivalKey) = (key, key) })),
         (
             "serviceBindingAdded",

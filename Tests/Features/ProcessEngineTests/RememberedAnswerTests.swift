@@ -1,5 +1,6 @@
 import Identifiers
 import ProcessEngine
+import Records
 import StateStore
 import Testing
 
@@ -185,6 +186,28 @@ import Testing
             #expect(try !isFree(after: lost))
             // Without numbers, nobody knows which attempt is the last.
             #expect(try isFree(after: repeated) == (first == 1))
+        }
+    }
+
+    @Test func `the receipt of a numbered poll is no idempotency key, and lasts while its jobs are held`() throws {
+        try scenario("service-task") { engine in
+            try engine.finishUpgrade()
+            let activation = Command.ActivateJobs(type: "work", worker: "w", timeoutMilliseconds: 600_000, limit: 1)
+            func poll(_ key: String) throws -> Answer {
+                _ = try engine.start("service-task")
+                let keyed = KeyedActivation(activation, attempt: .init(tenantID: "t", key: key, number: 1))
+                return try #require(try engine.send(Command(keyed)))
+            }
+            let keys = try engine.state.clientRequestCount()
+            _ = try poll("held")
+            for command in try poll("ended").takingBack { try engine.schedule(command) }
+
+            engine.skip(milliseconds: 61_000)
+            _ = try poll("new")
+
+            let kept = try engine.state.rows(PollReceiptRecord.self).scan(limit: 9).map(\.idempotencyKey)
+            #expect(kept == ["held", "new"])
+            #expect(try engine.state.clientRequestCount() == keys)
         }
     }
 

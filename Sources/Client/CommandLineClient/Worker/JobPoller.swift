@@ -61,10 +61,25 @@ final class JobPoller: Sendable {
     private func jobs(_ request: APIRequest, key: String?, askedAt: Int64) async throws -> [ActivatedJob] {
         var request = request
         request.idempotencyKey = key
-        let response = try await self.connection.exchange(request)
+        let response = try await self.connection.exchange(preferablyKeyed: request)
         switch ResponseOutcome(response, to: request) {
         case .success: return ActivatedJob.list(try response.document(), askedAt: askedAt)
         case .retry(let failure), .failure(let failure): throw failure
         }
+    }
+}
+
+extension ServerConnection {
+    /// Sends a worker's request, and again without its idempotency key if the group has no room for another one.
+    /// Otherwise no job could end, and each would run again and again, until keys have expired.
+    func exchange(preferablyKeyed request: APIRequest) async throws -> ServerResponse {
+        let response = try await self.exchange(request)
+        guard response.status == 503, request.idempotencyKey != nil,
+            let detail = try? response.document().member("detail")?.stringValue,
+            detail.contains("send the request without a key")
+        else { return response }
+        var request = request
+        request.idempotencyKey = nil
+        return try await self.exchange(request)
     }
 }

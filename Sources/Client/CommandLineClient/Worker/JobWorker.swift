@@ -179,7 +179,7 @@ package struct JobWorker: Sendable {
             let request = APIRequest.report(outcome, for: job)
             let policy: ReportPolicy
             do {
-                let response = try await self.connection.exchange(request)
+                let response = try await self.connection.exchange(preferablyKeyed: request)
                 // A job that is gone need not be given back.
                 if case .released = outcome, response.status == 404 { return nil }
                 policy = ReportPolicy.next(after: response, to: request, isUncertain: isUncertain)
@@ -211,6 +211,6 @@ package struct JobWorker: Sendable {
             message: "handed back: the worker was ending or had no room",
             backoff: .zero
         )
-        _ = try? await self.connection.exchange(.report(outcome, for: job))
+        _ = try? await self.connection.exchange(preferablyKeyed: .report(outcome, for: job))
     }
 }

@@ -20,5 +20,5 @@ package enum EngineEvents {
         + work + transfers + conditions + gateways + loops + compensations + migrations + suspensions
         + stateChanges
         + batches + instanceDeletions + deliveries + layouts + settings + slots + decisions + expressions
-        + messageOrder
+        + messageOrder + polls
 }

@@ -20,7 +20,7 @@ package enum EngineRecords {
         SlotTableRecord.self, SlotMoveRecord.self, SlotLockRecord.self, WatchedNameRecord.self, TypeArrivalRecord.self,
         DecisionInstanceRecord.self, LeaseSecretRecord.self, UndoRecord.self, UndoValueRecord.self,
         ProviderHealthRecord.self, FailedExpressionRecord.self, MessageLookupRecord.self, PostponedInputRecord.self,
-        DeferredReplyRecord.self, MissedMessageRecord.self,
+        DeferredReplyRecord.self, MissedMessageRecord.self, PollReceiptRecord.self,
     ]
 
     /// The searchable views of these records.
