@@ -36,7 +36,8 @@ SLOW_SUITES = [
     "APIPropertyTests", "OfficialClientTests", "DiskFullTests",
 ]
 
-SIMULATIONS = {"raft": 200, "key-value": 40, "node": 16, "node --groups 4 --added-groups 1": 2}
+# How many seeds every run takes. GroupsScenarioTests runs the first seeds of "groups".
+SIMULATIONS = {"raft": 200, "key-value": 40, "node": 16, "node --groups 4 --added-groups 1": 2, "groups": 0}
 
 # A drill belongs to the first part with a pattern for it.
 DRILL_PARTS = {
@@ -126,7 +127,7 @@ def simulations(seed: int, minutes: float) -> list[Job]:
     """The first seeds of each scenario, and then new ones from `seed` on, for `minutes` in all."""
     jobs = []
     for scenario, seeds in SIMULATIONS.items():
-        runs = {f"simulate {scenario}": ["--seeds", str(seeds)]}
+        runs = {f"simulate {scenario}": ["--seeds", str(seeds)]} if seeds else {}
         if minutes:
             share = str(minutes / len(SIMULATIONS))
             runs[f"simulate {scenario}, new seeds"] = ["--first", str(seed), "--seeds", "1000000", "--minutes", share]
