@@ -49,8 +49,8 @@ export const pageTexts = {
     'stale.as-of': ['As of {time}.', 'Stand {time}.'],
     'stale.never': ['This page could not be loaded.', 'Diese Seite konnte nicht geladen werden.'],
     'stale.no-majority': [
-        'The cluster has no majority: this is what this node last knew.',
-        'Dem Cluster fehlt die Mehrheit: Das ist, was dieser Knoten zuletzt wusste.',
+        'A group of the cluster has no majority: this is what this node last knew.',
+        'Einer Gruppe des Clusters fehlt die Mehrheit: Das ist, was dieser Knoten zuletzt wusste.',
     ],
     'help.title': ['Keys', 'Tasten'],
     'help.everywhere': ['Everywhere', 'Überall'],
