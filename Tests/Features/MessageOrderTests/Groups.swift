@@ -29,14 +29,16 @@ final class Groups {
     private var underWay: [(command: InternalCommand, to: GroupID)] = []
     private var requests: [RequestID: RequestedCommand] = [:]
 
-    init(_ count: Int = 3, isUpgraded: Bool = true) throws {
+    init(_ count: Int = 3, isUpgraded: Bool = true, limits: EngineLimits = EngineLimits()) throws {
+        var environment = EngineEnvironment(modelReader: Reader())
+        environment.limits = limits
         for number in (0...UInt32(count)).map({ GroupID($0) }) {
             let state = try SQLiteState.inMemory()
             try state.begin()
             try state.foundInstanceGroups(count, in: number)
             try state.commit(state.position)
             states.append(state)
-            machines.append(GroupMachine(group: number, environment: EngineEnvironment(modelReader: Reader())))
+            machines.append(GroupMachine(group: number, environment: environment))
             try machines.last?.reload(from: state)
         }
         if isUpgraded { try upgrade() }

@@ -271,6 +271,34 @@ import Testing
         #expect(groups.results.suffix(20).contains { $0.payer?.key == instance })
     }
 
+    @Test func `a long loop of lookups hands out jobs on its way, and stays within its budget`() throws {
+        var limits = EngineLimits()
+        limits.stepsPerCommand = 30
+        let groups = try Groups(2, limits: limits)
+        let elements = """
+            <subProcess id="each"><multiInstanceLoopCharacteristics><extensionElements>\
+            <zeebe:loopCharacteristics inputCollection="=for i in 1..100 return i"/></extensionElements>\
+            </multiInstanceLoopCharacteristics><startEvent id="inner"/>\
+            <sequenceFlow id="in" sourceRef="inner" targetRef="book"/>\
+            <serviceTask id="book"><extensionElements><zeebe:taskDefinition type="work"/></extensionElements>\
+            </serviceTask><boundaryEvent id="withdrawal" attachedToRef="book"><messageEventDefinition messageRef="a"/>\
+            </boundaryEvent></subProcess>
+            """
+        try groups.deploy(elements, "start each")
+        try groups.create(in: 1, key: 2)
+        try groups.pass()
+
+        #expect(try groups.rows(JobRecord.self).filter { $0.state == .activatable }.count == 100)
+        try groups.expectNothingLeft()
+        var withheld = 0
+        for change in groups.events.compactMap({ $0.as(JobWithheld.self) }) {
+            withheld += change.isWithheld ? 1 : -1
+            #expect(withheld < 70)
+        }
+        #expect(groups.events.compactMap { $0.as(InputPostponed.self)?.row.jobs.count }.reduce(0, +) < 1_500)
+        #expect(groups.results.suffix(100).contains { !$0.allowances.isEmpty })
+    }
+
     @Test(arguments: [1, 3])
     func `an instance in the group of its slot waits for nothing`(count: Int) throws {
         let groups = try withOrder(count)

@@ -47,7 +47,7 @@ struct LoopBehavior: ElementBehavior, Resumable {
     }
 
     /// The budget that an inner instance may use before it reaches a wait state.
-    private static let unitsPerInstance: Int64 = 20
+    fileprivate static let unitsPerInstance: Int64 = 20
 
     static func resume(_ key: Key, in execution: Execution) throws { try execution.loops.createLoopInstance(key) }
 
@@ -159,6 +159,12 @@ struct Loops: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressi
         }
         try variables.createAll(VariableDocument(locals), scope: inner.key, instance: inner.instance.key)
         try lifecycle.activate(inner)
+        if case .condition = definition.repetition {
+            // It may never end.
+        } else if order?.answered.isEmpty == false {
+            // Lookups add to its cost, and a slow one lets the account empty, which ends the loop's first allowance.
+            try allowWork(LoopBehavior.unitsPerInstance, for: body.instance)
+        }
         if !definition.isSequential { enqueue(.resume(event: LoopBehavior.number, key)) }
     }
 

@@ -9,6 +9,8 @@ struct MessageWaits: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
 {
     /// Lookups in a row that cost a tree no budget. Clients cause a few with each command, an endless loop more.
     private static let freeRounds: Int32 = 100
+    /// So many withheld jobs get a row of their own, which is not written again with each lookup.
+    private static let jobsPerRow = 16
 
     let core: Core<Self>
 
@@ -157,7 +159,7 @@ struct MessageWaits: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
     func releaseSteps(ofTree root: Key, after first: [Step] = []) throws -> Bool {
         guard let order else { return false }
         var steps: [Step] = []
-        for input in try state.postponedInput(ofTree: root, areEvents: false) {
+        for input in try state.postponedInput(ofTree: root, areEvents: false) where !input.steps.isEmpty {
             try emit(PostponedInputTaken(input.key))
             steps += input.steps
             order.jobs[root, default: []] += input.jobs
@@ -204,11 +206,19 @@ struct MessageWaits: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
             let jobs = order.jobs.removeValue(forKey: root) ?? []
             guard try !isWaiting(root) else {
                 let steps = order.steps.removeValue(forKey: root) ?? []
-                if steps.isEmpty, jobs.isEmpty { continue }
-                let input = PostponedInputRecord(key: newKey(), rootInstanceKey: root, steps: steps, jobs: jobs)
-                try emit(InputPostponed(input))
+                if jobs.count < Self.jobsPerRow {
+                    try store(steps, jobs: jobs, ofTree: root)
+                    continue
+                }
+                try store([], jobs: jobs, ofTree: root)
+                try store(steps, jobs: [], ofTree: root)
+                // One group would have divided the command by now, and handed out its older jobs.
+                if order.answered[root] != nil {
+                    try releaseStoredJobs(ofTree: root, keeping: environment.limits.stepsPerCommand)
+                }
                 continue
             }
+            try releaseStoredJobs(ofTree: root, keeping: 0)
             for key in jobs { try releaseJob(key) }
             guard try hasEvents(root), !order.turns.contains(root) else { continue }
             if try order.isCareful || isQuarantined(root) {
@@ -216,6 +226,23 @@ struct MessageWaits: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
             } else {
                 order.turns.append(root)
             }
+        }
+    }
+
+    private func store(_ steps: [Step], jobs: [Key], ofTree root: Key) throws {
+        if steps.isEmpty, jobs.isEmpty { return }
+        try emit(InputPostponed(PostponedInputRecord(key: newKey(), rootInstanceKey: root, steps: steps, jobs: jobs)))
+    }
+
+    /// Releases the jobs in rows without steps, except for at least `count` of the newest.
+    private func releaseStoredJobs(ofTree root: Key, keeping count: Int) throws {
+        let inputs = try state.postponedInput(ofTree: root, areEvents: false).filter(\.steps.isEmpty)
+        var left = inputs.reduce(0) { $0 + $1.jobs.count }
+        for input in inputs {
+            left -= input.jobs.count
+            guard left >= count else { return }
+            try emit(PostponedInputTaken(input.key))
+            for key in input.jobs { try releaseJob(key) }
         }
     }
 
