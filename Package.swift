@@ -468,9 +468,9 @@ let targets: [Target] = [
         named: "BundlesFeature",
         uses: [
             "Authentication", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "BundlesCommands",
-            "CBundlesConsole", "CommandLineClient", "Console", "FeatureKit", "FEELChecking", "Gateway", "HTTPAPI",
-            "HTTPMessages", "Identifiers", "JSON", "Node", "PluginManifest", "PluginStore", "ProcessEngine",
-            "ProcessesCommands", "StateMachine",
+            "CBundlesConsole", "CommandLineClient", "Console", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages",
+            "Identifiers", "JSON", "Node", "PluginManifest", "PluginStore", "ProcessEngine", "ProcessesCommands",
+            "StateMachine",
         ]
     ),
     .library(
@@ -831,7 +831,7 @@ let targets: [Target] = [
         uses: [
             "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "CommandParsing", "ConnectorKit",
             "DMN", "FEEL", "FEELChecking", "Forms", "JobSchema", "JSON", "JSONSchema", "ProcessKit", "ResourceFiles",
-            "ServiceDescriptions", "XMLReading",
+            "ServiceDescriptions", "TimeZones", "XMLReading",
         ]
     ),
     .clang("Features/Processes/Console", named: "CProcessesConsole", exclude: ["assets"]),
@@ -907,8 +907,8 @@ let targets: [Target] = [
         named: "SchedulesFeature",
         uses: [
             "Authentication", "CommandLineClient", "CommandParsing", "Console", "CSchedulesConsole", "DropFolders",
-            "Encodings", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Logs", "Node",
-            "RunnersFeature", "Schedules", "SchedulesCommands", "StateMachine",
+            "Encodings", "FeatureKit", "FEELChecking", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON",
+            "Logs", "Node", "RunnersFeature", "Schedules", "SchedulesCommands", "StateMachine",
         ]
     ),
     .library(
@@ -952,9 +952,10 @@ let targets: [Target] = [
         uses: [
             "Alarms", "AlarmsFeature", "Authentication", "BPMNModel", "ClusterTransport", "CommandLineClient",
             "CommandParsing", "ConnectorKit", "Connectors", "ConnectorsFeature", "Console", "CSubscriptionsConsole",
-            "Encodings", "EventReading", "EventStream", "FeatureKit", "Gateway", "Hashing", "Health", "HTTPAPI",
-            "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "JobKit", "JSON", "Node", "OutboundHTTP",
-            "Outcomes", "Records", "ReplicaCore", "StateMachine", "Subscriptions", "SubscriptionsCommands",
+            "Encodings", "EventReading", "EventStream", "FeatureKit", "FEELChecking", "Gateway", "Hashing", "Health",
+            "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "JobKit", "JSON", "Node",
+            "OutboundHTTP", "Outcomes", "Records", "ReplicaCore", "StateMachine", "Subscriptions",
+            "SubscriptionsCommands",
         ]
     ),
     .library(

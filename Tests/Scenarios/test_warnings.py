@@ -65,3 +65,10 @@ class Warnings(unittest.TestCase):
         folder = Folder(self.addCleanup, {"schedules.yaml": schedules})
         for command in (("apply", folder, "--dry-run"), ("schedules", "apply", folder.path / "schedules.yaml")):
             self.assertIn("Did you mean 'data.processDefinitionId'?", self.thalweg.cli(*command).stderr)
+        answers = [
+            self.api.call("PUT", f"{OWN}/schedules/alert", schedules["schedules"]["alert"]),
+            self.api.call("PUT", f"{OWN}/subscriptions/alerts", {"filter": event["filter"]}),
+        ]
+        for answer in answers:
+            self.assertIn("Did you mean 'data.processDefinitionId'?", answer["warnings"][0])
+        self.assertNotIn("warnings", self.api.call("PUT", f"{OWN}/subscriptions/alerts", {"filter": "data.a = 1"}))

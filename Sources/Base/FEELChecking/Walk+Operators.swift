@@ -37,7 +37,9 @@ extension Walk {
             let tested = self.operand(value)
             for bound in [lower, upper] { self.compare(.less, tested, self.operand(bound)) }
         case .membership(let value, let tests): self.test(self.operand(value), against: tests)
-        case .instanceOf(let value, _): _ = self.type(of: value)
+        case .instanceOf(let value, _):
+            _ = self.type(of: value)
+            self.tested.insert(self.text(self.range(of: value)))
         default: break
         }
     }
@@ -99,8 +101,12 @@ extension Walk {
         let culprit = isRight ? right : left
         let other = isRight ? left : right
         if sign == "+", culprit.type.kinds == .string, other.type.kinds.isDisjoint(with: .duration),
-            self.literalText(culprit) != nil
+            let text = self.literalText(culprit)
         {
+            // As in `today() + "P1D"`.
+            if text.hasPrefix("P"), other.type.kinds.isSubset(of: .temporal) {
+                return self.mismatch(message, culprit, wanted: .duration)
+            }
             return self.mismatch(message, other, wanted: .string)
         }
         var wanted = other.type.kinds == .all ? .number : other.type.kinds

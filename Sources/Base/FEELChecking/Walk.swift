@@ -25,6 +25,8 @@ struct Walk {
     let scope: NameScope
     var frames: [Frame] = []
     var names: [String] = []
+    /// The names and paths that `instance of` has asked about. The author then provides for several types.
+    var tested: Set<String> = []
     private(set) var findings: [FEELFinding] = []
     private var depth = 0
 
@@ -70,7 +72,11 @@ struct Walk {
         }
     }
 
-    mutating func operand(_ node: Node) -> Operand { Operand(type: self.type(of: node), range: self.range(of: node)) }
+    mutating func operand(_ node: Node) -> Operand {
+        let type = self.type(of: node)
+        let range = self.range(of: node)
+        return Operand(type: !self.tested.isEmpty && self.tested.contains(self.text(range)) ? .any : type, range: range)
+    }
 
     /// - Parameter place: where an operand stands.
     mutating func type(of node: Node, at place: Range<Int> = 0..<0) -> StaticType {

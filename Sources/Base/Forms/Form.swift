@@ -29,7 +29,7 @@ package struct Form: Sendable {
         }
         self.versionTag = root["versionTag"]?.stringValue.flatMap { $0.isEmpty ? nil : $0 }
         self.components = try parser.components(of: root, depth: 0)
-        self.findings = parser.findings
+        self.findings = FormFinding.all(atTop: root) + parser.findings
     }
 }
 

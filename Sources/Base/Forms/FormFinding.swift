@@ -10,6 +10,20 @@ package struct FormFinding: Sendable, Equatable {
 
     private static let known = Dictionary(uniqueKeysWithValues: FormProperty.all.map { ($0.name, $0) })
     private static let groups = Set(FormProperty.all.filter { $0.name.contains(".") }.map { $0.name.segments[0] })
+    /// The keys of an option, of a table's column, and of a layout.
+    private static let innerKeys = [
+        "values": ["label", "value"], "columns": ["label", "key"], "layout": ["row", "columns"],
+    ]
+
+    /// Modelers add keys of their own at the top. So only a list is suspect there, and only in an empty form.
+    static func all(atTop form: JSONObject) -> [FormFinding] {
+        guard form["components"]?.isNull ?? true,
+            let list = form.members.first(where: { $0.value.arrayValue?.isEmpty == false })
+        else { return [] }
+        let message = "The form has no 'components', so it is empty. Rename '\(list.key.prefix(100))' to 'components'"
+        let name = String((form["id"]?.stringValue ?? "form").prefix(100))
+        return [FormFinding(isUnsupported: false, component: name, message: message)]
+    }
 
     /// Those of one component, without its children.
     static func all(in component: JSONObject, isKnownType: Bool) -> [FormFinding] {
@@ -20,6 +34,11 @@ package struct FormFinding: Sendable, Equatable {
             return [FormFinding(isUnsupported: true, component: name, message: message)]
         }
         let properties = component.members.flatMap { member -> [(path: String, value: JSONValue)] in
+            if let allowed = innerKeys[member.key] {
+                let keys = (member.value.arrayValue ?? [member.value]).flatMap { $0.objectValue?.keys ?? [] }
+                let unknown = Set(keys).subtracting(allowed).sorted()
+                return [(member.key, member.value)] + unknown.map { (path: "\(member.key).\($0)", value: .null) }
+            }
             guard groups.contains(member.key) else { return [(member.key, member.value)] }
             return (member.value.objectValue?.members ?? []).map { ("\(member.key).\($0.key)", $0.value) }
         }

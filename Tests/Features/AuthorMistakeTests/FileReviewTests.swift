@@ -41,6 +41,18 @@ struct FileReviewTests {
         ("{transform: {from: {file: a}, variables: {who: =who}, map: who.value}}", ""),
         ("{job: work, if: who.age}", "type-mismatch"),
         ("{job: work, with: {day: day, kind: day, other: 'day'}}", "missing-equals ="),
+        ("{id: a, set: {b: [{day: day}], whoAge: who.age}}", "missing-equals =; missing-equals ="),
+        ("{id: a, set: who.age + 1}, {id: b, set: today()}", "missing-equals =; missing-equals ="),
+        ("{id: a, job: work}, {id: b, set: a}, {job: work, with: {a: a.pdf, b: who.paid, c: a-1, d: a day}}", ""),
+        ("{id: a, each: [1], steps: [{job: work}], collect: {item: item}}", "missing-equals ="),
+        ("{mail: {connection: a, to: [who.mail], subject: day, text: a}}", "missing-equals ="),
+        ("{job: work, onError: [{file: {action: delete, path: error.log}}]}", ""),
+        ("{sync: {from: {connection: a}, to: {connection: b}, columns: {day: day}}}", ""),
+        ("{each: {connection: a, query: b, parameters: {day: day}}, steps: [{job: work}]}", "missing-equals ="),
+        ("{each: {rowsOf: a, schema: {a: {type: date, check: a > 1}}}, steps: [{job: work}]}", "type-mismatch"),
+        ("{transform: {from: {file: a.xml}, schema: {a: {path: b}}, where: a = BOOK and acme.ok(a)}}", "unknown-name"),
+        ("{id: a, set: =if day instance of number then abs(day) + day else 0}", ""),
+        (#"{id: a, set: '=today() + "P1D"'}"#, #"type-mismatch duration("P1D")"#),
         ("{id: a, set: {limit: 1}}, {job: work, if: a.limit = \"1\"}", "type-mismatch 1"),
         ("{id: a, set: '=who.age in [unknown]'}", "unknown-name"),
         ("{id: a, job: work}, {id: b, set: '=a[amount > 1].amount'}", ""),
@@ -114,6 +126,21 @@ struct FileReviewTests {
     func `forms use their fields`(component: String, expected: String) {
         let form = #"{"id": "a", "components": [{"type": "number", "key": "amount"}, \#(component)]}"#
         #expect(self.found("a.form", form) == expected)
+    }
+
+    @Test(arguments: [
+        (#""cmoponents": [{"type": "text"}]"#, "Rename 'cmoponents' to 'components'"),
+        (#""components": [{"type": "radio", "key": "a", "values": [{"vlaue": 1}]}]"#, "'values.vlaue' is unknown"),
+        (#""components": [{"type": "text", "layout": {"row": "a", "cloumns": 2}}]"#, "'layout.cloumns' is unknown"),
+    ])
+    func `a form's own keys are checked`(members: String, expected: String) {
+        let warnings = FileWarning.all(in: [("a.form", Array(#"{"id": "a", \#(members)}"#.utf8))]).map(\.text)
+        #expect(warnings.count == 1 && warnings[0].contains(expected), "\(warnings)")
+    }
+
+    @Test(arguments: [("Europe/Berlin", ""), ("UTC+2", ""), ("Europe/Berln", "invalid-literal")])
+    func `a bundle's time zone must exist`(zone: String, expected: String) {
+        #expect(self.found("a.bundle.yaml", "name: a\ntimeZone: \(zone)\nsteps: [{job: work}]") == expected)
     }
 
     @Test func `a form knows the variables of the bundle that shows it`() {

@@ -98,12 +98,13 @@ enum TrialRoutes {
     private static func form(_ content: [UInt8], variables: JSONObject, values: JSONObject) -> JSONValue {
         let form: Form
         do { form = try Form(content) } catch { return refusal([(error.line, error.component, error.message)]) }
+        let warnings = form.findings.map { "'\($0.component)': \($0.message)." } + form.review().map(\.text)
         do {
             let resolved = try form.resolve(variables: variables, entered: values, environment: environment)
             return JSONValue(members: [
                 "findings": .array([]), "components": .array(resolved.components),
                 "isValid": .bool(resolved.violations.isEmpty),
-                "warnings": .array(form.review().map { .string($0.text) }),
+                "warnings": .array(warnings.prefix(PlacedFinding.limit).map { .string($0) }),
                 "result": .string(String(decoding: JSONValue.object(resolved.variables).serialized(), as: UTF8.self)),
             ])
         } catch {

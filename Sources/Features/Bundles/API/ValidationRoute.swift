@@ -2,7 +2,6 @@ import BPMNModel
 import BPMNParsing
 import BuiltInJobs
 import Bundles
-import FEELChecking
 import HTTPAPI
 import HTTPMessages
 import JSON
@@ -56,13 +55,12 @@ enum ValidationRoute {
                     plugins: plugins
                 )
                 (warnings, model) = (bundle.warnings, .string(String(decoding: bundle.model, as: UTF8.self)))
-                warnings += bundle.review.map { $0.warning(in: name) }
             } else {
                 warnings = try BPMNParser.parse(content, resourceName: name).warnings
                 // These come as text, without the position that a finding has.
                 if let tasks = BundleRoutes.tasks(in: resource, plugins) { warnings += tasks.errors + tasks.warnings }
-                warnings += ExpressionReview([(name, content)]).warnings
             }
+            warnings += ExpressionReview([(name, content)]).warnings
         } catch {
             findings = error.findings
         }

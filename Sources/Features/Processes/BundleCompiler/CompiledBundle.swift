@@ -73,6 +73,12 @@ package struct CompiledBundle: Hashable, Sendable {
         return JSONValue(members: ["inputs": .object(inputs ?? JSONObject())])
     }
 
+    /// The `timeZone` of a valid file. Whether it exists is for the caller to tell, as the compiler reads no files.
+    package static func timeZone(in file: [UInt8]) -> (name: String, line: Int)? {
+        guard let node = (try? YAMLReader.read(file))?["timeZone"], let name = node.scalar else { return nil }
+        return (name, node.line)
+    }
+
     /// The file that a model was compiled from; nil if it was drawn.
     package static func source(in model: [UInt8]) -> [UInt8]? {
         guard let start = model.firstRange(of: Array("<\(Compiler.sourceTag)>".utf8)),

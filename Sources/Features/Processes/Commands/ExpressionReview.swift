@@ -9,6 +9,7 @@ import Forms
 package import JSON
 import JSONSchema
 import JobSchema
+import TimeZones
 
 /// Runs the checker of expressions over files that belong together. `lint`, deployments, `apply`, `test` and the
 /// editors all come here.
@@ -53,7 +54,7 @@ package struct ExpressionReview {
         if BundleFile.isNamed(file.name) {
             let jobs = BuiltInJobs.declarations
             let bundle = try? CompiledBundle.compile(file.content, fileName: name, jobs: jobs, schemas: self.schemas)
-            return bundle?.review ?? []
+            return bundle.map { Self.findings(ofZoneIn: file.content) + $0.review } ?? []
         }
         if ResourceLint.hasDecisions(name) {
             let own = DMNFile(name: file.name, bytes: file.content)
@@ -72,6 +73,18 @@ package struct ExpressionReview {
             }
         }
         return Array(findings.prefix(PlacedFinding.limit))
+    }
+
+    private static func findings(ofZoneIn bundle: [UInt8]) -> [PlacedFinding] {
+        let zones = SystemTimeZones()
+        func exists(_ name: String) -> Bool { zones.offsetSeconds(zone: name, utcEpochSeconds: 0) != nil }
+        // A machine without the database of zones cannot tell.
+        guard let zone = CompiledBundle.timeZone(in: bundle), !exists(zone.name), exists("Europe/Berlin") else {
+            return []
+        }
+        let message = "The time zone \(excerpt(zone.name)) is unknown, so every run stops at an incident."
+        let finding = FEELFinding(.invalidLiteral, message, advice: "Use one like Europe/Berlin.")
+        return [PlacedFinding(finding, line: zone.line, elementID: nil)]
     }
 
     // MARK: Callers of decisions and forms

@@ -1,3 +1,4 @@
+import FEELChecking
 import HTTPAPI
 import HTTPMessages
 import Identifiers
@@ -106,15 +107,18 @@ enum ScheduleRoutes {
             audit: .resource,
             takes: scheduleShape,
             query: .inTenant,
-            gives: savedShape.and(["scheduleKey": .key]),
+            gives: savedShape.and(["scheduleKey": .key, "warnings?": [.text]]),
             note: "See [schedules](../guides/schedules.md) for the fields"
         ) { call in
             let (definition, secret) = try WebhookRoutes.separatingSecret(of: call)
-            return try await save(
-                SaveSchedule(try address(call), definition: definition, secret: secret),
-                "scheduleKey",
-                call
-            )
+            let command = SaveSchedule(try address(call), definition: definition, secret: secret)
+            var result = try await save(command, "scheduleKey", call)
+            let filter = (try? JSONParser.parse(definition))?.objectValue?["event"]?.objectValue?["filter"]?.stringValue
+            let findings = filter.map(FEELChecker.findings(inEventFilter:)) ?? []
+            if !findings.isEmpty {
+                result.set("warnings", .array(findings.map { .string(PlacedFinding($0, elementID: nil).text) }))
+            }
+            return .json(JSONValue.object(result))
         },
         Route(
             .DELETE,
@@ -134,7 +138,8 @@ enum ScheduleRoutes {
             query: .inTenant,
             gives: savedShape.and(["calendarKey": .key])
         ) { call in
-            try await save(ChangeCalendar(try address(call), definition: try call.jsonBody()), "calendarKey", call)
+            let command = ChangeCalendar(try address(call), definition: try call.jsonBody())
+            return .json(JSONValue.object(try await save(command, "calendarKey", call)))
         },
         Route(
             .DELETE,
@@ -213,14 +218,18 @@ enum ScheduleRoutes {
         return try await call.item(of: view, named: wanted.name, where: filters)
     }
 
-    private static func save(_ command: some ScheduleCommand, _ keyName: String, _ call: Call) async throws -> Response
+    private static func save(_ command: some ScheduleCommand, _ keyName: String, _ call: Call) async throws
+        -> JSONObject
     {
         guard command.target.name != "search" else {
             throw Problem.invalid("The name 'search' is the path of the search. Choose another one")
         }
         try await call.checkQuota(of: command.tenantID, startsInstance: false)
         let answer = try await answer(to: command, call)
-        return .json(JSONValue(members: [keyName: .string("\(answer.key)"), "result": .string(answer.outcome.word)]))
+        var result = JSONObject()
+        result.set(keyName, .string("\(answer.key)"))
+        result.set("result", .string(answer.outcome.word))
+        return result
     }
 
     @Sendable

@@ -2,6 +2,7 @@ import Authentication
 import BPMNModel
 import Encodings
 import EventStream
+import FEELChecking
 import Gateway
 import HTTPAPI
 import Identity
@@ -56,6 +57,10 @@ enum SubscriptionRequest {
         result.set("result", .string(answer.isNew ? "CREATED" : answer.changed > 0 ? "CHANGED" : "UNCHANGED"))
         if given == nil, command.secret != nil, answer.rows.first?.secret == command.secret {
             result.set("secret", .string(secretPrefix + Base64.encode(key)))
+        }
+        let findings = settings.filter.map(FEELChecker.findings(inEventFilter:)) ?? []
+        if !findings.isEmpty {
+            result.set("warnings", .array(findings.map { .string(PlacedFinding($0, elementID: nil).text) }))
         }
         return .json(JSONValue.object(result))
     }

@@ -38,7 +38,10 @@ enum SubscriptionRoutes {
             audit: .resource,
             takes: SubscriptionRequest.shape,
             query: .inTenant,
-            gives: ["name": .text, "result": .words(["CREATED", "CHANGED", "UNCHANGED"]), "secret?": .text],
+            gives: [
+                "name": .text, "result": .words(["CREATED", "CHANGED", "UNCHANGED"]), "secret?": .text,
+                "warnings?": [.text],
+            ],
             note: "See [subscriptions](../guides/subscriptions.md)",
             handler: SubscriptionRequest.save
         ),

@@ -11,6 +11,7 @@ extension Compiler {
         body.append(self.sequence(root["steps"]))
         if let outputs = root["outputs"] {
             for entry in outputs.entries ?? [] { self.reviewText(entry.value, isLikely: true) }
+            self.reviewValues(outputs)
             body.append(Self.script("_outputs", name: "outputs", sets: "outputs", to: self.value(outputs)))
         }
         if root["timeout"] != nil {

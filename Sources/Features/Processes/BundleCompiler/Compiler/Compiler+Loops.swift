@@ -71,13 +71,15 @@ extension Compiler {
                 )
             }
         }
+        self.review(loopSource: node)
         var arguments = [(key: "action", value: Formula(text: source.action))]
         for entry in node.entries ?? [] {
             if entry.name == source.key {
                 self.planEscaping(ofPaths: entry.value)
                 arguments.append((source.key == "query" ? "query" : "path", self.text(entry.value)))
             } else if source.options.contains(entry.name) {
-                arguments.append((entry.name, self.value(entry.value)))
+                let type = self.vocabulary.rowOptions.first { $0.name == entry.name }?.type ?? .any
+                arguments.append((entry.name, self.value(self.zoned(entry.value, as: type))))
             } else if sources.contains(where: { $0.key == entry.name || $0.options.contains(entry.name) }) {
                 let message = "The key '\(entry.name)' does not go with '\(source.key)'."
                 self.findings.add(.bundleKey, at: entry.key, message, advice: "Remove it.")
@@ -106,6 +108,7 @@ extension Compiler {
         self.names.locals.append([])
         let body = self.sequence(step["steps"])
         let collected = step["collect"].map { (variable: result ?? "", value: self.computed($0).source) }
+        if step["collect"]?.scalar == nil { self.reviewValues(step["collect"]) }
         let locals = self.names.locals.removeLast()
         self.names.visible = before
         if collected != nil { self.requireID(of: step, "a loop with 'collect'") }

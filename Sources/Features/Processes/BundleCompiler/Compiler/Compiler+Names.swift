@@ -85,6 +85,7 @@ extension Compiler {
             let advice: String
             switch (name, self.names.declared[name]) {
             case _ where finding.code == .unknownFunction: advice = finding.advice
+            case (_, nil) where finding.suggestion == name + "()": advice = finding.advice
             case ("error", _): advice = "It is there only in 'onError', 'finally' and 'undo'."
             case ("loopCounter", _), ("item", _), (_, (.item, _)?):
                 advice = "It is there only in the steps of its 'each'."

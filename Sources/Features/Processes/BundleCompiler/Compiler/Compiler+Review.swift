@@ -8,7 +8,10 @@ extension Compiler {
     /// Frequent entries of the results of built-in jobs. They only give spellings, so the list need not be complete.
     private static let resultEntries = [
         "body", "rows", "value", "path", "output", "written", "skipped", "rejects", "inserted", "updated", "rejected",
-        "deleted", "quarantined", "headers", "pages", "exitCode", "messageId",
+        "deleted", "quarantined", "headers", "pages", "exitCode", "messageId", "unmatched", "hash",
+    ]
+    private static let fileEndings: Set<String> = [
+        "csv", "tsv", "txt", "log", "json", "jsonl", "xml", "yaml", "html", "pdf", "xlsx", "zip", "gz", "png", "eml",
     ]
     private static let resultType = StaticType.any(withEntries: resultEntries + ["status", "count", "files", "size"])
     static let triggerType = StaticType.any(withEntries: [
@@ -47,21 +50,60 @@ extension Compiler {
         let shorthand = node.items == nil ? job.shorthand.text : job.shorthand.list
         guard let arguments = value.objectValue ?? shorthand.flatMap({ JSONValue(members: [$0: value]).objectValue })
         else { return }
+        self.note(JobReview(job, arguments: arguments), of: node)
+        // An address has an `@`, so a name is none.
+        let likely = ["data", "body"] + (job.name == "mail" ? ["to", "cc", "bcc"] : [])
+        for value in likely.compactMap({ node[$0] }) {
+            for one in job.name == "mail" ? value.items ?? [value] : [value] { self.reviewText(one, isLikely: true) }
+        }
+    }
+
+    /// For a loop over the rows of a file or query.
+    mutating func review(loopSource node: YAMLNode) {
+        var computed: [[String]] = []
+        guard let source = Self.json(node, at: [], unknown: &computed).objectValue else { return }
+        self.note(JobReview(loopSource: source, options: self.vocabulary.rowOptions), of: node)
+    }
+
+    private mutating func note(_ review: JobReview, of node: YAMLNode) {
         func place(_ path: [String]) -> YAMLNode {
             path.reduce(node) { parent, key in
                 parent[key] ?? Int(key).flatMap { parent.items?.dropFirst(max($0 - 1, 0)).first } ?? parent
             }
         }
-        let review = JobReview(job, arguments: arguments)
         for (path, finding) in review.findings { self.note(finding, at: place(path)) }
         self.rowExpressions.formUnion(review.expressions.map { place($0).position })
-        self.reviewNamesakes(in: node["parameters"] ?? node["variables"])
-        for data in [node["data"], node["body"]].compactMap({ $0 }) { self.reviewText(data, isLikely: true) }
+        self.reviewArguments(node)
+    }
+
+    private mutating func reviewArguments(_ node: YAMLNode) {
+        // The texts in these are names of columns.
+        for entry in node.entries ?? [] where !["columns", "schema", "key"].contains(entry.name) {
+            if ["parameters", "variables", "data", "body"].contains(entry.name) {
+                self.reviewValues(entry.value)
+            } else if entry.value.scalar == entry.name {
+                self.reviewText(entry.value, isLikely: true)
+            } else {
+                self.reviewArguments(entry.value)
+            }
+        }
+    }
+
+    /// For values that are handed on, at any depth. A name or path is suspect only under a key that repeats it, as in
+    /// `day: day` and `customerId: customer.id`, because `event: order.paid` is a good text.
+    mutating func reviewValues(_ node: YAMLNode?, under key: String = "") {
+        guard let node else { return }
+        for item in node.items ?? [] { self.reviewValues(item) }
+        for entry in node.entries ?? [] { self.reviewValues(entry.value, under: entry.name) }
+        guard let text = node.scalar else { return }
+        let parts = text.lowercased().split(separator: ".").map(String.init)
+        let repeats = [parts.first, parts.last, parts.joined(), parts.joined(separator: "_")].contains(key.lowercased())
+        self.reviewText(node, isLikely: repeats || text.contains(" ") || text.contains("("))
     }
 
     /// Warns of a text without quotes that reads like a path into a result.
     ///
-    /// - Parameter isLikely: whether any name, path or call is suspect here.
+    /// - Parameter isLikely: whether any name, path or other valid expression is suspect here.
     mutating func reviewText(_ node: YAMLNode, isLikely: Bool = false) {
         guard case .scalar(let text, isPlain: true) = node.content, !self.rowExpressions.contains(node.position),
             text.utf8.count < 500, !node.isComputed
@@ -70,22 +112,17 @@ extension Compiler {
         if parts.allSatisfy(BPMNParser.isVariableName) {
             let isIntoResult =
                 parts.count > 1 && (["trigger", "error"].contains(parts[0]) || Self.resultEntries.contains(parts[1]))
-            guard self.names.visible.contains(parts[0]), isLikely || isIntoResult else { return }
+            let isFileName = parts.dropFirst().contains(where: Self.fileEndings.contains)
+            guard self.names.visible.contains(parts[0]), isLikely || isIntoResult, !isFileName else { return }
         } else {
-            guard isLikely, text.hasSuffix(")"), case let report = self.checker.check(text), report.findings.isEmpty,
-                !report.names.isEmpty
+            // Without a space or a call, `report-1` and `in/day` are more likely names than arithmetic.
+            guard isLikely, text.contains(" ") || text.hasSuffix(")"), case let report = self.checker.check(text),
+                report.findings.isEmpty, !report.names.isEmpty || text.hasSuffix("()")
             else { return }
         }
         let message = "\(excerpt(text)) is a fixed text, because it does not start with '='."
         let advice = "Write \(excerpt("=" + text)), or put the text in quotes."
         self.note(FEELFinding(.missingEquals, message, advice: advice, suggestion: "="), at: node)
-    }
-
-    /// For values that are handed on by name, as in `with: {day: day}`.
-    mutating func reviewNamesakes(in node: YAMLNode?) {
-        for entry in node?.entries ?? [] where entry.value.scalar?.split(separator: ".").last == entry.name[...] {
-            self.reviewText(entry.value, isLikely: true)
-        }
     }
 }
 

@@ -24,6 +24,9 @@ extension Compiler {
         default:
             self.requireID(of: step, "a 'set' step")
             let value = self.value(node)
+            self.reviewValues(node)
+            // A state is often called like the step that led to it.
+            self.reviewText(node, isLikely: self.names.declared[node.scalar ?? ""]?.kind != .result)
             self.names.types[step.variable ?? ""] = self.checker.check(value.source).type.stored
             return Self.script(step.id, name: step.title, sets: step.variable ?? "", to: value)
         }
@@ -43,7 +46,7 @@ extension Compiler {
 
     private mutating func inputs(_ with: YAMLNode?) -> [(target: String, source: String)] {
         let entries = self.entries(with)
-        self.reviewNamesakes(in: with)
+        self.reviewValues(with)
         var inputs = entries.map { (target: $0.key, source: $0.value.attribute) }
         if Formula.hideEachOther(entries) {
             // No key can have this name.

@@ -19,11 +19,25 @@ package struct JobReview {
     package private(set) var findings: [(path: [String], finding: FEELFinding)] = []
     /// The paths of the expressions that the runner evaluates.
     private(set) var expressions: [[String]] = []
-    private let jobName: String
+    private let subject: String
 
     package init(_ job: JobDeclaration, arguments: JSONObject) {
-        self.jobName = job.name
-        self.check(arguments, against: job.arguments, at: [], Self.rowScope(of: arguments))
+        self.subject = "The job '\(job.name)'"
+        var scope = Self.rowScope(of: arguments)
+        // With paths, a row has only the fields of the schema.
+        let fields = arguments["schema"]?.objectValue?.members ?? []
+        if scope.ignoresSpelling, fields.contains(where: { $0.value.objectValue?["path"] != nil }) {
+            scope.others = nil
+        }
+        self.check(arguments, against: job.arguments, at: [], scope)
+    }
+
+    /// - Parameter options: the keys of a loop's source that say how its rows are read.
+    init(loopSource: JSONObject, options: [JobArgument]) {
+        self.subject = "The loop"
+        var given = JSONObject()
+        for option in options { given.set(option.name, loopSource[option.name] ?? .null) }
+        self.check(given, against: options, at: [], NameScope())
     }
 
     /// Nil if it is no text, or is computed.
@@ -37,7 +51,7 @@ package struct JobReview {
         if case .words(let words)? = choice?.type, !words.contains(action ?? "") { action = nil }
         let certain = all.filter { $0.actions.isEmpty || $0.actions.contains(action ?? "") }
         let possible = action == nil ? all : certain
-        let subject = "The job '\(self.jobName)'" + (action.map { " with the action '\($0)'" } ?? "")
+        let subject = self.subject + (action.map { " with the action '\($0)'" } ?? "")
         func name(_ key: String) -> String { excerpt((path + [key]).joined(separator: ".")) }
         for group in certain.requirements where group.allSatisfy({ object[$0]?.isNull ?? true }) {
             let message = "\(subject) needs \(group.map(name).joined(separator: " or ")), and fails without it."
@@ -67,7 +81,12 @@ package struct JobReview {
             // The members of `map` are named by the author.
             let isCondition = Self.conditions.contains(path.last ?? "") && path.dropLast().last != "map"
             let report = FEELChecker(row).check(source, expecting: isCondition ? .boolean : .all)
-            self.findings += report.findings.map { (path, $0) }
+            // The functions of plug-ins, such as `acme.check(…)`, are not known here.
+            let plugins = source.split(separator: "(").dropLast().compactMap { before in
+                before.split { !$0.isLetter && !$0.isNumber && !"_.".contains($0) }.last?.split(separator: ".")
+            }.filter { $0.count == 2 }.map { String($0[0]) }
+            let own = report.findings.filter { $0.code != .unknownName || !plugins.contains($0.name ?? "") }
+            self.findings += own.map { (path, $0) }
         case .list(let inner):
             for (index, item) in (value.arrayValue ?? []).enumerated() {
                 self.check(item, as: inner, at: path + ["\(index + 1)"], row)

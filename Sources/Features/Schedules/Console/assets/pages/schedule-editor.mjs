@@ -208,7 +208,11 @@ const editing = (console, schedule, definition, known, title) => {
         fields,
         send: values => command('PUT', pathOf(schedule), read(values)),
         done: t('resource.saved'),
-        then: () => console.go(resources.linkToItem('schedules', schedule.name, schedule.tenantId)),
+        then({ warnings }) {
+            // Going to another page would clear them.
+            if (warnings) console.tell(warnings.join(' '), true);
+            else console.go(resources.linkToItem('schedules', schedule.name, schedule.tenantId));
+        },
     };
 };
 

@@ -40,17 +40,19 @@ function subscriptionForm(console, old) {
         async send({ name = old.name, tenantId = resources.tenantOf(console), types, url: target, ...rest }) {
             const path = pathOf({ name, tenantId });
             if (!old) await resources.refuseExisting(name, new Reader().find(path));
-            const { secret } = await command('PUT', path, {
+            return command('PUT', path, {
                 ...filled(rest),
                 types: resources.listIn(types),
                 source: old?.source ?? undefined,
                 subject: old?.subject ?? undefined,
                 webhook: target ? { ...delivery, url: target } : undefined,
             });
-            return secret;
         },
         done: t('resource.saved'),
-        then: secret => secret && console.ask(secretDialog(secret)),
+        then({ secret, warnings }) {
+            if (warnings) console.tell(warnings.join(' '), true);
+            if (secret) console.ask(secretDialog(secret));
+        },
     };
 }
 
