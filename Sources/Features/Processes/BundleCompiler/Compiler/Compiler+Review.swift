@@ -89,7 +89,7 @@ extension Compiler {
         }
     }
 
-    /// For values that are handed on, at any depth. A name or path is suspect only under a key that repeats it, as in
+    /// For values that are passed on, at any depth. A name or path is suspect only under a key that repeats it, as in
     /// `day: day` and `customerId: customer.id`, because `event: order.paid` is a good text.
     mutating func reviewValues(_ node: YAMLNode?, under key: String = "") {
         guard let node else { return }

@@ -19,7 +19,7 @@ const rest = milliseconds => new Promise(resolve => setTimeout(resolve, millisec
 const members = '/thalweg/v1/cluster/members';
 const drills = '/thalweg/v1/drills';
 
-/** Hands the lead to a node, and meanwhile asks again and again for what only a leader with a majority can confirm. */
+/** Transfers leadership to a node, and meanwhile repeats a read that only a leader with a majority can confirm. */
 async function handOver(node) {
     let isOver = false;
     let answeredAt = performance.now();
