@@ -12,6 +12,7 @@ const { markup } = await load('element.mjs');
 const { serialized, spread, typedJSON } = await load('json.mjs');
 const { watch } = await load('live.mjs');
 const { askToMigrate } = await load('pages/changes.mjs');
+const { default: fleet } = await load('pages/fleet.mjs');
 const { variables } = await load('pages/variables.mjs');
 
 const { fetch } = globalThis;
@@ -221,4 +222,15 @@ test('what was said of one version cannot be carried out when another is chosen'
     assert.equal(values.forecast, undefined);
     assert.match(textOf(view(console)), /disabled/);
     open();
+});
+
+test('the fleet leaves the next page alone when it is left as soon as it has loaded', async () => {
+    const paths = answer(() => [200, {}]);
+    const console = { local: {} };
+    await fleet.load({ get: async () => ({ items: [] }) }, console);
+    Object.assign(console, { local: {}, data: {} });
+    await new Promise(resolve => setTimeout(resolve));
+
+    assert.deepEqual(console.local, {});
+    assert.deepEqual(paths, []);
 });

@@ -32,8 +32,7 @@ async function lookAt(cluster, kept) {
 }
 
 /** Each light comes when its cluster has answered: one that is silent holds up no other. */
-async function lookAtAll(console, names) {
-    const { local } = console;
+async function lookAtAll(console, local, names) {
     const looks = (local.looks ??= new Map());
     const asked = (local.asked ??= new Map());
     const isDue = name => names.includes(name) && Date.now() - (asked.get(name) ?? 0) > 2_500;
@@ -52,9 +51,11 @@ async function lookAtAll(console, names) {
 }
 
 async function load(reader, console) {
+    // Another page may be open by the time the lookers start.
+    const { local } = console;
     const fleet = await reader.get(path);
     const names = [null, ...fleet.items.map(item => item.name)];
-    for (let looker = 0; looker < askedAtOnce; looker += 1) setTimeout(() => lookAtAll(console, names));
+    for (let looker = 0; looker < askedAtOnce; looker += 1) setTimeout(() => lookAtAll(console, local, names));
     return { ...fleet, names };
 }
 
