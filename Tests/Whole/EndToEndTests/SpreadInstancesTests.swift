@@ -103,7 +103,12 @@ import Testing
             let keys = try await Self.create(64, at: server)
             #expect(Set(keys.map(Self.group)).count > 32)
 
-            let page = try await server.call(.post("/v2/process-instances/search", #"{"page":{"limit":100}}"#))
+            // The first search makes every group save, which can outlast a read's patience on a busy machine.
+            let search = HTTPRequest.post("/v2/process-instances/search", #"{"page":{"limit":100}}"#)
+            _ = try await eventually("all groups to confirm a read") {
+                try await server.send(search).status == 503 ? nil : true
+            }
+            let page = try await server.call(search)
             #expect(Set(page.items.map { $0.text("processInstanceKey") }) == keys)
 
             let tasks = "/proc/\(try #require(server.process).identifier)/task"
