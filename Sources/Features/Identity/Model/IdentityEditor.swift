@@ -151,11 +151,17 @@ struct IdentityEditor {
         try Self.check(row)
         if row.owner.kind == .client { try Self.check(id: row.owner) } else { _ = try changeable(row.owner) }
         var row = row
+        // A copy would keep the permissions in force after the authorization is withdrawn.
+        let same = registry.authorizations.filter(row.grantsSame).map(\.key)
         if row.key == Key(0) {
+            if let stored = same.first { return stored }
             try Self.checkRoom(registry.authorizations.count, "authorizations")
             row.key = transaction.newKey()
         } else {
             _ = try changeable(authorization: row.key)
+            if let other = same.first, !same.contains(row.key) {
+                throw Rejection(.alreadyExists, "Authorization \(other) grants the same. Withdraw \(row.key) instead")
+            }
         }
         try transaction.emit(AuthorizationSaved(row))
         return row.key

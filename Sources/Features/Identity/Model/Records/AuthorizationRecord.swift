@@ -18,6 +18,12 @@ package struct AuthorizationRecord: Hashable, Sendable {
     }
 
     package var permissions: [Permission] { permissionNames.map { Permission(resourceType, $0) } }
+
+    func grantsSame(as other: AuthorizationRecord) -> Bool {
+        owner == other.owner && resourceType == other.resourceType
+            && resourceID.utf8.elementsEqual(other.resourceID.utf8)
+            && Set(permissionNames) == Set(other.permissionNames)
+    }
 }
 
 extension AuthorizationRecord: Record {
