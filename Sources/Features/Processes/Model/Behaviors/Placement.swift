@@ -53,10 +53,14 @@ struct Placement {
     var variables: [ScopedVariables] = []
     /// The scope in which it is activated, directly or in new scopes in between; nil for the only one there is.
     var ancestor: ElementInstanceRecord?
+    /// Whether it gets a new inner instance of an ad-hoc sub-process around it, as with a start instruction.
+    var entersAdHoc = false
 }
 
 /// Places tokens at elements without a flow, for start instructions, modifications and changes.
-struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesLifecycle, UsesTriggers, UsesVariables {
+struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesAdHocSubProcesses, UsesIncidents, UsesLifecycle,
+    UsesTriggers, UsesVariables
+{
     let core: Core<Self>
 
     /// - Throws: a rejection, if there are too many to be changed at once.
@@ -134,16 +138,8 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesLife
         while let parent = model.elements[path[0]].parent { path.insert(parent, at: 0) }
         let innermost = try innermostScope(for: placement, path: path, in: instance, elements)
         let missing = path.drop { !model.elements[$0].id.hasSameBytes(as: innermost.elementID) }.dropFirst()
-        if let holder = (placement.ancestor == nil ? path : Array(missing)).dropLast().first(where: {
-            model.elements[$0].holdsInstances
-        }) {
-            throw Rejection(
-                .invalidArgument,
-                "'\(model.elements[placement.element].id)' is inside of the loop or ad-hoc sub-process "
-                    + "'\(model.elements[holder].id)'. Move something there that is active, or choose its scope by "
-                    + "its key"
-            )
-        }
+        let entered = placement.ancestor == nil ? path : Array(missing)
+        try checkHolders(on: entered, of: placement, from: innermost, in: instance.process)
         let known = [innermost] + elements.scopes(around: innermost)
         try checkSurvives(known, around: model.elements[placement.element], ended: ended)
         for local in placement.variables {
@@ -164,9 +160,14 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesLife
         }
         try triggers.endInterruption(of: innermost.key)
         var scope = innermost.key
+        let waits = innermost.state == .activating
         for index in missing {
+            if placement.entersAdHoc, let parent = model.elements[index].parent, model.elements[parent].adHoc != nil {
+                let inner = try adHocSubProcesses.enterInnerInstance(of: parent, scope: scope, instance: instance)
+                if !waits { try activateAroundPlaced(inner) }
+                scope = inner.key
+            }
             let active = try enterPlaced(index, scope: scope, instance: instance, variables: placement.variables)
-            let waits = innermost.state == .activating
             if index == placement.element {
                 if !waits { enqueue(.activate(active.key)) }
             } else {
@@ -174,6 +175,27 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesLife
                 if let record = try state.elementInstance(active.key) { elements.append(record) }
                 scope = active.key
             }
+        }
+    }
+
+    /// An inner instance of a loop needs an item, so none can be made up. One of an ad-hoc sub-process can, unless the
+    /// element runs outside of inner instances or would have to wait for its turn.
+    private func checkHolders(
+        on path: [Int],
+        of placement: Placement,
+        from innermost: ElementInstanceRecord,
+        in process: CompiledProcess
+    ) throws {
+        for (index, child) in zip(path, path.dropFirst()) where process.model.elements[index].holdsInstances {
+            let holder = process.model.elements[index]
+            let isBusy = holder.adHoc?.isSequential == true && innermost.elementID.hasSameBytes(as: holder.id)
+            let isOutside = process.model.elements[child].kind == .eventSubProcess || process.isSharedJoin(child)
+            if placement.entersAdHoc, holder.loop == nil, !isBusy, !isOutside { continue }
+            throw Rejection(
+                .invalidArgument,
+                "'\(process.model.elements[placement.element].id)' is inside of the loop or ad-hoc sub-process "
+                    + "'\(holder.id)'. Move something there that is active, or choose its scope by its key"
+            )
         }
     }
 
@@ -214,7 +236,7 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesLife
             first.kind != .startEvent
         else { return false }
         do {
-            try lifecycle.activateScope(active, start: nil, chain: try scopeChain(active.record))
+            try activateAroundPlaced(active)
             try activatePlaced(in: active.key, of: active.instance.key)
         } catch let failure as StepFailure {
             try incidents.raise(failure, at: active.record, job: nil)
@@ -280,10 +302,17 @@ struct Placements: EnginePart, EmitsEvents, QueuesSteps, UsesIncidents, UsesLife
         return active
     }
 
+    private func activateAroundPlaced(_ active: ActiveElement) throws {
+        var active = active
+        if active.record.kind == .adHocSubProcessInnerInstance { return try lifecycle.enterActivated(&active) }
+        try lifecycle.activateScope(active, start: nil, chain: try scopeChain(active.record))
+        if active.record.kind == .adHocSubProcess { try adHocSubProcesses.prepareAroundPlaced(located(active.key)) }
+    }
+
     private func activatePlacedScope(_ active: ActiveElement, for target: Element) throws {
         let problem: String
         do {
-            try lifecycle.activateScope(active, start: nil, chain: try scopeChain(active.record))
+            try activateAroundPlaced(active)
             guard expressionSteps > environment.limits.expressionSteps else { return }
             problem = "its expressions and those of others take too long"
         } catch let failure as StepFailure {

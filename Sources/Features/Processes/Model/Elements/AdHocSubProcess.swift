@@ -23,13 +23,7 @@ struct AdHocBehavior: ElementBehavior {
         job?.key = execution.newKey()
         try execution.lifecycle.enterActivated(&active, waitsFor: job?.key)
         try execution.triggers.openTriggers(triggers, for: active)
-        try execution.emit(LoopBegan(LoopRecord(key: active.key, count: .max)))
-        if definition.output != nil { try execution.outputCollections.updateOutputCollection(of: active.key) }
-        try execution.variables.setLocal(
-            "adHocSubProcessElements",
-            active.instance.process.adHocElements(of: active.index),
-            of: active
-        )
+        try execution.adHocSubProcesses.prepare(active)
         if let job { try execution.jobs.create(job) }
         for element in elements { execution.enqueue(.enter(element: Int32(element), flow: nil, scope: active.key)) }
     }
@@ -40,6 +34,32 @@ struct AdHocSubProcesses: EnginePart, EmitsEvents, QueuesSteps, UsesExpressions,
     UsesOutputCollections, UsesSuspensions, UsesVariables
 {
     let core: Core<Self>
+
+    /// Prepares an activated ad-hoc sub-process for inner instances.
+    fileprivate func prepare(_ active: ActiveElement) throws {
+        try emit(LoopBegan(LoopRecord(key: active.key, count: .max)))
+        if active.element.adHoc?.output != nil { try outputCollections.updateOutputCollection(of: active.key) }
+        let elements = active.instance.process.adHocElements(of: active.index)
+        try variables.setLocal("adHocSubProcessElements", elements, of: active)
+    }
+
+    /// The same around an element that was placed in it. That takes the place of its own first choice.
+    func prepareAroundPlaced(_ active: ActiveElement) throws {
+        try prepare(active)
+        try emit(AdHocBegan(key: active.key))
+    }
+
+    /// Enters an inner instance for an element that is being placed, without activating it yet.
+    func enterInnerInstance(of index: Int, scope: Key, instance: InstanceContext) throws -> ActiveElement {
+        var record = lifecycle.newElement(index, scope: scope, instance: instance, consumedFlows: 0).record
+        record.kind = .adHocSubProcessInnerInstance
+        try emit(ElementEntered(record: record, consumedFlows: 0, takenFlows: []))
+        let inner = try located(record)
+        if let name = instance.element(index).adHoc?.output?.variable {
+            try variables.setLocal(name, Array("null".utf8), of: inner)
+        }
+        return inner
+    }
 
     fileprivate func activeElements(
         _ definition: AdHocDefinition,

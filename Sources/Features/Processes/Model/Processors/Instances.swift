@@ -13,7 +13,10 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         let definition = try wantedDefinition(command.definition, tenantID: command.tenantID)
         let process = try process(definition.key)
         let placements = try command.startElementIDs.map {
-            Placement(element: try self.placements.placeable($0, of: process))
+            Placement(
+                element: try self.placements.placeable($0, of: process),
+                entersAdHoc: transaction.featureLevel >= 4
+            )
         }
         let starts = placements.isEmpty ? [try startEvent(of: process)] : []
         try self.variables.checkNames(command.variables)
