@@ -1,11 +1,39 @@
 /// One canonical text per value, so that values can be compared as bytes: no white space, no unnecessary escapes, and
 /// one spelling per number (`1.50`, `15e-1` and `1.5` are `1.5`, `-0` is `0`).
 ///
-/// Members keep their original order, because users see them again. Use `sorted` to compare objects.
+/// Members keep their original order, because users see them again. Use `sorted` to compare objects. Variables also
+/// keep the point of a whole number (`textKeepingPoints`), so they are compared by `areEqual`.
 package enum CanonicalJSON {
     /// The canonical text of one value. Builds no tree, because a client's variables may be large.
     /// - Parameter bytes: valid JSON, which is not checked again.
-    package static func text(_ bytes: ArraySlice<UInt8>) -> [UInt8] {
+    package static func text(_ bytes: ArraySlice<UInt8>) -> [UInt8] { self.text(bytes, spelling: self.number) }
+
+    /// The same, but a whole number that was written with a fraction or an exponent ends in `.0`. Clients choose a
+    /// number's type by its point.
+    package static func textKeepingPoints(_ bytes: ArraySlice<UInt8>) -> [UInt8] {
+        self.text(bytes) { written in
+            let number = self.number(written)
+            return self.isPlainInteger(number) && !self.isPlainInteger(written) ? number + ".0" : number
+        }
+    }
+
+    /// Whether a number has neither a fraction nor an exponent.
+    package static func isPlainInteger(_ number: String) -> Bool {
+        !number.isEmpty && number.utf8.allSatisfy { self.isDigit($0) || $0 == UInt8(ascii: "-") }
+    }
+
+    /// Whether two texts that are canonical, apart from kept points, are the same without those.
+    package static func areEqual(_ left: [UInt8], _ right: [UInt8]) -> Bool {
+        if left == right { return true }
+        var common = 0
+        while common < min(left.count, right.count), left[common] == right[common] { common += 1 }
+        let point = UInt8(ascii: ".")
+        guard left[common...].first == point || right[common...].first == point else { return false }
+        return self.text(left[...]) == self.text(right[...])
+    }
+
+    /// The canonical text, with other spellings for numbers. `spelling` must leave plain integers as they are.
+    package static func text(_ bytes: ArraySlice<UInt8>, spelling: (String) -> String) -> [UInt8] {
         if self.isCanonical(bytes) { return Array(bytes) }
         var output: [UInt8] = []
         output.reserveCapacity(bytes.count)
@@ -20,7 +48,7 @@ package enum CanonicalJSON {
                 position = end
             case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"):
                 let end = bytes[position...].firstIndex { !self.isInNumber($0) } ?? bytes.endIndex
-                output += self.number(String(decoding: bytes[position..<end], as: UTF8.self)).utf8
+                output += spelling(String(decoding: bytes[position..<end], as: UTF8.self)).utf8
                 position = end
             default:
                 output.append(byte)

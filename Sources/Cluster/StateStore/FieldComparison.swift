@@ -29,16 +29,6 @@ struct FieldComparison {
         }
     }
 
-    /// JSON objects are equal whatever the order of their members. Values without objects of several members can be
-    /// compared as stored text.
-    private func needsSorting(_ values: [ViewValue]) -> Bool {
-        guard self.field.type == .serializedJSON else { return false }
-        return values.contains { value in
-            guard case .text(let text) = value else { return false }
-            return text.utf8.contains(UInt8(ascii: "{")) && text.utf8.contains(UInt8(ascii: ","))
-        }
-    }
-
     private func sorted(_ value: ViewValue) -> ViewValue {
         guard case .text(let text) = value else { return value }
         return .text(String(decoding: CanonicalJSON.sorted(Array(text.utf8)), as: UTF8.self))
@@ -53,7 +43,7 @@ struct FieldComparison {
             return result
         }
         try self.check(value)
-        if self.needsSorting([value]) { return try self.membership([value], isMember: isEqual) }
+        if self.field.type == .serializedJSON { return try self.membership([value], isMember: isEqual) }
         switch self.column.form {
         case .words: return try self.membership([value], isMember: isEqual)
         case .condition(let whenTrue):
@@ -74,9 +64,13 @@ struct FieldComparison {
         for value in values { try self.check(value) }
         var stored: [ViewValue] = values
         var expression = self.expression
-        if self.needsSorting(values) {
-            stored = values.map { self.sorted($0) }
-            expression = "\(SearchDatabase.sortedJSON)(\(expression))"
+        if self.field.type == .serializedJSON {
+            if let spellings = values.storedSpellings {
+                stored = spellings
+            } else {
+                stored = values.map { self.sorted($0) }
+                expression = "\(SearchDatabase.sortedJSON)(\(expression))"
+            }
         }
         var index = ""
         if case .words(let raw, let known, let indexed) = self.column.form {
@@ -156,5 +150,22 @@ struct FieldComparison {
 
     private static func word(_ value: ViewValue) -> String? {
         if case .text(let word) = value { word } else { nil }
+    }
+}
+
+extension [ViewValue] {
+    /// For canonical JSON texts, all texts that equal variables can have: a whole number may have kept its point.
+    ///
+    /// Nil if there are too many, because members can be in any order or several numbers can have a point.
+    var storedSpellings: [ViewValue]? {
+        var spellings = self
+        for case .text(let text) in self {
+            let bytes = text.utf8
+            if CanonicalJSON.isPlainInteger(text) { spellings.append(.text(text + ".0")) }
+            guard bytes.first == UInt8(ascii: "[") || bytes.first == UInt8(ascii: "{") else { continue }
+            if bytes.contains(UInt8(ascii: "{")), bytes.contains(UInt8(ascii: ",")) { return nil }
+            if bytes.contains(where: { $0 &- UInt8(ascii: "0") < 10 }) { return nil }
+        }
+        return spellings
     }
 }

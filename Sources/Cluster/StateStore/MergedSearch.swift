@@ -84,7 +84,7 @@ extension SearchRequest {
             guard self.view.fields.indices.contains(field), case .integer(let key)? = values.first else { return nil }
             return field == 0 || Self.instanceKeys.contains(self.view.fields[field].name) ? Key(key) : nil
         case .inside(let key): return key
-        case .compare, .any, .related, .element, .tag: return nil
+        case .compare, .any, .related, .element, .noElement, .elementLike, .local, .tag: return nil
         }
     }
 }

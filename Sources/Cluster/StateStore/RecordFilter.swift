@@ -50,7 +50,7 @@ struct RecordFilter {
             guard let column = field.ownColumn(in: columns) else { return nil }
             wanted |= 1 << UInt64(column)
             return compare(field, column, comparison, values)
-        case .related, .element, .inside, .tag: return nil
+        case .related, .element, .noElement, .elementLike, .local, .inside, .tag: return nil
         }
     }
 
@@ -107,8 +107,8 @@ extension SearchFilter {
     var valueCount: Int {
         switch self {
         case .all(let filters), .any(let filters): filters.reduce(1) { $0 + $1.valueCount }
-        case .compare(_, _, let values), .element(_, let values): max(1, values.count)
-        case .related, .inside, .tag: 1
+        case .compare(_, _, let values), .element(_, let values), .noElement(_, let values): max(1, values.count)
+        case .related, .elementLike, .local, .inside, .tag: 1
         }
     }
 }

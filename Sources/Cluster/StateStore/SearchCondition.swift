@@ -18,7 +18,8 @@ struct SearchCondition {
     private var conditions = 0
     private var values = 0
     private var levels = 1
-    private var relatedDepth = 0
+    /// The views that the condition being written is related to, outermost first.
+    private var outerViews: [(view: View, aliases: TableAliases)] = []
 
     /// The condition of a filter on the rows of a view.
     /// - Parameter joins: gets the tables that the condition needs beside the view's own.
@@ -67,7 +68,22 @@ struct SearchCondition {
         case .related(let view, let inner):
             return try self.related(view, inner, of: table, aliases: aliases, depth: depth)
         case .element(let field, let values):
-            return try self.element(of: field, values, on: table, aliases: aliases, joins: &joins)
+            return try self.element(of: field, self.oneOf(values), on: table, aliases: aliases, joins: &joins)
+        case .noElement(let field, let values):
+            // An added list is null instead of empty.
+            var result = try self.element(of: field, self.oneOf(values), on: table, aliases: aliases, joins: &joins)
+            result.append(" IS NOT 1")
+            return result
+        case .elementLike(let field, let pattern):
+            try self.count([.text(pattern)])
+            var test = SQLText("GLOB ")
+            test.append(value: .text(try LikePattern.glob(pattern)))
+            return try self.element(of: field, test, on: table, aliases: aliases, joins: &joins)
+        case .local:
+            guard table.view == .variable, let outer = self.outerViews.last, outer.view == .userTask else {
+                throw SearchError.invalid("Only the variables of a user task can be local to it")
+            }
+            return SQLText("\(aliases.own).scopeKey = \(outer.aliases.own).elementInstanceKey")
         case .inside(let key):
             return try self.inside(key, of: table, aliases: aliases)
         case .tag(let tag):
@@ -113,13 +129,13 @@ struct SearchCondition {
                 "Expected related views whose rows name process instances, but got \(outer.view) and \(view)"
             )
         }
-        guard self.relatedDepth < Self.relatedLimit else {
+        guard self.outerViews.count < Self.relatedLimit else {
             throw SearchError.invalid(
                 "Related views are nested more than \(Self.relatedLimit) deep"
             )
         }
-        self.relatedDepth += 1
-        defer { self.relatedDepth -= 1 }
+        self.outerViews.append((outer.view, outerAliases))
+        defer { self.outerViews.removeLast() }
         let aliases = table.aliases(level: self.levels)
         self.levels += 1
         var joins: JoinedTables = []
@@ -137,9 +153,18 @@ struct SearchCondition {
         return result
     }
 
-    private mutating func element(
+    private mutating func oneOf(_ values: [ViewValue]) throws -> SQLText {
+        try self.count(values)
+        var test = SQLText("IN (")
+        test.append(values: values)
+        test.append(")")
+        return test
+    }
+
+    /// - Parameter test: an operator with its right side, which an element must pass.
+    private func element(
         of field: Int,
-        _ values: [ViewValue],
+        _ test: SQLText,
         on table: ViewTable,
         aliases: TableAliases,
         joins: inout JoinedTables
@@ -147,15 +172,12 @@ struct SearchCondition {
         guard table.columns.indices.contains(field), table.view.fields[field].type == .json else {
             throw SearchError.invalid("This condition needs a field that holds a list")
         }
-        try self.count(values)
         joins.formUnion(table.columns[field].joins)
         let list = table.columns[field].expression(aliases)
         var result = SQLText()
-        result.append(
-            "(\(list) <> '[]' AND EXISTS(SELECT 1 FROM json_each(\(list)) AS element WHERE element.value IN ("
-        )
-        result.append(values: values)
-        result.append(")))")
+        result.append("(\(list) <> '[]' AND EXISTS(SELECT 1 FROM json_each(\(list)) AS element WHERE element.value ")
+        result.append(test)
+        result.append("))")
         return result
     }
 

@@ -195,7 +195,7 @@ extension SearchFilter {
         case .related(let other, let inner): other.table.owner.isInstance && inner.endsWithInstance(other)
         case .compare(let field, .equal, let values), .compare(let field, .in, let values):
             view.fields.indices.contains(field) && view.fields[field].wordsEndWithInstance(values)
-        case .compare, .element, .inside, .tag: false
+        case .compare, .element, .noElement, .elementLike, .local, .inside, .tag: false
         }
     }
 }

@@ -28,7 +28,7 @@ extension StateReader {
             }
             let field = view.position("processInstanceKey")
             return .compare(field: field, .in, values: keys.sorted().map { .integer($0) })
-        case .compare, .element, .inside, .tag: return filter
+        case .compare, .element, .noElement, .elementLike, .local, .inside, .tag: return filter
         }
     }
 }

@@ -29,6 +29,22 @@ struct CanonicalTests {
         #expect(CanonicalJSON.text(Array(expected.utf8)[...]) == Array(expected.utf8))
     }
 
+    @Test(arguments: [
+        ("100", "100"), ("100.00", "100.0"), ("1.0E7", "10000000.0"), ("1e2", "100.0"), ("-0.0", "0.0"), ("-0", "0"),
+        ("1.50", "1.5"), ("1e34", "1e34"), (#"{"a": [1.0, 2], "b": "3.00"}"#, #"{"a":[1.0,2],"b":"3.00"}"#),
+    ])
+    func `a variable keeps its point and its value`(text: String, expected: String) {
+        let kept = CanonicalJSON.textKeepingPoints(Array(text.utf8)[...])
+
+        #expect(kept == Array(expected.utf8))
+        #expect(CanonicalJSON.areEqual(kept, CanonicalJSON.text(Array(text.utf8)[...])))
+    }
+
+    @Test(arguments: [("1", "1.5"), ("1.0", "10"), (#""1""#, #""1.0""#), ("[1.0,2]", "[1,3]")])
+    func `other values stay different`(left: String, right: String) {
+        #expect(!CanonicalJSON.areEqual(Array(left.utf8), Array(right.utf8)))
+    }
+
     @Test(arguments: UInt64(1)...20) func `the text of any value reads as the same value and is its own canonical text`(
         seed: UInt64
     ) throws {

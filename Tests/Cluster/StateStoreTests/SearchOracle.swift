@@ -47,6 +47,8 @@ struct SearchOracle {
         case .all(let filters): filters.allSatisfy { self.passes(row, $0) }
         case .any(let filters): filters.contains { self.passes(row, $0) }
         case .element(let field, let values): Self.list(row.row.values[field], hasOneOf: values)
+        case .noElement(let field, let values): !Self.list(row.row.values[field], hasOneOf: values)
+        case .elementLike, .local: preconditionFailure("No filter of this kind is generated")
         case .inside(let key): self.places(of: row).contains(key.rawValue)
         case .tag(let tag): row.tags.contains { Array($0.utf8) == Array(tag.utf8) }
         case .related(let view, let inner):

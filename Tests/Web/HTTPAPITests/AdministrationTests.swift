@@ -268,7 +268,7 @@ import Testing
         }
     }
 
-    @Test(arguments: ["?consistency=eventual", "?consistency=", "?consistency", "?consistency=Stale"])
+    @Test(arguments: ["?consistency=eventual", "?consistency=", "?consistency", "?consistency=stal"])
     func `an unknown consistency is refused`(_ suffix: String) async throws {
         let gateway = ScriptedGateway(Self.script)
         try await withAPI(gateway) { client async throws in

@@ -185,6 +185,15 @@ extension SearchFilter {
         case .tag(let tag):
             writer.write(UInt8(6))
             writer.write(tag)
+        case .noElement(let field, let values):
+            writer.write(UInt8(7))
+            writer.write(field)
+            writer.write(values: values)
+        case .elementLike(let field, let pattern):
+            writer.write(UInt8(8))
+            writer.write(field)
+            writer.write(pattern)
+        case .local: writer.write(UInt8(9))
         }
     }
 
@@ -210,6 +219,9 @@ extension SearchFilter {
         case 4: self = .element(field: try reader.field(of: view), values: try reader.values())
         case 5: self = .inside(try reader.key())
         case 6: self = .tag(try reader.string())
+        case 7: self = .noElement(field: try reader.field(of: view), values: try reader.values())
+        case 8: self = .elementLike(field: try reader.field(of: view), pattern: try reader.string())
+        case 9: self = .local
         case let other: throw DecodingFailure("Unknown kind of filter: \(other)")
         }
     }

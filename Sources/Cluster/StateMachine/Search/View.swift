@@ -101,6 +101,8 @@ package struct ViewUses: OptionSet, Hashable, Sendable {
     package static let item = ViewUses(rawValue: 4)
     /// An item has the property only if it is not null, so that items without it keep the form that clients know.
     package static let itemIfSet = ViewUses(rawValue: 8)
+    /// The texts are words in upper case, of no fixed list. A filter may write them in any case.
+    package static let words = ViewUses(rawValue: 16)
     package static let all: ViewUses = [.filter, .sort, .item]
 }
 

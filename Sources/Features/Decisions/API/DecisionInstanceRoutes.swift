@@ -16,7 +16,21 @@ enum DecisionInstanceRoutes {
     ]
 
     static let routes: [Route] = [
-        Route.search("/v2/decision-instances/search", .decisionInstance, needs: .login, audit: .decision),
+        Route(
+            .POST,
+            "/v2/decision-instances/search",
+            "Search decision instances",
+            needs: .login,
+            audit: .decision,
+            takes: .search(.of(.decisionInstance)),
+            query: ["consistency?": .consistency],
+            gives: .page(.decisionInstance)
+        ) { call in
+            let request = try SearchTranslator.request(call.jsonBody(), schema: .of(.decisionInstance))
+            return try await call.answer(request) { rows, writer in
+                for row in rows { write(row, for: call, to: &writer) }
+            }
+        },
         Route(
             .GET,
             "/v2/decision-instances/{decisionEvaluationInstanceKey}",
@@ -39,6 +53,17 @@ enum DecisionInstanceRoutes {
 
     static let viewRules = [ViewRule(.decisionInstance, needs: .readDecisionInstance, on: "decisionDefinitionId")]
 
+    private static func write(_ row: ViewRow, for call: Call, to writer: inout JSONWriter) {
+        var row = row
+        if call.has(.keysForNone) {
+            let fields = ["processDefinitionKey", "processInstanceKey", "elementInstanceKey"]
+            for field in fields.map(View.decisionInstance.position) where row.values[field] == .null {
+                row.values[field] = .integer(-1)
+            }
+        }
+        RowWriter.write(row, SearchSchema.of(.decisionInstance), .other, to: &writer)
+    }
+
     /// The instance with this number in an evaluation, counted from 1.
     private static func row(_ number: Int64, of evaluation: Key, _ call: Call) async throws -> ViewRow? {
         let (view, key) = (View.decisionInstance, Key(evaluation.rawValue &+ number))
@@ -59,7 +84,7 @@ enum DecisionInstanceRoutes {
             throw Problem.notFound("No decision instance with key \(Problem.quoted(call.parameter)) exists")
         }
         var writer = JSONWriter()
-        RowWriter.write(row, SearchSchema.of(.decisionInstance), .other, to: &writer)
+        Self.write(row, for: call, to: &writer)
         // The two lists are JSON already, and come before the item's closing brace.
         var bytes = Array(writer.bytes.dropLast())
         for field in ["evaluatedInputs", "matchedRules"] {

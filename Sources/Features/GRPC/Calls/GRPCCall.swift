@@ -9,7 +9,9 @@ final class GRPCCall {
     }
 
     /// The metadata that routes read.
-    private static let passedHeaders = ["authorization", "idempotency-key", "traceparent", "x-forwarded-for"]
+    private static let passedHeaders = [
+        "authorization", "idempotency-key", "traceparent", "user-agent", "x-forwarded-for",
+    ]
 
     let stream: ProtocolStream
     let writer: ResponseWriter

@@ -54,9 +54,10 @@ struct GatewayService {
         }.decoded()
     }
 
-    func deleteResource(request: ZeebeKeyRequest, call: GRPCCall) async throws -> ZeebeEmpty {
-        try await call.send(.POST, "/v2/resources/\(request.key)/deletion")
-        return ZeebeEmpty()
+    func deleteResource(request: ZeebeDeleteRequest, call: GRPCCall) async throws -> ZeebeDeletion {
+        try await call.send(.POST, "/v2/resources/\(request.resourceKey)/deletion") { body in
+            body.member("deleteHistory", request.deleteHistory)
+        }.decoded()
     }
 
     func deployResource(request: ZeebeDeployRequest, call: GRPCCall) async throws -> ZeebeDeployment {
@@ -66,6 +67,13 @@ struct GatewayService {
         var deployment: ZeebeDeployment = try answer.decoded()
         // The protocol has no entry for other kinds of files.
         deployment.deployments.removeAll { $0.isEmpty }
+        // The route lists requirements before their decisions, but gRPC clients expect a decision to come first.
+        for place in deployment.deployments.indices.dropFirst()
+        where deployment.deployments[place].decisionDefinition != nil
+            && deployment.deployments[place - 1].decisionRequirements != nil
+        {
+            deployment.deployments.swapAt(place - 1, place)
+        }
         return deployment
     }
 

@@ -24,8 +24,14 @@ package enum ZeebeGateway {
     package static let evaluateDecision = UnaryMethod<ZeebeDecisionRequest, ZeebeDecisionResult>("/gateway_protocol.Gateway/EvaluateDecision")
     package static let deployResource = UnaryMethod<ZeebeDeployRequest, ZeebeDeployment>("/gateway_protocol.Gateway/DeployResource")
     package static let deployProcess = UnaryMethod<ZeebeDeployRequest, ZeebeProcessDeployment>("/gateway_protocol.Gateway/DeployProcess")
-    package static let deleteResource = UnaryMethod<ZeebeKeyRequest, ZeebeEmpty>("/gateway_protocol.Gateway/DeleteResource")
+    package static let deleteResource = UnaryMethod<ZeebeDeleteRequest, ZeebeDeletion>("/gateway_protocol.Gateway/DeleteResource")
     package static let topology = UnaryMethod<ZeebeEmpty, ZeebeCluster>("/gateway_protocol.Gateway/Topology")
+}
+package struct ZeebeTenantFilter: ProtobufEnumeration {
+    package let rawValue: Int32
+    package init(rawValue: Int32) { self.rawValue = rawValue }
+    package static let provided = Self(rawValue: 0)
+    package static let assigned = Self(rawValue: 1)
 }
 package struct ZeebeEmpty: JSONReadableMessage {
     package var hasUnknownFields = false
@@ -60,6 +66,7 @@ package struct ZeebeActivateJobsRequest: ProtobufMessage {
     package var fetchVariable: [String] = []
     package var requestTimeout: Int64 = 0
     package var tenantIds: [String] = []
+    package var tenantFilter: ZeebeTenantFilter = .init(rawValue: 0)
     package var hasUnknownFields = false
     package init() {}
     package mutating func read(_ k: UInt32, from r: inout ProtobufReader) throws(ProtobufError) {
@@ -71,6 +78,7 @@ package struct ZeebeActivateJobsRequest: ProtobufMessage {
         case 42: fetchVariable.append(try r.string())
         case 48: requestTimeout = try r.int64()
         case 58: tenantIds.append(try r.string())
+        case 64: tenantFilter = try r.enumeration()
         default: try r.skip(k); hasUnknownFields = true
         }
     }
@@ -82,6 +90,7 @@ package struct ZeebeActivateJobsRequest: ProtobufMessage {
         for v in fetchVariable { w.key(42); w.string(v) }
         if requestTimeout != 0 { w.key(48); w.int64(requestTimeout) }
         for v in tenantIds { w.key(58); w.string(v) }
+        if tenantFilter.rawValue != 0 { w.key(64); w.enumeration(tenantFilter) }
     }
 }
 package struct ZeebeStreamJobsRequest: ProtobufMessage {
@@ -90,6 +99,7 @@ package struct ZeebeStreamJobsRequest: ProtobufMessage {
     package var timeout: Int64 = 0
     package var fetchVariable: [String] = []
     package var tenantIds: [String] = []
+    package var tenantFilter: ZeebeTenantFilter = .init(rawValue: 0)
     package var hasUnknownFields = false
     package init() {}
     package mutating func read(_ k: UInt32, from r: inout ProtobufReader) throws(ProtobufError) {
@@ -99,6 +109,7 @@ package struct ZeebeStreamJobsRequest: ProtobufMessage {
         case 24: timeout = try r.int64()
         case 42: fetchVariable.append(try r.string())
         case 50: tenantIds.append(try r.string())
+        case 56: tenantFilter = try r.enumeration()
         default: try r.skip(k); hasUnknownFields = true
         }
     }
@@ -108,6 +119,7 @@ package struct ZeebeStreamJobsRequest: ProtobufMessage {
         if timeout != 0 { w.key(24); w.int64(timeout) }
         for v in fetchVariable { w.key(42); w.string(v) }
         for v in tenantIds { w.key(50); w.string(v) }
+        if tenantFilter.rawValue != 0 { w.key(56); w.enumeration(tenantFilter) }
     }
 }
 package struct ZeebeJobs: JSONReadableMessage {
@@ -1261,6 +1273,61 @@ package struct ZeebeDeployRequest: ProtobufMessage {
     package func write(to w: inout ProtobufWriter) {
         for v in resources { w.key(10); w.message(v) }
         if !tenantID.isEmpty { w.key(18); w.string(tenantID) }
+    }
+}
+package struct ZeebeDeleteRequest: ProtobufMessage {
+    package var resourceKey: Int64 = 0
+    package var deleteHistory: Bool = false
+    package var hasUnknownFields = false
+    package init() {}
+    package mutating func read(_ k: UInt32, from r: inout ProtobufReader) throws(ProtobufError) {
+        switch k {
+        case 8: resourceKey = try r.int64()
+        case 24: deleteHistory = try r.bool()
+        default: try r.skip(k); hasUnknownFields = true
+        }
+    }
+    package func write(to w: inout ProtobufWriter) {
+        if resourceKey != 0 { w.key(8); w.int64(resourceKey) }
+        if deleteHistory { w.key(24); w.bool(deleteHistory) }
+    }
+}
+package struct ZeebeDeletion: JSONReadableMessage {
+    package struct BatchOperation: JSONReadableMessage {
+        package var batchOperationKey: String = ""
+        package var hasUnknownFields = false
+        package init() {}
+        package mutating func read(_ k: UInt32, from r: inout ProtobufReader) throws(ProtobufError) {
+            switch k {
+            case 10: batchOperationKey = try r.string()
+            default: try r.skip(k); hasUnknownFields = true
+            }
+        }
+        package func write(to w: inout ProtobufWriter) {
+            if !batchOperationKey.isEmpty { w.key(10); w.string(batchOperationKey) }
+        }
+        package mutating func read(_ json: JSONMembers) throws(ProtobufError) {
+            try json.read("batchOperationKey", into: &batchOperationKey)
+        }
+    }
+    package var resourceKey: String = ""
+    package var batchOperation: ZeebeDeletion.BatchOperation?
+    package var hasUnknownFields = false
+    package init() {}
+    package mutating func read(_ k: UInt32, from r: inout ProtobufReader) throws(ProtobufError) {
+        switch k {
+        case 10: resourceKey = try r.string()
+        case 18: batchOperation = try r.message(merging: &batchOperation)
+        default: try r.skip(k); hasUnknownFields = true
+        }
+    }
+    package func write(to w: inout ProtobufWriter) {
+        if !resourceKey.isEmpty { w.key(10); w.string(resourceKey) }
+        if let v = batchOperation { w.key(18); w.message(v) }
+    }
+    package mutating func read(_ json: JSONMembers) throws(ProtobufError) {
+        try json.read("resourceKey", into: &resourceKey)
+        try json.read("batchOperation", into: &batchOperation)
     }
 }
 package struct ZeebeDeployment: JSONReadableMessage {

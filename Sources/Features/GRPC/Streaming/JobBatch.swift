@@ -36,6 +36,7 @@ struct JobBatch {
             body.member("requestTimeout", request.requestTimeout)
             body.texts("fetchVariable", request.fetchVariable)
             body.texts("tenantIds", request.tenantIds)
+            if request.tenantFilter == .assigned { body.member("tenantFilter", "ASSIGNED") }
             body.member("withLease", true)
         }
         self.jobs = try answer.items().map(Job.init)

@@ -34,6 +34,7 @@ struct JobStream {
         self.request.timeout = request.timeout
         self.request.fetchVariable = request.fetchVariable
         self.request.tenantIds = request.tenantIds
+        self.request.tenantFilter = request.tenantFilter
     }
 
     func run(writingTo response: ResponseStream<ZeebeJob>) async throws {

@@ -107,7 +107,8 @@ enum AuthorizationRoutes {
     static let view = View.listing(
         "authorization",
         [
-            ViewField("ownerId", .string), ViewField("ownerType", .string), ViewField("resourceType", .string),
+            ViewField("ownerId", .string), ViewField("ownerType", .string, in: [.all, .words]),
+            ViewField("resourceType", .string, in: [.all, .words]),
             ViewField("resourceId", .string, isNullable: true),
             ViewField("resourcePropertyName", .string, isNullable: true),
             ViewField("permissionTypes", .json, in: .item),
@@ -159,10 +160,11 @@ enum AuthorizationRoutes {
         }
         let owner = EntityID(kind, try body.requiredString("ownerId"))
         call.note?.set(related: owner.name)
+        let resource = try body.requiredString(isProperty ? "resourcePropertyName" : "resourceId")
         return AuthorizationRecord(
             owner,
             type,
-            try body.requiredString(isProperty ? "resourcePropertyName" : "resourceId"),
+            isProperty ? ResourceTypes.taskProperties.word(matching: resource) ?? resource : resource,
             try (body.strings("permissionTypes", limit: 32) ?? []).map { $0.uppercased() }
         )
     }

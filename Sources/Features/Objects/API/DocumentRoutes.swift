@@ -177,7 +177,9 @@ enum DocumentRoutes {
                 command.draft.name = store
                 command.draft.name.name = call.queryText("documentId") ?? SecretHash.randomText(bytes: 16)
                 command.condition = WriteCondition(exists: false)
-                files.append(UploadedFile(command: command, fileName: head.fileName))
+                files.append(
+                    UploadedFile(command: command, fileName: head.fileName, metadata: try description(in: head))
+                )
             } else {
                 described += try await descriptions(in: parts, room: limit - described.count)
             }
@@ -190,8 +192,17 @@ enum DocumentRoutes {
                     + "\(described.count)"
             )
         }
-        for (place, value) in described.enumerated() { files[place].metadata = value }
+        for (place, value) in described.enumerated() { files[place].describe(by: value) }
         return (intake, files)
+    }
+
+    /// The metadata in a file's own header, where Camunda's Java client puts that of a batch.
+    private static func description(in head: PartReader.Head) throws -> JSONValue {
+        guard let text = head.headers["x-document-metadata"] else { return .object(JSONObject()) }
+        guard let value = try? JSONParser.parse(text), value.objectValue != nil else {
+            throw Problem.invalid("'X-Document-Metadata' must be a JSON object, not \(Problem.quoted(text))")
+        }
+        return value
     }
 
     /// Clients send a list as one part, or as a part for each of its items.
@@ -335,7 +346,17 @@ struct DocumentOrigin {
 private struct UploadedFile {
     let command: StoreObject
     let fileName: String?
-    var metadata = JSONValue.object(JSONObject())
+    var metadata: JSONValue
+
+    /// What a part says takes precedence over the file's header.
+    mutating func describe(by value: JSONValue) {
+        guard var known = self.metadata.objectValue, let added = value.objectValue else {
+            self.metadata = value
+            return
+        }
+        for member in added.members { known.set(member.key, member.value) }
+        self.metadata = .object(known)
+    }
 
     /// The command with what the metadata says. A size there is ignored: the real one is known.
     func described() throws -> StoreObject {

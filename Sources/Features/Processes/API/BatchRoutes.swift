@@ -37,7 +37,7 @@ enum BatchRoutes {
             flags: dryRun,
             gives: resultShape
         ) { call in
-            try await begin(call, .init(.cancel), selection(call.filteredBody(), rootsOnly: true))
+            try await begin(call, .init(.cancel), selection(call, rootsOnly: true))
         },
         Route(
             .POST,
@@ -50,7 +50,7 @@ enum BatchRoutes {
             gives: resultShape
         ) { call in
             let operation = Command.CreateBatchOperation(.suspend, suspension: try SuspensionOptions(call))
-            return try await begin(call, operation, selection(call.filteredBody(), states: ["ACTIVE"]))
+            return try await begin(call, operation, selection(call, states: ["ACTIVE"]))
         },
         Route(
             .POST,
@@ -62,7 +62,7 @@ enum BatchRoutes {
             flags: dryRun,
             gives: resultShape
         ) { call in
-            try await begin(call, .init(.resume), selection(call.filteredBody(), states: ["SUSPENDED"]))
+            try await begin(call, .init(.resume), selection(call, states: ["SUSPENDED"]))
         },
         Route(
             .POST,
@@ -74,7 +74,7 @@ enum BatchRoutes {
             flags: dryRun,
             gives: resultShape
         ) { call in
-            let ended = try selection(call.filteredBody(), states: ["COMPLETED", "TERMINATED"], rootsOnly: true)
+            let ended = try selection(call, states: ["COMPLETED", "TERMINATED"], rootsOnly: true)
             return try await begin(call, .init(.delete), ended)
         },
         Route(
@@ -96,7 +96,7 @@ enum BatchRoutes {
             flags: dryRun,
             gives: resultShape
         ) { call in
-            let active = try selection(call.filteredBody(), states: ["ACTIVE"])
+            let active = try selection(call, states: ["ACTIVE"])
             return try await begin(call, .init(.resolveIncident), incidents(of: active.filter))
         },
         Route(
@@ -173,7 +173,7 @@ enum BatchRoutes {
         return try await Self.begin(
             call,
             .init(.migrate, definitionKey: definition, mappings: mappings),
-            Self.selection(body, states: ["ACTIVE"])
+            Self.selection(call, states: ["ACTIVE"])
         )
     }
 
@@ -181,7 +181,7 @@ enum BatchRoutes {
     private static func modify(_ call: Call) async throws -> Response {
         let body = try call.filteredBody()
         let moves = try Self.mappings(body, "moveInstructions", limit: Self.instructionLimit)
-        return try await Self.begin(call, .init(.modify, mappings: moves), Self.selection(body, states: ["ACTIVE"]))
+        return try await Self.begin(call, .init(.modify, mappings: moves), Self.selection(call, states: ["ACTIVE"]))
     }
 
     static func mappings(_ object: RequestObject, _ name: String, limit: Int) throws(Problem) -> [MappingInstruction] {
@@ -245,7 +245,7 @@ enum BatchRoutes {
 
     /// The instances that match the filter, restricted to those to which the operation applies.
     private static func selection(
-        _ body: RequestObject,
+        _ call: Call,
         states: [String] = ["ACTIVE", "SUSPENDED"],
         rootsOnly: Bool = false
     ) throws(Problem) -> SearchRequest {
@@ -257,16 +257,20 @@ enum BatchRoutes {
             let parent = view.position("parentProcessInstanceKey")
             conditions.append(.compare(field: parent, .exists, values: [.integer(0)]))
         }
-        guard let filter = body.json("filter") else {
+        guard let filter = try call.filteredBody().json("filter") else {
             throw .invalid("'filter' is required. An empty one stands for all instances")
         }
         let search = Array("{\"filter\":".utf8) + filter + [UInt8(ascii: "}")]
         // A list that a script has computed may be empty. Ignoring it would cancel or delete everything.
+        let hasUnusedLists = call.has(.unusedLists) && (try? JSONParser.parse(filter))?.objectValue?.isEmpty == false
+        if hasUnusedLists, try SearchTranslator.request(search, schema: .of(view)).filter == .all([]) {
+            throw .invalid("'filter' has only empty lists. Add a condition, such as the id of the process")
+        }
         return try SearchTranslator.request(
             search,
             schema: .of(view),
             within: .all(conditions),
-            ignoresEmptyLists: false
+            ignoresEmptyLists: hasUnusedLists
         )
     }
 

@@ -164,7 +164,8 @@ enum InstanceChangeRoutes {
     private static func ancestor(_ instruction: RequestObject) throws(Problem) -> AncestorSelection {
         let scope = try instruction.object("ancestorScopeInstruction")
         guard let scope else { return .onlyOne }
-        switch try scope.requiredString("ancestorScopeType") {
+        let type = try scope.requiredString("ancestorScopeType")
+        switch ["direct", "inferred", "sourceParent"].word(matching: type) ?? type {
         case "direct": return try Self.ancestorKey(scope).map { AncestorSelection.instance($0) } ?? .onlyOne
         case "inferred": return .inferred
         case "sourceParent": return .sourceParent

@@ -90,7 +90,7 @@ enum ProcessInstanceRoutes {
         let known = "TERMINATE_PROCESS_INSTANCE"
         let instructions = try body.objects("runtimeInstructions", limit: Self.instructionLimit)
         return try (instructions ?? []).map { instruction in
-            if let type = try instruction.string("type"), type != known {
+            if let type = try instruction.string("type"), type.uppercased() != known {
                 throw Problem.invalid("\(Problem.quoted(type)) is not supported as runtime instruction. Use '\(known)'")
             }
             return try instruction.requiredString("afterElementId")

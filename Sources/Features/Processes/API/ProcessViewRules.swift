@@ -95,7 +95,7 @@ extension SearchFilter {
         switch self {
         case .all(let filters), .any(let filters): filters.contains(where: \.asksRelated)
         case .related: true
-        case .compare, .element, .inside, .tag: false
+        case .compare, .element, .noElement, .elementLike, .local, .inside, .tag: false
         }
     }
 }

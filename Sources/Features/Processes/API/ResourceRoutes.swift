@@ -58,7 +58,8 @@ enum ResourceRoutes {
             let detail = "\(Problem.quoted(file.name)) is not an RPA script. Ask for 'content/binary'"
             throw Problem(status: 406, title: "NOT_ACCEPTABLE", detail: detail)
         }
-        return try Response.bytes(file.content, contentType: "application/json").answering(call)
+        let type = call.has(.contentAsText) ? "text/plain; charset=utf-8" : "application/json"
+        return try Response.bytes(file.content, contentType: type).answering(call)
     }
 
     /// With several groups of instances, only a search sees all running instances, including those that the caller may

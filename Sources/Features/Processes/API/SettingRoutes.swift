@@ -199,7 +199,7 @@ enum SettingRoutes {
 
     private static func eventTypes(in body: RequestObject) throws(Problem) -> [String] {
         let known = GlobalListenerRecord.eventNames
-        let names = try body.strings("eventTypes", limit: known.count) ?? []
+        let names = try (body.strings("eventTypes", limit: known.count) ?? []).map { known.word(matching: $0) ?? $0 }
         guard !names.isEmpty, names.allSatisfy({ known.contains($0) }) else {
             let found = names.first { !known.contains($0) }.map { Problem.quoted($0) } ?? "none"
             throw .invalid("'eventTypes' must have some of \(known.joined(separator: ", ")), but has \(found)")

@@ -47,26 +47,24 @@ extension Shape {
         switch rule {
         case .field(let field): condition(view.fields[field].type)
         case .related(let other, let field): condition(other.fields[field].type)
-        case .words(_, let words): condition(.enumeration(words))
-        case .constant(_, let words): condition(.enumeration(words), without: ["$like"])
+        case .words(_, let words), .constant(_, let words): condition(.enumeration(words))
         case .absent(let type): condition(type)
-        case .variables: .list(["name": .text, "value": condition(.serializedJSON)])
+        case .variables, .localVariables: .list(["name": .text, "value": condition(.serializedJSON)])
         case .tags: .list(.tag)
-        case .listMember: condition(.string, without: ["$neq", "$notIn", "$like"])
+        case .listMember: condition(.string)
         case .ofRoute, .unsupported: nil
         }
     }
 
     /// A bare value, or an object of operators that must all hold.
-    static func condition(_ type: ViewFieldType, without refused: [String] = []) -> Shape {
+    static func condition(_ type: ViewFieldType) -> Shape {
         let bare = type == .json ? .text : type == .integer ? .int32 : value(type)
         let names = FilterCondition(name: "", type: type, isNullable: false).allowedOperators
-        let operators = names.filter { !refused.contains($0) }.map { name -> (String, Shape) in
+        let operators = names.map { name -> (String, Shape) in
             let isList = name == "$in" || name == "$notIn"
             return (name + "?", name == "$exists" ? .boolean : name == "$like" ? .text : isList ? .list(bare) : bare)
         }
         let shape = Shape.anyOf([bare, Shape(operators)])
-        guard refused.isEmpty else { return shape }
         switch type {
         case .key: return .named("KeyFilter", shape)
         case .integer: return .named("IntegerFilter", shape)

@@ -47,7 +47,10 @@ package final class PartReader: ByteSource {
     package struct Head {
         package var name = ""
         package var fileName: String?
-        package var contentType: String?
+        /// By their names in lower case.
+        package var headers: [String: String] = [:]
+
+        package var contentType: String? { self.headers["content-type"] }
     }
 
     private static let windowBytes = 256 << 10
@@ -81,9 +84,9 @@ package final class PartReader: ByteSource {
         }
         var head = Head()
         for line in self.window[self.position..<end].split(whereSeparator: Self.lineEnd.contains) {
-            let field = String(decoding: line, as: UTF8.self).split(separator: ":", maxSplits: 1)
+            let field = MultipartBody.text(ofHeader: line).split(separator: ":", maxSplits: 1)
             guard field.count == 2 else { continue }
-            if field[0].lowercased() == "content-type" { head.contentType = String(field[1].drop { $0 == " " }) }
+            head.headers[field[0].lowercased()] = String(field[1].drop { $0 == " " })
             guard field[0].lowercased() == "content-disposition" else { continue }
             let parameters = HeaderValue(String(field[1])).parameters
             head.name = parameters.first { $0.name == "name" }?.value ?? ""

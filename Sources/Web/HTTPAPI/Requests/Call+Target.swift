@@ -6,7 +6,7 @@ import StateMachine
 extension Call {
     /// The value of a boolean query parameter.
     package func flag(_ name: String, default standard: Bool) throws(Problem) -> Bool {
-        switch self.queryValue(name) {
+        switch self.queryValue(name)?.lowercased() {
         case nil: return standard
         case "true": return true
         case "false": return false
@@ -18,7 +18,7 @@ extension Call {
 
     /// The query parameter `consistency`. With `stale`, this node responds from its local state.
     package func consistency() throws(Problem) -> ReadConsistency {
-        switch self.queryValue("consistency") {
+        switch self.queryValue("consistency")?.lowercased() {
         case nil, "linearizable": return .linearizable
         case "stale": return .stale
         case .some(let other):

@@ -109,10 +109,15 @@ package struct MultipartBody {
         throw .invalid("A part's header must end with an empty line within \(Self.headerBytesLimit) bytes")
     }
 
+    /// A line of a part's header. What is not UTF-8 is Latin-1, as Java's HTTP client writes it.
+    static func text(ofHeader line: ArraySlice<UInt8>) -> String {
+        String(validating: line, as: UTF8.self) ?? String(String.UnicodeScalarView(line.map { Unicode.Scalar($0) }))
+    }
+
     private static func part(headers: ArraySlice<UInt8>, content: Range<Int>) throws(Problem) -> Part {
         let lines = headers.split(separator: 0x0A)
         for line in lines {
-            let text = String(decoding: line.last == 0x0D ? line.dropLast() : line, as: UTF8.self)
+            let text = Self.text(ofHeader: line.last == 0x0D ? line.dropLast() : line)
             guard let colon = text.firstIndex(of: ":") else { continue }
             guard text[..<colon].lowercased() == "content-disposition" else { continue }
             let disposition = HeaderValue(String(text[text.index(after: colon)...]))

@@ -53,14 +53,14 @@ extension RequestObject {
         throw .invalid("The property '\(name)' is not supported by this version of Thalweg")
     }
 
-    /// One of the given words; nil if absent.
+    /// One of the given words, which the request may write in any case; nil if absent.
     package func word(_ name: String, of words: [String]) throws(Problem) -> String? {
         guard let text = try self.string(name) else { return nil }
-        guard words.contains(text) else {
+        guard let word = words.word(matching: text) else {
             let list = words.map { "'\($0)'" }.joined(separator: ", ")
             throw .invalid("'\(name)' must be one of \(list), not \(Problem.quoted(text))")
         }
-        return text
+        return word
     }
 
     private static func isLetter(_ byte: UInt8) -> Bool {
@@ -69,5 +69,14 @@ extension RequestObject {
 
     private static func isWord(_ byte: UInt8) -> Bool {
         Self.isLetter(byte) || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) || byte == UInt8(ascii: "_")
+    }
+}
+
+extension [String] {
+    /// The value of an enumeration that a request means. Clients write it in any case.
+    package func word(matching text: String) -> String? {
+        if self.contains(text) { return text }
+        let lowercased = text.lowercased()
+        return self.first { $0.lowercased() == lowercased }
     }
 }

@@ -14,6 +14,8 @@ package struct RequestObject {
     private let shape: Shape
     /// Prefix of the properties' names in messages: empty, or for example "changeset.".
     private let path: String
+    /// Whether a variable like `100.0` keeps its point. From feature level 4: earlier nodes would not find it.
+    var keepsPoints = false
 
     package init(_ bytes: [UInt8], shape: Shape, depth: Int, path: String = "") throws(Problem) {
         do {
@@ -184,8 +186,7 @@ package struct RequestObject {
             guard case .object = element else {
                 throw .invalid("'\(self.path)\(name)' must be an array of objects, but it contains \(element.kindName)")
             }
-            let path = "\(self.path)\(name)[\(position)]."
-            objects.append(try RequestObject(element.serialized(), shape: shape, depth: JSONLimits.deepest, path: path))
+            objects.append(try self.inner(element.serialized(), shape: shape, named: "\(name)[\(position)]"))
         }
         return objects
     }
@@ -195,12 +196,13 @@ package struct RequestObject {
         guard self.bytes[range.lowerBound] == UInt8(ascii: "{") else {
             throw self.mismatch("an object", name, range)
         }
-        return try RequestObject(
-            Array(self.bytes[range]),
-            shape: self.shape.element(name),
-            depth: JSONLimits.deepest,
-            path: "\(self.path)\(name)."
-        )
+        return try self.inner(Array(self.bytes[range]), shape: self.shape.element(name), named: name)
+    }
+
+    private func inner(_ bytes: [UInt8], shape: Shape, named name: String) throws(Problem) -> RequestObject {
+        var object = try RequestObject(bytes, shape: shape, depth: JSONLimits.deepest, path: "\(self.path)\(name).")
+        object.keepsPoints = self.keepsPoints
+        return object
     }
 
     package func requiredObject(_ name: String) throws(Problem) -> RequestObject {
@@ -216,7 +218,7 @@ package struct RequestObject {
         return CanonicalJSON.text(self.bytes[range])
     }
 
-    /// An object of variables, each value in canonical form, however the client wrote it.
+    /// An object of variables, each value in canonical form but for the points that are kept.
     package func namedValues(_ name: String, isRequired: Bool) throws(Problem) -> [(name: String, value: [UInt8])] {
         guard let range = self.range(name) else {
             if isRequired { throw self.mismatch("an object", name, nil) }
@@ -241,7 +243,8 @@ package struct RequestObject {
                         + "\(member.key.utf8.count)"
                 )
             }
-            let value = CanonicalJSON.text(document[member.value])
+            let written = document[member.value]
+            let value = self.keepsPoints ? CanonicalJSON.textKeepingPoints(written) : CanonicalJSON.text(written)
             entries.append((member.key, value))
         }
         return entries

@@ -5,7 +5,13 @@ package import StateMachine
 
 extension Response {
     /// 200 with the JSON text that was written.
-    package static func json(_ writer: JSONWriter) -> Response { .bytes(writer.bytes, contentType: "application/json") }
+    package static func json(_ writer: JSONWriter) -> Response { .written(writer.bytes) }
+
+    private static func written(_ json: [UInt8]) -> Response {
+        var response = Response.bytes(json, contentType: "application/json")
+        response.isWrittenJSON = true
+        return response
+    }
 
     /// 200 with a JSON object of these members.
     package static func object(_ members: (inout JSONWriter) throws -> Void) rethrows -> Response {
@@ -16,9 +22,7 @@ extension Response {
         return .json(writer)
     }
 
-    package static func json(_ value: JSONValue) -> Response {
-        .bytes(value.serialized(), contentType: "application/json")
-    }
+    package static func json(_ value: JSONValue) -> Response { .written(value.serialized()) }
 
     /// A stream of server-sent events, which neither browsers nor proxies may cache.
     package static func events(_ feed: @escaping @Sendable (_ write: FeedWriter) async -> Void) -> Response {

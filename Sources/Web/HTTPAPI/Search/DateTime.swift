@@ -35,19 +35,23 @@ package enum DateTime {
         text.append(UInt8(ascii: sign))
     }
 
-    /// Nil unless the text is a date-time with an offset. Digits after the millisecond are dropped.
+    /// Nil unless the text is a date-time with an offset. Seconds may be left out, as Java does when they are zero.
+    /// Digits after the millisecond are dropped.
     package static func milliseconds(_ text: String) -> Int64? {
         var reader = Reader(Array(text.utf8))
         guard let year = reader.number(4), reader.take("-"), let month = reader.number(2), reader.take("-"),
             let day = reader.number(2), reader.take("T") || reader.take("t") || reader.take(" "),
-            let hour = reader.number(2), reader.take(":"), let minute = reader.number(2), reader.take(":"),
-            let second = reader.number(2)
+            let hour = reader.number(2), reader.take(":"), let minute = reader.number(2)
         else { return nil }
+        let hasSeconds = reader.take(":")
+        guard let second = hasSeconds ? reader.number(2) : 0, let fraction = hasSeconds ? reader.fraction() : 0 else {
+            return nil
+        }
         guard (1...12).contains(month), (1...CivilDate.dayCount(year: year, month: Int(month))).contains(Int(day)),
             hour < 24, minute < 60,
             second < 61
         else { return nil }
-        guard let fraction = reader.fraction(), let offset = reader.offset(), reader.isAtEnd else { return nil }
+        guard let offset = reader.offset(), reader.isAtEnd else { return nil }
         // A leap second counts as second 59, as on most clocks.
         let seconds = (hour * 60 + minute) * 60 + min(second, 59) - offset
         let days = CivilDate.days(year: year, month: Int(month), day: Int(day))

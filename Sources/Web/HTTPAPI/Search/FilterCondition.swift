@@ -15,6 +15,8 @@ struct FilterCondition {
     let type: ViewFieldType
     let isNullable: Bool
     var ignoresEmptyLists = true
+    /// Whether the property's texts are all in upper case, so that the request's may be converted.
+    var isUpperCase = false
 
     /// The comparisons that must all hold, each with its values; none for an object without operators.
     func comparisons(_ value: JSONValue) throws(Problem) -> [(operator: ComparisonOperator, values: [ViewValue])] {
@@ -33,6 +35,11 @@ struct FilterCondition {
             comparisons.append((known.operator, try self.values(member.value, of: known.operator, member.key)))
         }
         return comparisons
+    }
+
+    private var hasUpperCaseWords: Bool {
+        guard case .enumeration(let words) = self.type else { return self.isUpperCase }
+        return words.allSatisfy { $0 == $0.uppercased() }
     }
 
     private static func list(_ names: [String]) -> String { names.map { "'\($0)'" }.joined(separator: ", ") }
@@ -70,7 +77,7 @@ struct FilterCondition {
             return values
         case .like:
             guard let pattern = value.stringValue else { throw self.mismatch("a string", value, operatorName) }
-            return [.text(pattern)]
+            return [.text(self.hasUpperCaseWords ? pattern.uppercased() : pattern)]
         case .equal, .notEqual, .less, .lessOrEqual, .greater, .greaterOrEqual:
             return [try self.value(value)]
         }
@@ -106,10 +113,10 @@ struct FilterCondition {
             return .integer(milliseconds)
         case .enumeration(let words):
             guard let text = value.stringValue else { throw self.mismatch("a string", value) }
-            guard words.contains(text) else {
+            guard let word = words.word(matching: text) else {
                 throw .invalid("'\(self.name)' must be one of \(Self.list(words)), not \(Problem.quoted(text))")
             }
-            return .text(text)
+            return .text(word)
         case .serializedJSON:
             guard let text = value.stringValue else { throw self.mismatch("a string", value) }
             // Values are stored in canonical form, so invalid JSON matches none of them.
@@ -117,7 +124,7 @@ struct FilterCondition {
             return .text(canonical.map { String(decoding: $0, as: UTF8.self) } ?? text)
         case .string, .json:
             guard let text = value.stringValue else { throw self.mismatch("a string", value) }
-            return .text(text)
+            return .text(self.isUpperCase ? text.uppercased() : text)
         }
     }
 

@@ -30,7 +30,7 @@ extension SearchFilter {
         switch self {
         case .all(let filters): return filters.allSatisfy { $0.passes(row) }
         case .any(let filters): return filters.contains { $0.passes(row) }
-        case .related, .element, .inside, .tag: return false
+        case .related, .element, .noElement, .elementLike, .local, .inside, .tag: return false
         case .compare(let field, let comparison, let values):
             let value = row.values[field]
             switch comparison {
@@ -79,7 +79,7 @@ extension SearchFilter {
         case .compare(_, .like, let values):
             if case .text(let pattern)? = values.first { max(20, pattern.utf8.count) } else { 1 }
         case .compare(_, _, let values): max(1, values.count)
-        case .related, .element, .inside, .tag: 1
+        case .related, .element, .noElement, .elementLike, .local, .inside, .tag: 1
         }
     }
 }

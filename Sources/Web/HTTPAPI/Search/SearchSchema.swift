@@ -18,6 +18,8 @@ package struct SearchSchema: Sendable {
         case related(View, Int)
         /// `[{name, value}]`: the process instance has all these variables, which are rows of the view.
         case variables(View)
+        /// The same, in the scope of a user task.
+        case localVariables(View)
         /// The process instance carries all these tags.
         case tags
         /// The JSON array in this field has the text as an element.
@@ -38,7 +40,7 @@ package struct SearchSchema: Sendable {
     }
 
     let view: View
-    let filters: [(name: String, rule: Rule)]
+    private(set) var filters: [(name: String, rule: Rule)]
     /// Field nil: documented, but null in every row, so it orders nothing.
     let sorts: [(name: String, field: Int?)]
     let items: [(name: String, source: Source)]
@@ -76,6 +78,13 @@ package struct SearchSchema: Sendable {
         self.items =
             shown.map { ($0.element.name, .field($0.offset, $0.element.type)) }
             + view.items.map { ($0.name, Source($0.content, view)) }
+    }
+
+    /// The same schema, for a route that has a filter which the view alone does not support.
+    package func supporting(_ name: String, by rule: Rule) -> SearchSchema {
+        var schema = self
+        schema.filters = self.filters.filter { $0.name != name } + [(name, rule)]
+        return schema
     }
 }
 

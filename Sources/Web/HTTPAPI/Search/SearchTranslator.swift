@@ -166,8 +166,8 @@ extension SearchTranslator {
             return try self.onAbsent(value, self.condition(name, type, isNullable: true))
         case .constant(let word, let words):
             return try self.onConstant(word, value, name: name, words: words)
-        case .variables(let view):
-            return try self.variables(value, in: view, name)
+        case .variables(let view): return try self.variables(value, in: view, name, within: [])
+        case .localVariables(let view): return try self.variables(value, in: view, name, within: [.local])
         case .tags: return try self.tags(value, name)
         case .listMember(let field): return try self.listMember(value, field, name)
         case .ofRoute: return []
@@ -184,7 +184,8 @@ extension SearchTranslator {
         _ field: Int,
         _ name: String
     ) throws(Problem) -> [SearchFilter] {
-        let condition = self.condition(name, description.type, isNullable: description.isNullable)
+        var condition = self.condition(name, description.type, isNullable: description.isNullable)
+        condition.isUpperCase = description.uses.contains(.words)
         var filters: [SearchFilter] = []
         for comparison in try condition.comparisons(value) {
             try self.count()
@@ -214,21 +215,15 @@ extension SearchTranslator {
         try self.count()
         let condition = self.condition(name, .enumeration(words), isNullable: false)
         for comparison in try condition.comparisons(value) {
-            let holds: Bool
-            switch comparison.operator {
-            case .equal, .in: holds = comparison.values.contains(.text(word))
-            case .notEqual, .notIn: holds = !comparison.values.contains(.text(word))
-            case .exists: holds = comparison.values == [.integer(1)]
-            case .like, .less, .lessOrEqual, .greater, .greaterOrEqual:
-                throw .invalid("'\(name)' takes only '$eq', '$neq', '$in', '$notIn' or '$exists'")
-            }
-            guard holds else { return [Self.nothing] }
+            let filter = SearchFilter.compare(field: 0, comparison.operator, values: comparison.values)
+            guard filter.passes(ViewRow(values: [.text(word)])) else { return [Self.nothing] }
         }
         return []
     }
 
     /// `[{name, value}]`, where the value is compared as serialised JSON.
-    private mutating func variables(_ value: JSONValue, in view: View, _ name: String) throws(Problem) -> [SearchFilter]
+    private mutating func variables(_ value: JSONValue, in view: View, _ name: String, within scope: [SearchFilter])
+        throws(Problem) -> [SearchFilter]
     {
         guard let elements = value.arrayValue else {
             throw .invalid("'\(name)' must be an array of objects, not \(value.kindName)")
@@ -250,7 +245,7 @@ extension SearchTranslator {
             let isNamed = SearchFilter.compare(field: nameField, .equal, values: [.text(variable)])
             let description = view.fields[valueField]
             let comparisons = try self.compare(expected, description, valueField, path + ".value")
-            filters.append(.related(view, .all([isNamed] + comparisons)))
+            filters.append(.related(view, .all([isNamed] + comparisons + scope)))
         }
         return filters
     }
@@ -289,8 +284,14 @@ extension SearchTranslator {
                 // An added list is null instead of empty.
                 let none: ViewValue = self.schema.view.fields[field].isAdded ? .null : .text("[]")
                 filters.append(.compare(field: field, isEmpty ? .equal : .notEqual, values: [none]))
-            case .notEqual, .notIn, .like, .less, .lessOrEqual, .greater, .greaterOrEqual:
-                throw .invalid("'\(name)' takes only a string, '$eq', '$in' or '$exists'")
+            case .notEqual, .notIn:
+                filters.append(.noElement(field: field, values: comparison.values))
+            case .like:
+                for case .text(let text) in comparison.values {
+                    filters.append(.elementLike(field: field, pattern: text))
+                }
+            case .less, .lessOrEqual, .greater, .greaterOrEqual:
+                throw .invalid("'\(name)' is a list of texts, which has no order")
             }
         }
         return filters
@@ -310,7 +311,8 @@ extension SearchTranslator {
             let object = try Self.object(element, "'\(path)'")
             try Self.checkProperties(object, ["field", "order"], path + ".")
             let names = self.schema.sorts.map { "'\($0.name)'" }.joined(separator: ", ")
-            guard let name = object["field"]?.stringValue,
+            guard let text = object["field"]?.stringValue,
+                let name = self.schema.sorts.map(\.name).word(matching: text),
                 let sort = self.schema.sorts.first(where: { $0.name == name })
             else {
                 let found =
@@ -319,8 +321,9 @@ extension SearchTranslator {
             }
             let isDescending: Bool
             switch object["order"] {
-            case nil, .null, .string("ASC"): isDescending = false
-            case .string("DESC"): isDescending = true
+            case nil, .null: isDescending = false
+            case .string(let order) where order.uppercased() == "ASC": isDescending = false
+            case .string(let order) where order.uppercased() == "DESC": isDescending = true
             case .some(let other):
                 let found = other.stringValue.map { Problem.quoted($0) } ?? other.kindName
                 throw .invalid("'\(path).order' must be 'ASC' or 'DESC', not \(found)")

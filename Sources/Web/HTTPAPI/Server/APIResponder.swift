@@ -157,8 +157,11 @@ final class APIResponder: Sendable {
             // Only now, so that an unauthenticated upload is never read back.
             if !call.request.content.isWhole { try await call.request.content.load() }
             if let shape = self.table.routes[position].requestShape { call.requestShape = shape }
+            if call.request.target.keepsBody { call.keepsPoints = await self.backend.hasReached(level: 4) }
             let handler = self.table.routes[position].handler
-            return try await handler(call)
+            var response = try await handler(call)
+            if response.isWrittenJSON, call.has(.fractionsAsDoubles) { response.roundFractionsToDoubles() }
+            return response
         } catch let problem as Problem {
             if problem.status == 403, let denial = problem.detail.firstRange(of: "DENIED: ") {
                 call.note?.set(description: String(problem.detail[denial.lowerBound...]))

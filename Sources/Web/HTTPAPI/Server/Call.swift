@@ -18,6 +18,8 @@ package struct Call: Sendable {
     var itemPermission: Permission?
     /// See `seeingAll`.
     var seesAll = false
+    /// See `RequestObject.keepsPoints`.
+    var keepsPoints = false
     /// What the route `takes`.
     package internal(set) var requestShape = Call.noProperties
 
@@ -75,7 +77,9 @@ extension Call {
     package func object(isRequired: Bool = true) throws(Problem) -> RequestObject {
         let bytes = try self.jsonBody()
         if bytes.isEmpty, !isRequired { return .empty }
-        return try RequestObject(bytes, shape: self.requestShape, depth: self.limits.jsonDepth)
+        var object = try RequestObject(bytes, shape: self.requestShape, depth: self.limits.jsonDepth)
+        object.keepsPoints = self.keepsPoints
+        return object
     }
 }
 

@@ -8,6 +8,8 @@ package struct Response: Sendable {
     /// Further header fields. Names and values are our own: nothing a client sent may appear here.
     package var fields: [(name: String, value: String)] = []
     package var body: [UInt8]?
+    /// Whether `body` is JSON that the route wrote, rather than stored content, which must keep its bytes.
+    var isWrittenJSON = false
     /// Replaces `body` if that is too large for memory.
     var spooled: SpooledBody?
     /// Replaces `body` with a stream, which lasts until the closure returns or its task is cancelled.

@@ -103,7 +103,8 @@ package struct Route: Sendable {
         self.isRead = isRead
         self.readsState = isRead && isCompatible
         // A misspelt `dryRun` must not make a change that was only to be tried.
-        let isStrict = isCompatible || flags.contains("dryRun")
+        // An operation that never succeeds says so whatever the query.
+        let isStrict = isCompatible && !answers.isEmpty || flags.contains("dryRun")
         self.queryParameters = isStrict ? (isRead ? ["consistency"] : []) + own : nil
         self.requestShape = takes
         self.queryShape = query

@@ -70,6 +70,7 @@ extension FuzzTarget {
 
     private static let filter = SearchFilter.all([
         .any([.tag("t"), .inside(Key(5))]), .element(field: 1, values: [.text("a")]),
+        .noElement(field: 1, values: [.text("b")]), .elementLike(field: 1, pattern: "c*"), .related(.variable, .local),
         .related(.job, .compare(field: 0, .notIn, values: [.integer(3), .null])),
     ])
 

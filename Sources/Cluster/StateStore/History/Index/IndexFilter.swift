@@ -44,8 +44,10 @@ struct IndexFilter: Sendable {
             }
         }
         // Equal objects can have different texts.
-        if let names = variable["name"], let values = variable["value"], !values.contains(where: \.mayHoldObject) {
-            addTerms(names: names, values)
+        if let names = variable["name"], let values = variable["value"], !values.contains(where: \.mayHoldObject),
+            let spellings = values.storedSpellings
+        {
+            addTerms(names: names, spellings)
         }
         return true
     }
@@ -76,7 +78,7 @@ extension SearchFilter {
         switch self {
         case .all(let filters): filters.flatMap(\.conjuncts)
         case .any(let filters) where filters.count == 1: filters[0].conjuncts
-        case .any, .compare, .related, .element, .inside, .tag: [self]
+        case .any, .compare, .related, .element, .noElement, .elementLike, .local, .inside, .tag: [self]
         }
     }
 
@@ -86,7 +88,7 @@ extension SearchFilter {
         case .all(let filters), .any(let filters): filters.allSatisfy { $0.fitsCounters(of: view) }
         case .compare(let field, _, _): view.isSameInCounter(view.fields[field])
         case .related(let other, let inner): other == .processInstance && inner.fitsCounters(of: other)
-        case .element, .inside, .tag: false
+        case .element, .noElement, .elementLike, .local, .inside, .tag: false
         }
     }
 }

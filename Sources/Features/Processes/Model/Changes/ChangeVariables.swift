@@ -1,5 +1,6 @@
 import BPMNModel
 import ChangeRules
+import JSON
 import Records
 
 extension ChangeChecks {
@@ -58,7 +59,7 @@ extension ChangeChecks {
                 let other =
                     try hoisted[anchor, default: [:]].updateValue(variable.value, forKey: TextID(variable.name))
                     ?? state.variable(variable.name, scope: anchor, processInstance: instance)?.value
-                guard let other, other != variable.value else { continue }
+                guard let other, !CanonicalJSON.areEqual(other, variable.value) else { continue }
                 change.violations.add(
                     .scope,
                     scope.elementID,

@@ -1,4 +1,5 @@
 import BPMNModel
+import JSON
 import Records
 
 /// The only part that emits variable events, so that every write is seen by type checks, snapshots and conditions.
@@ -47,6 +48,8 @@ struct VariableStore: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, Us
         guard known.value != value else { return }
         try regionVariables.pinForSnapshots(known.name, scope: known.scopeKey, instance: known.processInstanceKey)
         try emit(VariableUpdated(key: known.key, value: value))
+        // A worker that returns 100 for 100.0 has changed nothing that a condition can see.
+        guard !CanonicalJSON.areEqual(known.value, value) else { return }
         try conditions.note(.update, of: known.name, scope: known.scopeKey, instance: known.processInstanceKey)
     }
 
