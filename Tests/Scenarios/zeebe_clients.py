@@ -62,13 +62,15 @@ def field(number, value):
 class Gateway:
     """Calls by name, with pyzeebe's message definitions, on a connection of its own."""
 
-    def __init__(self, port, certificate=None, authorization=None):
+    def __init__(self, port, certificate=None, authorization=None, agent=None):
+        self.port = port
         address = f"127.0.0.1:{port}"
+        options = CHANNEL_OPTIONS + ((("grpc.primary_user_agent", agent),) if agent else ())
         if certificate:
             credentials = grpc.ssl_channel_credentials(certificate.read_bytes())
-            self.channel = grpc.secure_channel(address, credentials, CHANNEL_OPTIONS)
+            self.channel = grpc.secure_channel(address, credentials, options)
         else:
-            self.channel = grpc.insecure_channel(address, CHANNEL_OPTIONS)
+            self.channel = grpc.insecure_channel(address, options)
         self.metadata = [("authorization", authorization)] if authorization else []
 
     def close(self):
