@@ -21,6 +21,7 @@ struct Field {
     var hasFixedOptions = false
 
     var isRequired: Bool { self.component["validate.required"] == .bool(true) }
+    var isSingleChoice: Bool { self.component.kind == .radio || self.component.kind == .select }
     var subtype: String { self.component["subtype"].stringValue ?? "date" }
 
     var empty: JSONValue {
@@ -64,9 +65,11 @@ struct Field {
         return values.filter { remaining.remove($0.json) != nil }
     }
 
-    private func normalizedMoment(_ text: String) -> String? {
-        switch self.subtype {
-        case "time": FEELTime(text) == nil ? nil : text
+    private func normalizedMoment(_ written: String) -> String? {
+        // Databases put a space before the time.
+        let text = String(written.map { $0 == " " ? "T" : $0 })
+        return switch self.subtype {
+        case "time": FEELTime(written) == nil ? nil : written
         case "datetime": FEELDate(text) != nil ? text + "T00:00" : FEELDateTime(text) == nil ? nil : text
         default: (FEELDate(text) ?? FEELDateTime(text)?.date)?.description
         }
@@ -77,8 +80,7 @@ struct Field {
         if self.isRequired { node.set("required", .bool(true)) }
         switch self.component.kind {
         case _ where self.component.kind.hasOptions:
-            let isSingle = self.component.kind == .radio || self.component.kind == .select
-            let chosen = value.isNull ? [] : isSingle ? [value] : value.arrayValue ?? []
+            let chosen = value.isNull ? [] : self.isSingleChoice ? [value] : value.arrayValue ?? []
             let options = self.options.map {
                 JSONValue(members: ["label": .string($0.label), "json": .string($0.value.json)])
             }

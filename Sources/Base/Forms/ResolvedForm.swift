@@ -14,6 +14,7 @@ package struct ResolvedForm: Sendable, Equatable {
     package internal(set) var components: [JSONValue] = []
     /// What submitting the form sets.
     package internal(set) var variables = JSONObject()
+    package internal(set) var shown = ShownValues()
     package internal(set) var violations: [Violation] = []
     /// The references to documents that were entered and that the variables did not hold.
     package internal(set) var uploads: [JSONValue] = []

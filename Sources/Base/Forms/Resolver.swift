@@ -25,6 +25,9 @@ struct Resolver {
 
     var evaluation: Evaluation
     var result = ResolvedForm()
+    var untouched = UntouchedValues()
+    /// The options that a field's variable has matched in some round, by the field's id.
+    var matchedOptions: [String: Set<String>] = [:]
     private var shownCount = 0
 
     init(evaluation: Evaluation) { self.evaluation = evaluation }
@@ -32,17 +35,32 @@ struct Resolver {
     /// - Returns: the variables, overlaid with the values of the fields.
     mutating func round(_ components: [Component], _ frame: Frame) throws(FormLimitError) -> JSONValue {
         self.result = ResolvedForm()
+        self.untouched = UntouchedValues()
         self.shownCount = 0
         self.evaluation.bytes = 0
         var data = frame.original
         let shown = try self.describe(components, frame, &data)
         self.result.components = shown
-        for name in self.result.variables.keys { self.result.variables.set(name, data[path: [name]] ?? .null) }
+        let submitted = self.untouched.restored(in: data)
+        for name in self.result.variables.keys { self.result.variables.set(name, submitted[path: [name]] ?? .null) }
         return data
     }
 
     /// Makes a value part of the submission. The other members of its variable are kept.
-    mutating func submit(_ value: JSONValue, at path: [String], _ frame: Frame, _ data: inout JSONValue) {
+    ///
+    /// - Parameter isChange: false if it only stands for what the variable holds, which is then submitted instead.
+    mutating func submit(
+        _ value: JSONValue,
+        at path: [String],
+        isChange: Bool,
+        _ frame: Frame,
+        _ data: inout JSONValue
+    ) {
+        if isChange {
+            self.untouched.noteWrite(at: frame.location + path)
+        } else {
+            self.untouched.keep(path, of: frame.original, at: frame.location)
+        }
         data.set(path[...], to: value)
         if frame.scope.rows.isEmpty { self.result.variables.set(path[0], .null) }
     }
@@ -120,7 +138,7 @@ struct Resolver {
             scope.data = FormScope.Data(before)
         }
         let value = try self.evaluation.value("expression", of: component, scope)
-        if !frame.isDisabled { self.submit(value, at: path, frame, &data) }
+        if !frame.isDisabled { self.submit(value, at: path, isChange: true, frame, &data) }
     }
 
     // MARK: Dynamic lists
@@ -145,6 +163,8 @@ struct Resolver {
         }
         var unused = Set((originals ?? []).indices)
         var (rows, values): ([JSONValue], [JSONValue]) = ([], [])
+        let around = self.result.shown
+        var shownRows = [JSONValue](repeating: ShownValues().json, count: originals?.count ?? 0)
         for index in 0..<count {
             var row = frame
             row.prefix = []
@@ -154,7 +174,9 @@ struct Resolver {
             let origin = (canResize && entered != nil ? named : index).flatMap { unused.remove($0) }
             row.original = origin.flatMap { originals?[$0] } ?? .object(JSONObject())
             var value = row.original
+            self.result.shown = ShownValues()
             let components = try self.describe(list.children, row, &value)
+            if let origin { shownRows[origin] = self.result.shown.json }
             values.append(value)
             rows.append(
                 JSONValue(members: [
@@ -164,7 +186,12 @@ struct Resolver {
         }
         node.set("rows", .array(rows))
         node.set("canResize", .bool(canResize))
-        if !frame.isDisabled { self.submit(.array(values), at: path, frame, &data) }
+        self.result.shown = around
+        self.result.shown.set(path, to: .array(shownRows))
+        guard !frame.isDisabled else { return }
+        // The fields of its rows keep their own values.
+        let isChange = originals != nil || (frame.isEditable && entered != nil)
+        self.submit(.array(values), at: path, isChange: isChange, frame, &data)
     }
 
     // MARK: Content

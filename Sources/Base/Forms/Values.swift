@@ -34,6 +34,7 @@ extension JSONValue {
             return
         }
         if let index = self.index(name), var items = self.arrayValue {
+            self = .null
             items[index].set(path.dropFirst(), to: value)
             self = .array(items)
             return
@@ -42,6 +43,7 @@ extension JSONValue {
         // Releases the other reference, so that the members are not copied.
         self = .null
         var member = object[name] ?? .null
+        object.set(name, .null)
         member.set(path.dropFirst(), to: value)
         object.set(name, member)
         self = .object(object)

@@ -38,8 +38,10 @@ package struct TypeForm: Sendable {
     package func shown(_ variables: JSONObject) -> JSONObject { TypeField.shown(variables, self.fields) }
 
     /// The variables that a filled-in form sets. Empty fields are left out, and JSON text becomes its value.
-    package func submitted(_ values: JSONObject) -> JSONObject {
-        var variables = TypeField.submitted(values, self.fields)
+    ///
+    /// - Parameter original: the variables before. What the form has not changed stays as it is there.
+    package func submitted(_ values: JSONObject, over original: JSONObject = JSONObject()) -> JSONObject {
+        var variables = TypeField.submitted(values, self.fields, over: .object(original))
         for field in self.fields where field.isReadOnly { variables.remove(field.name) }
         return variables
     }
@@ -118,11 +120,14 @@ struct TypeField: Sendable {
         return object
     }
 
-    static func submitted(_ object: JSONObject, _ fields: [TypeField]) -> JSONObject {
+    static func submitted(_ object: JSONObject, _ fields: [TypeField], over original: JSONValue?) -> JSONObject {
         var object = object
         for field in fields {
             guard let entered = object[field.name] else { continue }
-            if let value = field.submitted(entered) {
+            let before = original?.objectValue?[field.name]
+            if let before, field.isSame(entered, as: before) {
+                object.set(field.name, before)
+            } else if let value = field.submitted(entered, over: before) {
                 object.set(field.name, value)
             } else if field.isRequired, field.isNullable {
                 object.set(field.name, .null)
@@ -134,7 +139,7 @@ struct TypeField: Sendable {
     }
 
     /// Nil for an empty field.
-    private func submitted(_ value: JSONValue) -> JSONValue? {
+    private func submitted(_ value: JSONValue, over before: JSONValue?) -> JSONValue? {
         let isKept = self.isRequired && !self.isNullable
         switch (self.kind, value) {
         case (_, .null), (_, .string("")): return nil
@@ -142,11 +147,35 @@ struct TypeField: Sendable {
         // Text that is no JSON stays a string, which the type accepts or refuses.
         case (.json, .string(let text)): return (try? JSONParser.parse(Array(text.utf8))) ?? value
         case (.group(let inner), .object(let object)):
-            let result = JSONValue.object(Self.submitted(object, inner))
+            let result = JSONValue.object(Self.submitted(object, inner, over: before))
             return isKept || !self.isUntouched(value) ? result : nil
         case (.list(let inner), .array(let rows)):
-            return .array(rows.map { row in row.objectValue.map { .object(Self.submitted($0, inner)) } ?? row })
+            let old = before?.arrayValue ?? []
+            let shape = TypeField(name: self.name, kind: .group(inner))
+            let submitted = rows.enumerated().map { index, row -> JSONValue in
+                // A row that has moved is known only by its values.
+                let origin = old.count == rows.count ? old[index] : old.first { shape.isSame(row, as: $0) }
+                return row.objectValue.map { .object(Self.submitted($0, inner, over: origin)) } ?? row
+            }
+            return .array(submitted)
         default: return value
+        }
+    }
+
+    /// Whether the form's value is only how it shows what the variable had.
+    private func isSame(_ value: JSONValue, as before: JSONValue) -> Bool {
+        switch (self.kind, value, before) {
+        case (.json, .string(let text), _): return !before.isNull && Array(text.utf8) == before.serialized()
+        case (.group(let inner), .object(let object), .object(let old)):
+            return object.members.allSatisfy { member in
+                let field = inner.first { $0.name == member.key }
+                guard let known = old[member.key] else { return field?.isUntouched(member.value) ?? false }
+                return field?.isSame(member.value, as: known) ?? (member.value == known)
+            }
+        case (.list(let inner), .array(let rows), .array(let old)):
+            let shape = TypeField(name: self.name, kind: .group(inner))
+            return rows.count == old.count && zip(rows, old).allSatisfy { shape.isSame($0, as: $1) }
+        default: return value == before
         }
     }
 
