@@ -440,12 +440,24 @@ let targets: [Target] = [
         "Features/Authoring",
         named: "AuthoringFeature",
         uses: [
-            "Authentication", "BuiltInJobs", "CAuthoringConsole", "Console", "DMN", "Encodings", "FeatureKit", "FEEL",
-            "FEELChecking", "Forms", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JobSchema", "JSON",
-            "ProcessEngine", "ProcessesFeature", "TimeZones",
+            "Authentication", "Authoring", "AuthoringCommands", "BuiltInJobs", "CAuthoringConsole", "CommandLineClient",
+            "Console", "DMN", "Encodings", "FeatureKit", "FEEL", "FEELChecking", "Forms", "Gateway", "HTTPAPI",
+            "HTTPMessages", "Identifiers", "JobSchema", "JSON", "ProcessEngine", "ProcessesFeature", "StateMachine",
+            "TimeZones",
         ]
     ),
+    .library(
+        "Features/Authoring/Commands",
+        named: "AuthoringCommands",
+        .cold,
+        uses: ["CommandLineClient", "CommandParsing", "Encodings", "JSON", "ProcessKit"]
+    ),
     .clang("Features/Authoring/Console", named: "CAuthoringConsole", exclude: ["assets"]),
+    .library(
+        "Features/Authoring/Model",
+        named: "Authoring",
+        uses: ["Identifiers", "ProcessEngine", "Records", "StateMachine"]
+    ),
     .library(
         "Features/Backup",
         named: "BackupFeature",

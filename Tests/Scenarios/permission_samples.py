@@ -210,6 +210,7 @@ class Site(Nodes):
             "{tenantId}": ("POST", "/v2/cluster-variables/tenants/%3Cdefault%3E", variable),
             "{collection}": ("PUT", f"{OWN}/objects/documents/sample", 1),
             "job-types": ("PUT", f"{OWN}/job-limits/job-types/sample", {"concurrency": 1000}),
+            "drafts": ("PUT", f"{OWN}/drafts/sample", {"text": "a"}),
             "subscriptions": ("PUT", f"{OWN}/subscriptions/sample", {}),
             "secrets": ("PUT", f"{OWN}/secrets/sample", {"value": "a value"}),
             "plugins": ("POST", f"{OWN}/plugins", self.package(), "application/zip"),

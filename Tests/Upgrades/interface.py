@@ -73,7 +73,10 @@ def commands(command: Json, parent: str = "") -> Iterator[tuple[str, str]]:
     for name in [command["commandName"], *command.get("aliases", [])]:
         path = f"{parent} {name}".strip()
         yield f"commands of {parent or 'the package'}", name
-        for argument in command.get("arguments", []):
+        # A command takes the flags of its default subcommand.
+        default = command.get("defaultSubcommand")
+        usual = [one for one in command.get("subcommands", []) if one["commandName"] == default]
+        for argument in [argument for one in [command, *usual] for argument in one.get("arguments", [])]:
             for flag in argument.get("names", []):
                 if flag["name"] not in ("h", "help", "version") or not parent:
                     yield f"flags of {path}", ("--" if flag["kind"] == "long" else "-") + flag["name"]

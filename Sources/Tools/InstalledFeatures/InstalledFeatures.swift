@@ -57,7 +57,7 @@ package let installedFeatures: [any Feature] = [
     InboxFeature(),
     InsightFeature(),
     BundlesFeature(),
-    AuthoringFeature(),
+    AuthoringFeature(compile: BundleRoutes.prepare),
     ProjectsFeature(),
     PluginsFeature(),
     BackupFeature(),

@@ -14,6 +14,9 @@ static const void *const files[] = {
     "assets/clusters.mjs", (const unsigned char[]){
 #embed "../Console/Site/assets/clusters.mjs"
     , 0},
+    "assets/conflicts.mjs", (const unsigned char[]){
+#embed "../Console/Site/assets/conflicts.mjs"
+    , 0},
     "assets/console.mjs", (const unsigned char[]){
 #embed "../Console/Site/assets/console.mjs"
     , 0},
@@ -46,6 +49,9 @@ static const void *const files[] = {
     , 0},
     "assets/declared.mjs", (const unsigned char[]){
 #embed "../Console/Site/assets/declared.mjs"
+    , 0},
+    "assets/difference.mjs", (const unsigned char[]){
+#embed "../Console/Site/assets/difference.mjs"
     , 0},
     "assets/element.mjs", (const unsigned char[]){
 #embed "../Console/Site/assets/element.mjs"
@@ -130,6 +136,9 @@ static const void *const files[] = {
     , 0},
     "assets/texts/resources.mjs", (const unsigned char[]){
 #embed "../Console/Site/assets/texts/resources.mjs"
+    , 0},
+    "assets/texts/saving.mjs", (const unsigned char[]){
+#embed "../Console/Site/assets/texts/saving.mjs"
     , 0},
     "assets/texts/states.mjs", (const unsigned char[]){
 #embed "../Console/Site/assets/texts/states.mjs"

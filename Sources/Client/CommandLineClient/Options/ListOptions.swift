@@ -55,6 +55,17 @@ extension Session {
         try await self.watching(options.watch) { try await self.listOnce(search, options, format) }
     }
 
+    /// Prints the items of a list that is no search, and that the server gives as a whole for all tenants.
+    package func list(whole request: APIRequest, format: ListFormat) async throws {
+        var page = try SearchPage(try await self.connection.send(request))
+        if let tenant = self.connection.tenant {
+            page.items.removeAll { ![nil, tenant].contains($0.member("tenantId")?.stringValue) }
+        }
+        var layout: Table.Layout? = nil
+        try self.show(page, format: format, layout: &layout)
+        if page.items.isEmpty, !self.isJSON { Console.note(format.emptyText) }
+    }
+
     private func listOnce(_ search: SearchRequest, _ options: ListOptions, _ format: ListFormat) async throws {
         var shown = 0
         var cursor: String? = nil

@@ -2,7 +2,7 @@ import CommandLineClient
 import CommandParsing
 import JSON
 
-struct AlarmsCommand: AsyncParsableCommand {
+struct AlarmsCommand: AsyncParsableCommand, Noun {
     static let configuration = CommandConfiguration(
         commandName: "alarms",
         abstract: "List, watch, acknowledge and silence alarms; test channels.",
@@ -11,9 +11,16 @@ struct AlarmsCommand: AsyncParsableCommand {
               thalweg alarms
               thalweg alarms silence node-3 --for 2h
             """,
-        subcommands: [List.self, History.self, Acknowledge.self, Silence.self, Unsilence.self, Test.self],
+        subcommands: [
+            List.self, ShowCommand<Self>.self, History.self, Acknowledge.self, Silence.self, Unsilence.self, Test.self,
+        ],
         defaultSubcommand: List.self
     )
+
+    static let lookup = ItemLookup("alarm", example: "node-down:node-3") { id, session in
+        AlarmList(document: try await session.connection.send(.alarms(withCleared: true))).items
+            .first { $0.text("id") == id }
+    }
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(

@@ -16,10 +16,10 @@ enum DeployedFileRoutes {
         Route(
             .GET,
             "/thalweg/v1/forms",
-            "List the latest version of each form",
+            "List the latest version of each form, or all versions of one",
             needs: .login,
             audit: .resource,
-            query: ["consistency?": .consistency],
+            query: ["formId?": .name, "consistency?": .consistency],
             gives: [
                 "items": [["formKey": .key, "formId resourceName tenantId": .text, "version": .integer]],
                 "page": ["totalItems": .integer],
@@ -34,14 +34,23 @@ enum DeployedFileRoutes {
             needs: .login,
             audit: .resource,
             query: Shape.inTenant.and([
-                "kind": .words(kinds), "id": .name, "deployedWith?": .key, "consistency?": .consistency,
+                "kind": .words(kinds), "id": .name, "version?": .integer(from: 1), "deployedWith?": .key,
+                "consistency?": .consistency,
             ]),
             gives: ["items": [["key": .key, "resourceName content": .text, "version": .integer]]],
-            note: "The latest version, or the one that the binding `deployment` gives the process definition "
-                + "`deployedWith`. Needs permission to read it",
+            note: "The latest version, or `version`, or the one that the binding `deployment` gives the process "
+                + "definition `deployedWith`. Needs permission to read it",
             handler: files
         ).withStrictQuery,
     ]
+
+    /// Of a form in the list: by id and tenant, and then the newest first.
+    private struct Place: Hashable, Comparable {
+        let name: String
+        let version: Int64
+
+        static func < (one: Self, other: Self) -> Bool { (one.name, other.version) < (other.name, one.version) }
+    }
 
     private static var isNotDeleted: SearchFilter {
         .compare(field: view.position("deletedAt"), .exists, values: [.integer(0)])
@@ -49,14 +58,16 @@ enum DeployedFileRoutes {
 
     @Sendable
     private static func forms(_ call: Call) async throws -> Response {
-        var latest: [String: JSONValue] = [:]
+        var latest: [Place: JSONValue] = [:]
+        let wanted = call.queryText("formId").map { [view.equals("resourceId", .text($0))] } ?? []
         // Later versions have higher keys.
-        try await call.forEachRow(of: view, .all([view.equals("kind", .text("form")), isNotDeleted])) { row in
+        try await call.forEachRow(of: view, .all(wanted + [view.equals("kind", .text("form")), isNotDeleted])) { row in
+            let version = row.integer("version", of: view) ?? 0
             let (id, tenantID) = (row.text("resourceId", of: view), row.text("tenantId", of: view))
-            latest["\(id) \(tenantID)"] = JSONValue(members: [
+            latest[Place(name: "\(id) \(tenantID)", version: wanted.isEmpty ? 0 : version)] = JSONValue(members: [
                 "formKey": .string(String(row.integer("resourceKey", of: view) ?? 0)), "formId": .string(id),
                 "resourceName": .string(row.text("resourceName", of: view)), "tenantId": .string(tenantID),
-                "version": .int(row.integer("version", of: view) ?? 0),
+                "version": .int(version),
             ])
         }
         let page = JSONValue(members: ["totalItems": .int(Int64(latest.count))])
@@ -113,9 +124,13 @@ enum DeployedFileRoutes {
             let deployment = definition.values[View.processDefinition.position("deploymentKey")]
             filters.append(.compare(field: view.position("deploymentKey"), .lessOrEqual, values: [deployment]))
         }
+        let version = try call.queryNumber("version", in: 1...Int64(Int32.max))
+        if let version { filters.append(view.equals("version", .integer(version))) }
         let sort = [SearchSort(field: view.position("version"), isDescending: true)]
         let page = try await call.page(SearchRequest(view: view, filter: .all(filters), sort: sort, limit: 1))
-        guard let row = page.rows.first else { throw Problem.notFound("No \(name) is deployed") }
+        guard let row = page.rows.first else {
+            throw Problem.notFound("No \(name) is deployed" + (version.map { " in version \($0)" } ?? ""))
+        }
         return row
     }
 

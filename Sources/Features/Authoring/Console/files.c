@@ -35,8 +35,8 @@ static const void *const files[] = {
     "assets/editor/controls.mjs", (const unsigned char[]){
 #embed "assets/editor/controls.mjs"
     , 0},
-    "assets/editor/difference.mjs", (const unsigned char[]){
-#embed "assets/editor/difference.mjs"
+    "assets/editor/deployment.mjs", (const unsigned char[]){
+#embed "assets/editor/deployment.mjs"
     , 0},
     "assets/editor/draft.mjs", (const unsigned char[]){
 #embed "assets/editor/draft.mjs"
@@ -59,8 +59,14 @@ static const void *const files[] = {
     "assets/editor/links.mjs", (const unsigned char[]){
 #embed "assets/editor/links.mjs"
     , 0},
+    "assets/editor/shelf.mjs", (const unsigned char[]){
+#embed "assets/editor/shelf.mjs"
+    , 0},
     "assets/editor/start.mjs", (const unsigned char[]){
 #embed "assets/editor/start.mjs"
+    , 0},
+    "assets/editor/versions.mjs", (const unsigned char[]){
+#embed "assets/editor/versions.mjs"
     , 0},
     "assets/editor/yaml.mjs", (const unsigned char[]){
 #embed "assets/editor/yaml.mjs"
@@ -130,6 +136,9 @@ static const void *const files[] = {
     , 0},
     "assets/texts/authoring.mjs", (const unsigned char[]){
 #embed "assets/texts/authoring.mjs"
+    , 0},
+    "assets/texts/drafts.mjs", (const unsigned char[]){
+#embed "assets/texts/drafts.mjs"
     , 0},
     "assets/texts/file-editors.mjs", (const unsigned char[]){
 #embed "assets/texts/file-editors.mjs"

@@ -10,20 +10,24 @@ import ResourceFiles
 
 struct BundleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "bundle",
-        abstract: "Check, run and show bundles of jobs.",
+        commandName: "bundles",
+        abstract: "List, check, run and show bundles of jobs.",
         discussion: """
             A bundle is a file named NAME.bundle.yaml. Once deployed, it is an ordinary process: "thalweg start", \
             "instances", "incidents" and "processes" work on it.
 
             Examples:
+              thalweg bundles
               thalweg bundle lint nightly.bundle.yaml
               thalweg bundle run nightly.bundle.yaml
             """,
         subcommands: [
-            BundleLintCommand.self, BundleRunCommand.self, BundleRetryCommand.self, BundleShowCommand.self,
+            BundleListCommand.self, BundleLintCommand.self, BundleRunCommand.self, BundleRetryCommand.self,
+            BundleShowCommand.self,
             BundleSchemaCommand.self,
-        ]
+        ],
+        defaultSubcommand: BundleListCommand.self,
+        aliases: ["bundle"]
     )
 
     /// The path of a bundle's file, as an argument.
@@ -40,7 +44,10 @@ struct BundleCommand: AsyncParsableCommand {
     }
 
     static func compile(_ path: String) throws(ClientFailure) -> CompiledBundle {
-        let file = try Self.read(path)
+        try Self.compile(try Self.read(path), named: path)
+    }
+
+    static func compile(_ file: [UInt8], named path: String) throws(ClientFailure) -> CompiledBundle {
         do {
             return try CompiledBundle.compile(file, fileName: path, jobs: BuiltInJobs.declarations)
         } catch {
@@ -56,7 +63,7 @@ struct BundleCommand: AsyncParsableCommand {
         if version == nil { search.filter["isLatestVersion"] = .bool(true) }
         let subject = "bundle \(name)" + (version.map { ", version \($0)," } ?? "")
         guard let item = try SearchPage(try await session.connection.send(search.page(limit: 1))).items.first else {
-            throw ClientFailure.refused("\(subject) was not found; 'thalweg processes' lists what is deployed")
+            throw ClientFailure.refused("\(subject) was not found; 'thalweg bundles' lists what is deployed")
         }
         return item
     }
@@ -73,11 +80,42 @@ struct BundleCommand: AsyncParsableCommand {
             : APIRequest(method: .get, root: APIRequest.ownRoot, path: "/bundles/\(key)/source", subject: subject)
         return try await session.connection.response(to: request).body
     }
+}
 
-    /// Prints a file. Control characters are removed only for a terminal.
-    static func print(_ file: [UInt8]) throws(ClientFailure) {
-        let text = String(decoding: file.last == UInt8(ascii: "\n") ? file.dropLast() : file[...], as: UTF8.self)
-        try Console.line(Terminal.current().isOutputTerminal ? TerminalText.sanitizedLines(text) : text)
+struct BundleListCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list",
+        abstract: "List the latest version of each deployed bundle.",
+        discussion: """
+            Example:
+              thalweg bundles list
+            """
+    )
+
+    static var search: SearchRequest {
+        var search = SearchRequest(
+            collection: "/process-definitions",
+            subject: "bundles",
+            sortField: "processDefinitionId"
+        )
+        search.filter["isLatestVersion"] = .bool(true)
+        search.filter["resourceName"] = JSONFields(texts: ["$like": "*.bundle.y*ml"]).value
+        return search
+    }
+
+    @OptionGroup var list: ListOptions
+    @OptionGroup var common: CommonOptions
+
+    private static let format = ListFormat(
+        emptyText: "no bundles",
+        columns: [.text("BUNDLE"), .text("TITLE").dropped(1), .number("VERSION"), .key("KEY")],
+        cells: {
+            [$0.text("processDefinitionId"), $0.text("name"), $0.digits("version"), $0.text("processDefinitionKey")]
+        }
+    )
+
+    func run() async throws {
+        try await self.common.perform { try await $0.list(Self.search, options: self.list, format: Self.format) }
     }
 }
 
@@ -133,12 +171,12 @@ struct BundleShowCommand: AsyncParsableCommand {
     func run() async throws {
         if BundleFile.isNamed(self.bundle) {
             return try ClientCommands.readingFiles(isJSON: self.common.isJSON) {
-                try BundleCommand.print(BundleCommand.compile(self.bundle).model)
+                try Console.file(BundleCommand.compile(self.bundle).model)
             }
         }
         try await self.common.perform { session in
             let file = try await BundleCommand.deployed(self.bundle, self.version, asModel: self.isModel, in: session)
-            try BundleCommand.print(file)
+            try Console.file(file)
         }
     }
 }
@@ -155,7 +193,7 @@ struct BundleSchemaCommand: ParsableCommand {
 
     func run() throws {
         try ClientCommands.readingFiles(isJSON: false) {
-            try BundleCommand.print(BundleSchema.text(jobs: BuiltInJobs.declarations))
+            try Console.file(BundleSchema.text(jobs: BuiltInJobs.declarations))
         }
     }
 }

@@ -1,3 +1,4 @@
+import BPMNModel
 import Bundles
 import CommandLineClient
 import CommandParsing
@@ -7,24 +8,25 @@ import ProcessesCommands
 struct BundleRunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run",
-        abstract: "Deploy a bundle, start it, and follow the run.",
+        abstract: "Start a bundle, and follow the run.",
         discussion: """
-            A changed bundle gets a new version, which all later runs use. Additional files are deployed with it.
+            With a name, it runs the latest deployed version. A file is deployed first, together with the other files. \
+            If it has changed, it gets a new version, which all later runs use.
 
             The run's key is printed to standard output, followed by its outputs when it completes. The progress of \
             its steps is printed to standard error. The exit code is 1 if the run stops at an incident, fails or \
             is cancelled, and 4 if the connection to the server is lost. Ctrl-C does not cancel the run.
 
             Examples:
-              thalweg bundle run nightly.bundle.yaml --input day=2027-01-31
+              thalweg bundle run nightly --input day=2027-01-31
               thalweg bundle run nightly.bundle.yaml upload.bundle.yaml --variables @inputs.json --detach
 
             With --json one document is printed, with processInstanceKey, state, outputs, failure and incidents.
             """
     )
 
-    @Argument(help: "The bundle to run.", completion: .file(), transform: BundleCommand.file)
-    var file: String
+    @Argument(help: "The name of a deployed bundle, or a file.", completion: .file())
+    var bundle: String
 
     @Argument(help: ArgumentHelp("Bundles and models that it calls.", valueName: "other-file"), completion: .file())
     var others: [String] = []
@@ -42,17 +44,16 @@ struct BundleRunCommand: AsyncParsableCommand {
 
     @OptionGroup var common: CommonOptions
 
+    func validate() throws {
+        let looksLikeFile = self.bundle.contains("/") || self.bundle.hasSuffix(".yaml") || self.bundle.hasSuffix(".yml")
+        if looksLikeFile || !self.others.isEmpty { _ = try BundleCommand.file(self.bundle) }
+    }
+
     func run() async throws {
         try await self.common.perform { session in
-            let bundle = try BundleCommand.compile(self.file)
-            let variables = try Self.variables(self.inputs, over: try self.variables.load(), of: bundle)
-            let connection = session.connection
-            let (form, warnings) = try DeployCommand.reviewedForm(
-                of: [self.file] + self.others,
-                tenantID: connection.tenant
-            )
-            try StrictOption.report(warnings, isStrict: false)
-            let started = try await Self.deployAndStart(bundle.name, form, variables: variables, on: connection)
+            let (bundle, started) =
+                BundleFile.isNamed(self.bundle)
+                ? try await self.startFile(in: session) : try await self.startDeployed(in: session)
             let key = started.text("processInstanceKey")
             if self.isDetached || !session.isJSON { try session.show(started) { [key] } }
             if self.isDetached { return }
@@ -65,6 +66,31 @@ struct BundleRunCommand: AsyncParsableCommand {
                 throw ClientFailure(code: .unknown, message: "\(failure.message)\n\(advice)", processInstanceKey: key)
             }
         }
+    }
+
+    private func startFile(in session: Session) async throws -> (CompiledBundle, JSONValue) {
+        let bundle = try BundleCommand.compile(self.bundle)
+        let variables = try Self.variables(self.inputs, over: try self.variables.load(), of: bundle)
+        let connection = session.connection
+        let (form, warnings) = try DeployCommand.reviewedForm(
+            of: [self.bundle] + self.others,
+            tenantID: connection.tenant
+        )
+        try StrictOption.report(warnings, isStrict: false)
+        return (bundle, try await Self.deployAndStart(bundle.name, form, variables: variables, on: connection))
+    }
+
+    /// Starts the version whose inputs it has read, even if a newer one arrives meanwhile.
+    private func startDeployed(in session: Session) async throws -> (CompiledBundle, JSONValue) {
+        let name = self.bundle
+        let version = try await BundleCommand.definition(of: name, in: session).member("version")?.integerValue
+        let file = try await BundleCommand.deployed(name, version, in: session)
+        let bundle = try BundleCommand.compile(file, named: name + ".bundle.yaml")
+        let variables = try Self.variables(self.inputs, over: try self.variables.load(), of: bundle)
+        let started = try await session.connection.send(
+            .start(processID: name, version: version, variables: variables, awaitTimeout: nil, idempotencyKey: nil)
+        )
+        return (bundle, started)
     }
 
     /// - Parameter form: has the bundle as its first file.

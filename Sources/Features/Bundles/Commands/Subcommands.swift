@@ -2,6 +2,6 @@ package import CommandLineClient
 
 package var bundleCommands: Subcommands {
     [
-        .jobs: [BundleCommand.self, SyncCommand.self], .data: [FilesCommand.self],
+        .jobs: [BundleCommand.self, RunsCommand.self, SyncCommand.self], .data: [FilesCommand.self],
     ]
 }

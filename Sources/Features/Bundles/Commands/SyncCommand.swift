@@ -4,27 +4,50 @@ import JSON
 
 struct SyncCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "sync",
-        abstract: "Show and repair the state of a database sync.",
+        commandName: "syncs",
+        abstract: "List database syncs, and show and repair the state of one.",
         discussion: """
-            These commands take a bundle with a sync step. They deploy that step as the bundle thalweg-sync-NAME, \
+            All but "list" take a bundle with a sync step. They deploy that step as the bundle thalweg-sync-NAME, \
             and wait until a runner has executed it.
 
             Examples:
               thalweg sync status customers
               thalweg sync verify customers.bundle.yaml
             """,
-        subcommands: [Status.self, Verify.self, Retry.self, Remove.self]
+        subcommands: [List.self, Status.self, Verify.self, Retry.self, Remove.self],
+        defaultSubcommand: List.self,
+        aliases: ["sync"]
     )
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "list",
+            abstract: "List the sync steps of the deployed bundles.",
+            discussion: """
+                Example:
+                  thalweg syncs list
+                """
+        )
+
+        @OptionGroup var watch: WatchOption
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            let request = APIRequest(.get, "syncs", root: APIRequest.ownRoot, about: "syncs")
+            let format = ListFormat(none: "no syncs", ["BUNDLE": "processDefinitionId", "STEP": "elementId"])
+            try await self.common.perform(self.watch) { try await $0.list(whole: request, format: format) }
+        }
+    }
 
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "status",
+            commandName: "show",
             abstract: "Show the last run, the pending changes and the rows in quarantine.",
             discussion: """
                 Example:
-                  thalweg sync status customers
-                """
+                  thalweg syncs show customers
+                """,
+            aliases: ["status"]
         )
 
         @OptionGroup var step: SyncStep

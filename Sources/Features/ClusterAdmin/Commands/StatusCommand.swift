@@ -14,8 +14,9 @@ struct StatusCommand: AsyncParsableCommand {
             The exit code is 1 if the cluster is unhealthy or the server is unreachable, and with --strict also if it \
             is degraded.
 
-            Example:
+            Examples:
               thalweg status || notify-operator
+              thalweg status --wait 2m
 
             With --json one JSON document is printed, with the fields url, verdict, findings, counts and topology.
             """
@@ -24,15 +25,27 @@ struct StatusCommand: AsyncParsableCommand {
     @Flag(name: .customLong("strict"), help: "Treat a degraded cluster as a failure, too.")
     var isStrict = false
 
+    @Option(
+        help: ArgumentHelp("Wait this long for a result with exit code 0, as after a start.", valueName: "duration"),
+        transform: DurationArgument.argument
+    )
+    var wait: DurationArgument?
+
     @OptionGroup var watch: WatchOption
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
+        let deadline = ContinuousClock.now + (self.wait?.duration ?? .zero)
         try await self.common.perform(watch) { session in
             let status: ClusterStatus
             do {
                 status = try await session.withProgress({ "asking \(session.connection.address.base)" }) {
-                    try await Self.read(session.connection)
+                    while ContinuousClock.now < deadline {
+                        let early = try? await Self.read(session.connection)
+                        if let early, !Self.isFailure(early.verdict, isStrict: self.isStrict) { return early }
+                        try await Task.sleep(for: .milliseconds(250))
+                    }
+                    return try await Self.read(session.connection)
                 }
             } catch let failure as ClientFailure {
                 // Scripts get one exit code for an unhealthy cluster, whatever the reason.

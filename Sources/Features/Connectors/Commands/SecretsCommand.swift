@@ -1,10 +1,10 @@
-import CommandLineClient
+package import CommandLineClient
 package import CommandParsing
 import JSON
 import ProcessKit
 
 /// `secrets`: what `{{secrets.NAME}}` stands for.
-package struct SecretsCommand: AsyncParsableCommand {
+package struct SecretsCommand: AsyncParsableCommand, Noun {
     package static let configuration = CommandConfiguration(
         commandName: "secrets",
         abstract: "Manage the secrets that connectors use as {{secrets.NAME}}.",
@@ -14,8 +14,15 @@ package struct SecretsCommand: AsyncParsableCommand {
             Example:
               thalweg secrets set SHOP_TOKEN
             """,
-        subcommands: [List.self, Set.self, Delete.self],
+        subcommands: [List.self, ShowCommand<Self>.self, Set.self, Delete.self],
         defaultSubcommand: List.self
+    )
+
+    package static let lookup = ItemLookup(
+        "secret",
+        example: "SHOP_TOKEN",
+        in: SearchRequest(collection: "/secrets", subject: "secrets", root: APIRequest.ownRoot, filtersByTenant: true),
+        by: "name"
     )
 
     package init() {}

@@ -1,10 +1,32 @@
-import CommandLineClient
+package import CommandLineClient
 package import CommandParsing
 import JSON
 
-package struct DecisionsCommand: AsyncParsableCommand {
+package struct DecisionsCommand: AsyncParsableCommand, Noun {
     package static let configuration = CommandConfiguration(
         commandName: "decisions",
+        abstract: "List deployed decisions, or show one.",
+        discussion: """
+            Examples:
+              thalweg decisions
+              thalweg decisions show discount
+            """,
+        subcommands: [DecisionsListCommand.self, ShowCommand<Self>.self],
+        defaultSubcommand: DecisionsListCommand.self
+    )
+
+    package static let lookup: ItemLookup = {
+        var search = SearchRequest(collection: "/decision-definitions", subject: "decisions")
+        search.filter["isLatestVersion"] = .bool(true)
+        return ItemLookup("decision", example: "discount", in: search, by: "decisionDefinitionId")
+    }()
+
+    package init() {}
+}
+
+struct DecisionsListCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list",
         abstract: "List deployed decisions.",
         discussion: """
             Lists the latest version of each decision, or all versions of one. FILE KEY is what "thalweg delete" \
@@ -24,8 +46,6 @@ package struct DecisionsCommand: AsyncParsableCommand {
     @OptionGroup var list: ListOptions
     @OptionGroup var common: CommonOptions
 
-    package init() {}
-
     private static let format = ListFormat(
         emptyText: "no decisions are deployed",
         columns: [.text("ID"), .number("VERSION"), .key("KEY"), .key("FILE KEY").dropped(2), .text("NAME").dropped(1)],
@@ -37,7 +57,7 @@ package struct DecisionsCommand: AsyncParsableCommand {
         }
     )
 
-    package func run() async throws {
+    func run() async throws {
         try await self.common.perform { session in
             var search = SearchRequest(
                 collection: "/decision-definitions",

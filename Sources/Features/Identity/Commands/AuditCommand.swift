@@ -2,7 +2,7 @@ import CommandLineClient
 import CommandParsing
 import JSON
 
-struct AuditCommand: AsyncParsableCommand {
+struct AuditCommand: AsyncParsableCommand, Noun {
     static let configuration = CommandConfiguration(
         commandName: "audit",
         abstract: "List the audit log, and verify its integrity.",
@@ -11,7 +11,13 @@ struct AuditCommand: AsyncParsableCommand {
               thalweg audit list --actor ada
               thalweg audit verify
             """,
-        subcommands: [List.self, Verify.self]
+        subcommands: [List.self, ShowCommand<Self>.self, Verify.self]
+    )
+
+    static let lookup = ItemLookup(
+        "audit entry",
+        in: SearchRequest(collection: "/audit-logs", subject: "the audit log"),
+        by: "auditLogKey"
     )
 
     struct List: AsyncParsableCommand {

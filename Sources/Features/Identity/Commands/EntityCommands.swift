@@ -3,7 +3,7 @@ import CommandParsing
 import JSON
 
 /// Users, roles, groups, tenants or mapping rules: their commands differ only in these words.
-protocol EntityFamily {
+protocol EntityFamily: Noun {
     static var noun: String { get }
     /// In paths.
     static var collection: String { get }
@@ -13,6 +13,11 @@ protocol EntityFamily {
 }
 
 extension EntityFamily {
+    static var lookup: ItemLookup {
+        let search = SearchRequest(collection: "/\(Self.collection)", subject: "\(Self.noun)s")
+        return ItemLookup(Self.noun, example: Self.noun == "user" ? "grace" : "sales", in: search, by: Self.idName)
+    }
+
     static var format: ListFormat {
         ListFormat(none: "no \(Self.collection)", ["ID": Self.idName, "NAME": "name", "DESCRIPTION": "description"])
     }
@@ -137,7 +142,7 @@ struct MappingRulesCommand: AsyncParsableCommand, EntityFamily {
             Example:
               thalweg mapping-rules create on-call --claim groups --value sre
             """,
-        subcommands: [EntityList<Self>.self, Create.self, EntityDelete<Self>.self]
+        subcommands: [EntityList<Self>.self, ShowCommand<Self>.self, Create.self, EntityDelete<Self>.self]
     )
 
     struct Create: AsyncParsableCommand {
@@ -286,7 +291,8 @@ struct Members: ParsableArguments {
 
     fileprivate static func commands<Family: EntityFamily>(of: Family.Type) -> [any ParsableCommand.Type] {
         [
-            EntityList<Family>.self, EntityCreate<Family>.self, EntityDelete<Family>.self, MemberList<Family>.self,
+            EntityList<Family>.self, ShowCommand<Family>.self, EntityCreate<Family>.self, EntityDelete<Family>.self,
+            MemberList<Family>.self,
             MemberAdd<Family>.self, MemberRemove<Family>.self,
         ]
     }

@@ -84,7 +84,9 @@ struct UsersCommand: AsyncParsableCommand, EntityFamily {
             Example:
               thalweg users create grace --role developer
             """,
-        subcommands: [EntityList<Self>.self, Create.self, Password.self, EntityDelete<Self>.self]
+        subcommands: [
+            EntityList<Self>.self, ShowCommand<Self>.self, Create.self, Password.self, EntityDelete<Self>.self,
+        ]
     )
 
     struct Create: AsyncParsableCommand {

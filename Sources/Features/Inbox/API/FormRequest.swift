@@ -68,6 +68,11 @@ struct FormRequest {
         }
     }
 
+    /// What the variables hold for the fields that the form shows, at first or with what was entered.
+    func shown(in resolved: ResolvedForm, entered: JSONObject) async throws -> ShownValues {
+        entered.isEmpty ? resolved.shown : try await self.resolve(JSONObject()).shown.adding(resolved.shown)
+    }
+
     /// Whether a visible component has this file from the variables. A reference that the caller enters opens nothing.
     func shows(file id: String, entered: JSONObject) async throws -> Bool {
         guard JSONValue.object(self.variables).refers(to: id) else { return false }
@@ -89,7 +94,7 @@ struct FormRequest {
             throw Problem.invalid((["Correct these fields of the form:"] + lines).joined(separator: "\n"))
         }
         try await FormFiles(self.call, tenantID: self.tenantID).check(resolved.uploads)
-        return self.form.generated?.submitted(resolved.variables) ?? resolved.variables
+        return self.form.generated?.submitted(resolved.variables, over: self.variables) ?? resolved.variables
     }
 }
 

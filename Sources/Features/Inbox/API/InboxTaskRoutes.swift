@@ -11,7 +11,7 @@ import ProcessesFeature
 enum InboxTaskRoutes {
     private static let path = "/thalweg/v1/inbox/tasks/{userTaskKey}"
     /// Of a value in the editor of a task without a form.
-    private static let editedBytes = 100_000
+    fileprivate static let editedBytes = 100_000
     static let toComplete = RouteNeed.oneOf(
         ["COMPLETE", "UPDATE"].flatMap { [Permission.process("\($0)_USER_TASK"), Permission.userTask($0)] }
     )
@@ -27,9 +27,10 @@ enum InboxTaskRoutes {
             gives: [
                 "components": Shape.list(.variables).orNull, "isValid": .boolean,
                 "variables": [["name": .text, "json": Shape.text.orNull]],
-                "allowed": ["claim update complete": .boolean],
+                "shown": .variables, "allowed": ["claim update complete": .boolean],
             ],
-            note: "Needs the permission to read the task. `variables` are those of a task without a form",
+            note: "Needs the permission to read the task. `variables` are those of a task without a form. "
+                + "`shown` is what a completion can be `basedOn`",
             handler: evaluate
         ),
         Route(
@@ -38,7 +39,8 @@ enum InboxTaskRoutes {
             "Check values against a task's form, and complete the task",
             needs: toComplete,
             audit: .userTask.action("COMPLETE"),
-            takes: FormRequest.shape,
+            takes: FormRequest.shape.and(["basedOn?": .variables]),
+            note: "With `basedOn`, 409 if a value that the form has `shown` has changed since",
             handler: complete
         ),
         Route(
@@ -75,20 +77,7 @@ enum InboxTaskRoutes {
     private static func evaluate(_ call: Call) async throws -> Response {
         let task = try await InboxTask(call)
         try task.requireOpen()
-        let values = try FormRequest.values(of: call)
-        let resolved = try await task.form()?.resolve(values)
-        var variables: [JSONValue] = []
-        if resolved == nil {
-            // Without a form, nothing says which of the instance's variables are meant for a task worker.
-            let readsInstance = call.access?.allows(.readInstance, on: task.processID) ?? true
-            let members = try await call.seeingAll.taskVariables(isLocal: !readsInstance).members
-            variables = members.sorted { $0.key < $1.key }.map { member in
-                let bytes = member.value.serialized()
-                let json: JSONValue =
-                    bytes.count > Self.editedBytes ? .null : .string(String(decoding: bytes, as: UTF8.self))
-                return JSONValue(members: ["name": .string(member.key), "json": json])
-            }
-        }
+        let (resolved, variables, shown) = try await task.contents()
         let allowed = JSONValue(members: [
             "claim": .bool(task.allows("CLAIM")), "update": .bool(task.allows("UPDATE")),
             "complete": .bool(task.allows("COMPLETE") && !task.belongsToAnother),
@@ -97,7 +86,7 @@ enum InboxTaskRoutes {
             JSONValue(members: [
                 "components": resolved.map { .array($0.components) } ?? .null,
                 "isValid": .bool(resolved?.violations.isEmpty ?? true), "variables": .array(variables),
-                "allowed": allowed,
+                "shown": shown.json, "allowed": allowed,
             ])
         )
     }
@@ -106,6 +95,7 @@ enum InboxTaskRoutes {
     private static func complete(_ call: Call) async throws -> Response {
         let task = try await InboxTask(call)
         try task.requireCompletion()
+        try await task.requireUnchanged()
         let variables = try await task.form()?.submission() ?? FormRequest.values(of: call)
         return try await call.perform(
             .completeUserTask(task.key, variables: try FormRequest.document(variables), action: nil)
@@ -186,6 +176,43 @@ private struct InboxTask {
         let variables = try await self.call.seeingAll.taskVariables()
         let seed = UInt64(truncatingIfNeeded: self.key.rawValue)
         return FormRequest(call: self.call, form: form, tenantID: self.tenantID, variables: variables, seed: seed)
+    }
+
+    /// The form with the request's values, or else the variables to edit.
+    func contents() async throws -> (form: ResolvedForm?, variables: [JSONValue], shown: ShownValues) {
+        let values = try FormRequest.values(of: self.call)
+        if let form = try await self.form() {
+            let resolved = try await form.resolve(values)
+            return (resolved, [], try await form.shown(in: resolved, entered: values))
+        }
+        // Without a form, nothing says which of the instance's variables are meant for a task worker.
+        let readsInstance = self.call.access?.allows(.readInstance, on: self.processID) ?? true
+        let members = try await self.call.seeingAll.taskVariables(isLocal: !readsInstance).members
+        var shown = JSONObject()
+        let variables = members.sorted { $0.key < $1.key }.map { member in
+            let bytes = member.value.serialized()
+            let json: JSONValue =
+                bytes.count > InboxTaskRoutes.editedBytes ? .null : .string(String(decoding: bytes, as: UTF8.self))
+            if !json.isNull { shown.set(member.key, json) }
+            return JSONValue(members: ["name": .string(member.key), "json": json])
+        }
+        return (nil, variables, ShownValues(.object(shown)))
+    }
+
+    /// Refuses a request whose user has not seen the present values.
+    func requireUnchanged() async throws {
+        guard let bytes = try self.call.object(isRequired: false).json("basedOn") else { return }
+        guard let seen = try? JSONParser.parse(bytes), seen.objectValue != nil else {
+            throw Problem.invalid("'basedOn' must be an object: the 'shown' of the task's form")
+        }
+        // Comparing with an ended task would tell what later steps have set. The command refuses it.
+        guard (try? self.requireOpen()) != nil else { return }
+        guard let place = try await self.contents().shown.firstChange(since: ShownValues(seen)) else { return }
+        throw Problem(
+            status: 409,
+            title: "INVALID_STATE",
+            detail: "\(Problem.quoted(place)) was changed meanwhile. Look at the task, and complete it again"
+        )
     }
 
     private func names(_ field: String) -> [String] {

@@ -25,7 +25,7 @@ enum TaskNoteRoutes {
             needs: .login,
             audit: .userTask,
             query: personShape,
-            gives: ["values": Shape.variables.orNull],
+            gives: ["values": Shape.variables.orNull, "version": .key],
             note: "Needs the permission to read the task. " + personNote,
             handler: draft
         ),
@@ -36,8 +36,10 @@ enum TaskNoteRoutes {
             needs: InboxTaskRoutes.toComplete,
             audit: RouteAudit.userTask.readOnly,
             takes: FormRequest.shape,
-            query: personShape,
-            note: "Without `values`, the draft is removed. " + personNote,
+            query: personShape.and(["basedOn?": .key]),
+            answers: [.done, .json(["version": .key])],
+            note: "Without `values`, the draft is removed. With `basedOn`, it gives the new `version`, or 409 if the "
+                + "draft has another one. " + personNote,
             handler: save
         ),
         Route(
@@ -76,7 +78,8 @@ enum TaskNoteRoutes {
         ])
         let note = try await call.seeingAll.page(SearchRequest(view: view, filter: filter, limit: 1)).rows.first
         let text = note?.text("draft", of: view) ?? ""
-        return .json(JSONValue(members: ["values": text.isEmpty ? .null : try JSONParser.parse(text)]))
+        let values = text.isEmpty ? .null : try JSONParser.parse(text)
+        return .json(JSONValue(members: ["values": values, "version": version(of: text)]))
     }
 
     @Sendable
@@ -84,13 +87,16 @@ enum TaskNoteRoutes {
         let values = try FormRequest.values(of: call)
         let bytes = JSONValue.object(values).serialized()
         guard bytes.count <= SaveTaskDraft.byteLimit else {
-            throw Problem.invalid("A draft can have at most \(SaveTaskDraft.byteLimit >> 10) KiB. Attach long texts")
+            throw Problem.invalid("A draft can have at most \(SaveTaskDraft.byteLimit >> 20) MiB. Attach long texts")
         }
         let draft = values.isEmpty ? nil : String(decoding: bytes, as: UTF8.self)
-        return try await call.perform(
-            Command(SaveTaskDraft(draft, of: try call.key("userTaskKey"), by: try call.person()))
-        )
+        let basedOn = try call.queryText("basedOn").map { try Call.key($0, name: "basedOn").rawValue }
+        let command = SaveTaskDraft(draft, of: try call.key("userTaskKey"), by: try call.person(), basedOn: basedOn)
+        let done = try await call.perform(Command(command))
+        return basedOn == nil ? done : .json(JSONValue(members: ["version": version(of: draft)]))
     }
+
+    private static func version(of draft: String?) -> JSONValue { .string(String(SaveTaskDraft.version(of: draft))) }
 
     @Sendable
     private static func delegate(_ call: Call) async throws -> Response {

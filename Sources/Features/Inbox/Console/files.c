@@ -29,8 +29,14 @@ static const void *const files[] = {
     "assets/form/markdown.mjs", (const unsigned char[]){
 #embed "assets/form/markdown.mjs"
     , 0},
+    "assets/form/merging.mjs", (const unsigned char[]){
+#embed "assets/form/merging.mjs"
+    , 0},
     "assets/form/moments.mjs", (const unsigned char[]){
 #embed "assets/form/moments.mjs"
+    , 0},
+    "assets/form/outdated.mjs", (const unsigned char[]){
+#embed "assets/form/outdated.mjs"
     , 0},
     "assets/form/plain.mjs", (const unsigned char[]){
 #embed "assets/form/plain.mjs"

@@ -8,21 +8,28 @@ package struct SaveTaskDraft: CommandKind, FieldCoded {
     package static let name = "SAVE_USER_TASK_DRAFT"
     package static let since: FeatureLevel = 3
     package static let blank = Self(nil, of: Key(0), by: "")
-    package static let byteLimit = 256 << 10
+    package static let byteLimit = 1 << 20
 
     private var key: Key
     private var person: String
     private var draft: String?
+    private var basedOn: Int64?
 
-    /// - Parameter draft: a JSON object; nil removes the draft.
-    package init(_ draft: String?, of key: Key, by person: String) {
+    /// - Parameters:
+    ///   - draft: a JSON object; nil removes the draft.
+    ///   - basedOn: the only version that may be replaced; nil for any.
+    package init(_ draft: String?, of key: Key, by person: String, basedOn: Int64? = nil) {
         (self.draft, self.key, self.person) = (draft, key, person)
+        self.basedOn = basedOn
     }
+
+    package static func version(of draft: String?) -> Int64 { StableHash.of(Array((draft ?? "").utf8)) }
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("userTaskKey", &key)
         try visitor.field("person", &person)
         try visitor.field("draft", &draft)
+        try visitor.field("basedOn", &basedOn, since: 4)
     }
 
     package var group: GroupID { EngineGroups.instances }
@@ -35,7 +42,12 @@ package struct SaveTaskDraft: CommandKind, FieldCoded {
     }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
-        try transaction.changeNote(of: person, at: key) { $0.draft = draft }
+        try transaction.changeNote(of: person, at: key) { note in
+            if let basedOn, basedOn != Self.version(of: note.draft) {
+                throw Rejection(.invalidState, "The draft was changed meanwhile. Read it, and save again")
+            }
+            note.draft = draft
+        }
         return .done
     }
 }
@@ -137,13 +149,14 @@ extension Transaction {
             .scan(TaskNoteRecord.element, [.key(task.elementInstanceKey), .text(person)], limit: 1).first
     }
 
-    fileprivate func changeNote(of person: String, at key: Key, _ change: (inout TaskNoteRecord) -> Void) throws {
+    fileprivate func changeNote(of person: String, at key: Key, _ change: (inout TaskNoteRecord) throws -> Void) throws
+    {
         guard let task = try state.userTask(key), !task.state.isFinal else {
             throw Rejection(.notFound, "No open user task with key \(key) exists. It may have been completed")
         }
         let known = try note(of: person, at: task)
         var row = known ?? TaskNoteRecord(userTaskKey: key, elementInstanceKey: task.elementInstanceKey, person: person)
-        change(&row)
+        try change(&row)
         if row.draft == nil, row.delegate == nil {
             if known != nil { try emit(TaskNoteRemoved(row.id)) }
         } else if known == nil {

@@ -10,8 +10,10 @@ package typealias DeploymentCompiler =
     @Sendable ([DeploymentResource], Call) async throws -> (resources: [DeploymentResource], warnings: [String])
 
 /// Deployments of models and bundles.
-struct DeploymentRoutes {
-    let compile: DeploymentCompiler
+package struct DeploymentRoutes: Sendable {
+    private let compile: DeploymentCompiler
+
+    package init(compile: @escaping DeploymentCompiler) { self.compile = compile }
 
     private static let nameLengthLimit = 1024
     private static let resourceLimit = 500
@@ -41,6 +43,10 @@ struct DeploymentRoutes {
         "form": .anyOf([["formId resourceName tenantId": .text, "version": .integer, "formKey": .key], .null]),
     ]
 
+    package static let resultShape: Shape = [
+        "deploymentKey": .key, "tenantId": .text, "deployments": [deployedShape], "warnings?": [["message": .text]],
+    ]
+
     var route: Route {
         Route(
             .POST,
@@ -50,22 +56,24 @@ struct DeploymentRoutes {
             audit: .resource.action("CREATE"),
             body: .multipart,
             takes: ["resources": [.file], "tenantId?": .tenant],
-            gives: [
-                "deploymentKey": .key, "tenantId": .text, "deployments": [Self.deployedShape],
-                "warnings?": [["message": .text]],
-            ],
-            handler: deploy
-        )
+            gives: Self.resultShape
+        ) { try await deploy($0) { .deploy(resources: $0, tenantID: $1) } }
     }
 
-    @Sendable
-    private func deploy(_ call: Call) async throws -> Response {
+    /// - Parameters:
+    ///   - ownPart: the name of the parts that the route has read itself.
+    ///   - command: deploys the files for a tenant.
+    package func deploy(
+        _ call: Call,
+        skipping ownPart: String? = nil,
+        command: ([DeploymentResource], String) -> Command
+    ) async throws -> Response {
         let contentType = call.request.header("Content-Type")
         let bytes = call.request.body
         let body = try MultipartBody(bytes, contentType: contentType)
         var resources: [DeploymentResource] = []
         var tenantID = defaultTenantID
-        for part in body.parts {
+        for part in body.parts where part.name != ownPart {
             if part.filename != nil || part.name == "resources" {
                 resources.append(try Self.resource(part, of: body))
             } else if part.name == "tenantId" {
@@ -84,7 +92,7 @@ struct DeploymentRoutes {
         let written = resources
         let warnings: [String]
         (resources, warnings) = try await compile(resources, call)
-        let answer = try await call.submit(.deploy(resources: resources, tenantID: tenantID))
+        let answer = try await call.submit(command(resources, tenantID))
         guard let deployment = answer.deployment else { throw Call.unexpectedAnswer(Command.Deploy.name) }
         call.note?.set(created: deployment.key, tenantID: deployment.tenantID)
         // The deployment has succeeded even if this query fails.

@@ -1,9 +1,9 @@
 import CommandLineClient
-import CommandParsing
+package import CommandParsing
 import JSON
 
-struct InstanceCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct InstanceCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "instance",
         abstract: "Show the details of one process instance.",
         discussion: """
@@ -36,11 +36,13 @@ struct InstanceCommand: AsyncParsableCommand {
 
     @OptionGroup var common: CommonOptions
 
-    func validate() throws {
+    package init() {}
+
+    package func validate() throws {
         try Self.require("--limit", self.limit, in: 1...SearchRequest.pageLimit)
     }
 
-    func run() async throws {
+    package func run() async throws {
         try await self.common.perform { session in
             var shown: InstanceDetails?
             while true {

@@ -5,6 +5,20 @@ import JSON
 struct InstancesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "instances",
+        abstract: "List process instances, or show one.",
+        discussion: """
+            Examples:
+              thalweg instances --process order --state active
+              thalweg instances show 2251799813685260
+            """,
+        subcommands: [InstancesListCommand.self, InstancesShowCommand.self],
+        defaultSubcommand: InstancesListCommand.self
+    )
+}
+
+struct InstancesListCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list",
         abstract: "List process instances, newest first.",
         discussion: """
             An exclamation mark after the state means that the instance has an open incident.
@@ -69,12 +83,42 @@ struct InstancesCommand: AsyncParsableCommand {
             try await session.list(search, options: self.list, format: .processInstances)
         }
     }
-
 }
 
-struct IncidentsCommand: AsyncParsableCommand {
+struct InstancesShowCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "show",
+        abstract: "Show the details of one process instance, as \"thalweg instance\" does.",
+        discussion: """
+            Example:
+              thalweg instances show 2251799813685252 --watch
+            """
+    )
+
+    @OptionGroup var instance: InstanceCommand
+
+    func run() async throws { try await self.instance.run() }
+}
+
+struct IncidentsCommand: AsyncParsableCommand, Noun {
     static let configuration = CommandConfiguration(
         commandName: "incidents",
+        abstract: "List incidents, or show one with its whole message.",
+        discussion: """
+            Examples:
+              thalweg incidents --process order
+              thalweg incidents show 2251799813685260
+            """,
+        subcommands: [IncidentsListCommand.self, ShowCommand<Self>.self],
+        defaultSubcommand: IncidentsListCommand.self
+    )
+
+    static let lookup = ItemLookup("incident", in: .incidents(processID: nil, state: nil), by: "incidentKey")
+}
+
+struct IncidentsListCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list",
         abstract: "List incidents: failures that need an operator.",
         discussion: """
             Shows open incidents by default. Use --state for others: active, pending, resolved, migrated or all.
@@ -105,9 +149,25 @@ struct IncidentsCommand: AsyncParsableCommand {
     }
 }
 
-struct JobsCommand: AsyncParsableCommand {
+struct JobsCommand: AsyncParsableCommand, Noun {
     static let configuration = CommandConfiguration(
         commandName: "jobs",
+        abstract: "List jobs, or show one.",
+        discussion: """
+            Examples:
+              thalweg jobs --state failed
+              thalweg jobs show 2251799813685260
+            """,
+        subcommands: [JobsListCommand.self, ShowCommand<Self>.self],
+        defaultSubcommand: JobsListCommand.self
+    )
+
+    static let lookup = ItemLookup("job", in: .jobs(type: nil, state: nil), by: "jobKey")
+}
+
+struct JobsListCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list",
         abstract: "List jobs, newest first.",
         discussion: """
             States: created, completed, failed, timed_out, canceled, error_thrown, retries_updated.

@@ -9,7 +9,7 @@ package var processCommands: Subcommands {
             ModifyCommand.self, RewindCommand.self, RepeatCommand.self, RebindCommand.self, MigrateCommand.self,
             MigrationsCommand.self, VariablesCommand.self, IncidentsCommand.self, ResolveCommand.self,
             ImportCommand.self,
-            TasksCommand.self, PublishCommand.self, SignalCommand.self,
+            OperationsCommand.self, TasksCommand.self, MessagesCommand.self, PublishCommand.self, SignalCommand.self,
         ],
         .jobs: [JobsCommand.self, WorkCommand.self],
     ]

@@ -3,21 +3,24 @@ import CommandParsing
 import JSON
 
 /// `tasks`: user tasks. The default subcommand lists them.
-struct TasksCommand: AsyncParsableCommand {
+struct TasksCommand: AsyncParsableCommand, Noun {
     static let configuration = CommandConfiguration(
         commandName: "tasks",
-        abstract: "List, assign and complete user tasks.",
+        abstract: "List, show, assign and complete user tasks.",
         discussion: """
             Examples:
               thalweg tasks --assignee ada
               thalweg tasks complete 2251799813685301
             """,
         subcommands: [
-            TasksListCommand.self, TasksClaimCommand.self, TasksAssignCommand.self, TasksUnassignCommand.self,
+            TasksListCommand.self, ShowCommand<Self>.self, TasksClaimCommand.self, TasksAssignCommand.self,
+            TasksUnassignCommand.self,
             TasksCompleteCommand.self,
         ],
         defaultSubcommand: TasksListCommand.self
     )
+
+    static let lookup = ItemLookup("user task", in: .userTasks(assignee: nil, state: nil), by: "userTaskKey")
 }
 
 struct TasksListCommand: AsyncParsableCommand {

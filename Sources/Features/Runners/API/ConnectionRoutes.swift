@@ -33,7 +33,8 @@ enum ConnectionRoutes {
                 "type": .anyOf([.words(ConnectionForm.types), .matching("^[a-z][a-z0-9_]*[.][a-z][A-Za-z0-9_]*$")]),
                 "settings? secrets?": .variables, "processes?": [.text],
             ],
-            query: .inTenant,
+            query: .inTenantBasedOn,
+            note: "With `basedOn`, 409 unless that is its `updatedAt`, or `none` and it is new",
             handler: save
         ),
         Route(.DELETE, path, "Remove a connection", needs: keeper, audit: .resource, query: .inTenant) {
@@ -78,7 +79,9 @@ enum ConnectionRoutes {
     @Sendable
     private static func save(_ call: Call) async throws -> Response {
         var row = ConnectionRecord.blank
-        (row.name, row.tenantID) = (try name(call), try call.queriedTenantID())
+        row.name = try name(call)
+        let query = try call.conditionalQuery()
+        row.tenantID = query.tenantID
         let body = try call.object()
         let form = try ConnectionForm(body)
         try await form.check(asTypeOfPlugin: call)
@@ -95,7 +98,7 @@ enum ConnectionRoutes {
             )
         }
         // Sealed anew each time, so a repetition would not match its receipt; and it needs none.
-        _ = try await call.submitFurther(Command(SaveConnection(row)))
+        _ = try await call.submitFurther(Command(SaveConnection(row, basedOn: query.basedOn)))
         return .done()
     }
 

@@ -5,7 +5,7 @@ import JSON
 import JobKit
 import ProcessKit
 
-struct ConnectionsCommand: AsyncParsableCommand {
+struct ConnectionsCommand: AsyncParsableCommand, Noun {
     static let configuration = CommandConfiguration(
         commandName: "connections",
         abstract: "Manage connections: the addresses and secrets that built-in jobs use.",
@@ -16,8 +16,20 @@ struct ConnectionsCommand: AsyncParsableCommand {
               thalweg connections set shop --setting url=https://shop.example.com/api
               thalweg connections test shop
             """,
-        subcommands: [List.self, Set.self, Test.self, Delete.self],
+        subcommands: [List.self, ShowCommand<Self>.self, Set.self, Test.self, Delete.self],
         defaultSubcommand: List.self
+    )
+
+    static let lookup = ItemLookup(
+        "connection",
+        example: "shop",
+        in: SearchRequest(
+            collection: "/connections",
+            subject: "connections",
+            root: APIRequest.ownRoot,
+            filtersByTenant: true
+        ),
+        by: "name"
     )
 
     private static func request(

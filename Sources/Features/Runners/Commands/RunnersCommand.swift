@@ -3,7 +3,7 @@ import CommandParsing
 import JSON
 import ProcessKit
 
-struct RunnersCommand: AsyncParsableCommand {
+struct RunnersCommand: AsyncParsableCommand, Noun {
     static let configuration = CommandConfiguration(
         commandName: "runners",
         abstract: "List, pause and resume the cluster's runners.",
@@ -14,8 +14,15 @@ struct RunnersCommand: AsyncParsableCommand {
               thalweg runners
               thalweg runners pause runner-plant-4711
             """,
-        subcommands: [List.self, Pause.self, Resume.self],
+        subcommands: [List.self, ShowCommand<Self>.self, Pause.self, Resume.self],
         defaultSubcommand: List.self
+    )
+
+    static let lookup = ItemLookup(
+        "runner",
+        example: "runner-plant-4711",
+        in: SearchRequest(collection: "/runners", subject: "runners", root: APIRequest.ownRoot, filtersByTenant: false),
+        by: "name"
     )
 
     struct List: AsyncParsableCommand {

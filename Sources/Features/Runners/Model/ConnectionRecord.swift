@@ -107,11 +107,17 @@ package struct SaveConnection: CommandKind, FieldCoded {
     private static let tenantLimit = 1_000
 
     private var row: ConnectionRecord
+    private var basedOn: Int64?
 
-    package init(_ row: ConnectionRecord) { self.row = row }
+    /// - Parameter basedOn: the time of its last change, or 0 if it is new; nil replaces whatever is there.
+    package init(_ row: ConnectionRecord, basedOn: Int64? = nil) {
+        self.row = row
+        self.basedOn = basedOn
+    }
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try row.fields(&visitor)
+        try visitor.field("basedOn", &basedOn, since: 4)
     }
 
     package var group: GroupID { 1 }
@@ -126,7 +132,12 @@ package struct SaveConnection: CommandKind, FieldCoded {
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         var row = row
-        if let old = try transaction.state.connection(row.name, tenantID: row.tenantID) {
+        let old = try transaction.state.connection(row.name, tenantID: row.tenantID)
+        if let basedOn, basedOn != (old?.updatedAt.rawValue ?? 0) {
+            let event = old == nil ? "removed" : basedOn == 0 ? "created" : "changed"
+            throw Rejection(.invalidState, "'\(row.name)' was \(event) meanwhile. Look at it, and save again")
+        }
+        if let old {
             (row.key, row.usedBy, row.lastUsedAt) = (old.key, old.usedBy, old.lastUsedAt)
         } else {
             let rows = transaction.state.rows(ConnectionRecord.self)
@@ -139,7 +150,8 @@ package struct SaveConnection: CommandKind, FieldCoded {
             }
             row.key = transaction.newKey()
         }
-        row.updatedAt = transaction.now
+        // The time serves as a version, so a conditional change never repeats the last one.
+        row.updatedAt = max(transaction.now, GroupTime(basedOn ?? 0).later(by: basedOn == nil ? 0 : 1))
         try transaction.emit(ConnectionSaved(row))
         return .done
     }

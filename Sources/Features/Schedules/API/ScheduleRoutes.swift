@@ -12,6 +12,7 @@ enum ScheduleRoutes {
     private static let one = "\(root)/schedules/{name}"
     private static let calendar = "\(root)/calendars/{name}"
 
+    private static let basedOnNote = "With `basedOn`, 409 unless that is its `changeDate`, or `none` and it is new"
     private static let savedShape: Shape = ["result": .words(["CREATED", "CHANGED", "UNCHANGED"])]
     private static let scheduleShape: Shape = [
         "description? processDefinitionId? cron? every? at? timeZone? calendar? startsAt? endsAt?": .name,
@@ -106,12 +107,13 @@ enum ScheduleRoutes {
             needs: .oneOf([.createInstance]),
             audit: .resource,
             takes: scheduleShape,
-            query: .inTenant,
+            query: .inTenantBasedOn,
             gives: savedShape.and(["scheduleKey": .key, "warnings?": [.text]]),
-            note: "See [schedules](../guides/schedules.md) for the fields"
+            note: "See [schedules](../guides/schedules.md) for the fields. " + basedOnNote
         ) { call in
-            let (definition, secret) = try WebhookRoutes.separatingSecret(of: call)
-            let command = SaveSchedule(try address(call), definition: definition, secret: secret)
+            let (target, basedOn) = try conditionalAddress(call)
+            let (definition, secret) = try WebhookRoutes.separatingSecret(of: call, for: target)
+            let command = SaveSchedule(target, definition: definition, secret: secret, basedOn: basedOn)
             var result = try await save(command, "scheduleKey", call)
             let filter = (try? JSONParser.parse(definition))?.objectValue?["event"]?.objectValue?["filter"]?.stringValue
             let findings = filter.map(FEELChecker.findings(inEventFilter:)) ?? []
@@ -135,10 +137,12 @@ enum ScheduleRoutes {
             needs: .oneOf([.createInstance]),
             audit: .resource,
             takes: ["description? ics?": .name, "workdays? extraWorkdays?": [.name], "holidays?": .list(holidayShape)],
-            query: .inTenant,
-            gives: savedShape.and(["calendarKey": .key])
+            query: .inTenantBasedOn,
+            gives: savedShape.and(["calendarKey": .key]),
+            note: basedOnNote
         ) { call in
-            let command = ChangeCalendar(try address(call), definition: try call.jsonBody())
+            let (target, basedOn) = try conditionalAddress(call)
+            let command = ChangeCalendar(target, definition: try call.jsonBody(), basedOn: basedOn)
             return .json(JSONValue.object(try await save(command, "calendarKey", call)))
         },
         Route(
@@ -201,6 +205,11 @@ enum ScheduleRoutes {
     /// The name in the path, within the tenant of the query.
     static func address(_ call: Call, name: String? = nil) throws(Problem) -> ScheduleAddress {
         ScheduleAddress(name ?? Call.unescaped(call.parameter.utf8), tenantID: try call.queriedTenantID())
+    }
+
+    private static func conditionalAddress(_ call: Call) throws(Problem) -> (ScheduleAddress, basedOn: Int64?) {
+        let query = try call.conditionalQuery()
+        return (ScheduleAddress(Call.unescaped(call.parameter.utf8), tenantID: query.tenantID), query.basedOn)
     }
 
     static func answer(to command: some ScheduleCommand, _ call: Call) async throws -> ScheduleAnswer {

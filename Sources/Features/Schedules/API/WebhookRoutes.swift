@@ -27,7 +27,9 @@ enum WebhookRoutes {
     private static let secretPrefix = "whsec_"
 
     /// Takes `webhook.secret` out of a definition, which others may read, and encrypts it.
-    static func separatingSecret(of call: Call) throws(Problem) -> (definition: [UInt8], secret: [UInt8]) {
+    static func separatingSecret(of call: Call, for target: ScheduleAddress) throws(Problem) -> (
+        definition: [UInt8], secret: [UInt8]
+    ) {
         let body = try call.jsonBody()
         guard var definition = (try? JSONParser.parse(body))?.objectValue,
             var webhook = definition["webhook"]?.objectValue,
@@ -38,8 +40,7 @@ enum WebhookRoutes {
         else { throw .invalid("'webhook.secret' must be '\(secretPrefix)' followed by 24 to 64 bytes in Base64") }
         definition.set("webhook", .object(webhook))
         // The same request must make the same command, to be found unchanged or to match its receipt.
-        let context = context(of: try ScheduleRoutes.address(call))
-        let sealed = try call.secretBox().seal(secret, context: context, isRepeatable: true)
+        let sealed = try call.secretBox().seal(secret, context: context(of: target), isRepeatable: true)
         return (JSONValue.object(definition).serialized(), Array(sealed.utf8))
     }
 

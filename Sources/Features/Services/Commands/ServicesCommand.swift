@@ -1,8 +1,8 @@
-import CommandLineClient
+package import CommandLineClient
 package import CommandParsing
 import JSON
 
-package struct ServicesCommand: AsyncParsableCommand {
+package struct ServicesCommand: AsyncParsableCommand, Noun {
     package static let configuration = CommandConfiguration(
         commandName: "services",
         abstract: "List services and their providers, try a selection rule, and show bindings.",
@@ -13,9 +13,19 @@ package struct ServicesCommand: AsyncParsableCommand {
               thalweg services
               thalweg services select restaurant --rule 'services[seats >= 80]'
             """,
-        subcommands: [ListServicesCommand.self, SelectServiceCommand.self, BindingsCommand.self],
+        subcommands: [
+            ListServicesCommand.self, ShowCommand<Self>.self, SelectServiceCommand.self, BindingsCommand.self,
+        ],
         defaultSubcommand: ListServicesCommand.self
     )
+
+    package static let lookup = ItemLookup("service", example: "restaurant") { name, session in
+        let body = JSONFields(texts: ["service": name, "tenantId": session.connection.tenant])
+        let request = APIRequest(.post, "services", "listing", root: APIRequest.ownRoot, body: body, about: "services")
+        let items = try SearchPage(try await session.connection.send(request)).items
+        // Several descriptions may offer one service.
+        return items.first { $0.text("description") == name } ?? (items.count > 1 ? .array(items) : items.first)
+    }
 
     package init() {}
 }

@@ -21,6 +21,7 @@ struct DrillCommand: AsyncParsableCommand {
               thalweg drill list --context production
             """,
         subcommands: [DrillRunCommand.self, DrillListCommand.self, DrillShowCommand.self, DrillCheckCommand.self],
-        defaultSubcommand: DrillRunCommand.self
+        defaultSubcommand: DrillRunCommand.self,
+        aliases: ["drills"]
     )
 }

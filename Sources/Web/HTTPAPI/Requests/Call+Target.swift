@@ -75,6 +75,10 @@ extension Call {
     /// tenant.
     package func queriedTenantID() throws(Problem) -> String {
         try self.checkQuery(self.request.method == .GET ? ["tenantId", "consistency"] : ["tenantId"])
+        return try self.tenantOfQuery()
+    }
+
+    func tenantOfQuery() throws(Problem) -> String {
         let given = self.queryValues("tenantId")
         return try self.tenantID(named: given.isEmpty ? defaultTenantID : given.joined(separator: ","))
     }

@@ -12,8 +12,8 @@ enum AboutRoutes {
             "Get what this node says of itself, and what the caller may do",
             needs: .login,
             gives: [
-                "version clusterId": .text, "nodeId": .integer, "name colour": .text.orNull, "addresses": [.text],
-                "hasLogin hasTenants": .boolean,
+                "version clusterId": .text, "nodeId featureLevel": .integer, "name colour": .text.orNull,
+                "addresses": [.text], "hasLogin hasTenants": .boolean,
                 "caller": [
                     "username": .text.orNull, "isAdministrator": .boolean, "tenantIds": [.text],
                     "permissions": [["resourceType permissionType": .text, "resourceIds": [.text]]],
@@ -30,6 +30,7 @@ enum AboutRoutes {
             writer.member("version", status.version)
             writer.member("clusterId", status.clusterID)
             writer.member("nodeId", status.nodeID)
+            writer.member("featureLevel", status.featureLevel)
             writer.optionalMember("name", console.name)
             writer.optionalMember("colour", console.colour)
             writer.stringsMember("addresses", console.addresses)

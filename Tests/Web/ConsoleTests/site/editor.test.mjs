@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { load } from './site.mjs';
 
 const { completionsAt } = await load('editor/completion.mjs');
-const { differenceOf, hunksOf } = await load('editor/difference.mjs');
+const { differenceOf, hunksOf } = await load('difference.mjs');
 const { decodedFile } = await load('editor/files.mjs');
 const { entriesOf, nameIn, stepsIn, tokensOf } = await load('editor/yaml.mjs');
 

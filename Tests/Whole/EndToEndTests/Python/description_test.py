@@ -166,6 +166,14 @@ def walk_decisions():
     step("POST /thalweg/v1/trials/decision", {"content": decision, "decisionId": "discount", "variables": body["variables"]})
     step("POST /thalweg/v1/trials/form", {"content": form})
     step("GET /thalweg/v1/deployed-files", query={"kind": "decision", "id": "discount"})
+    step("PUT /thalweg/v1/drafts/{name}", {"text": "a", "details": {"fileName": "a.form"}}, name="spare")
+    step("DELETE /thalweg/v1/drafts/{name}", name="spare")
+    step("PUT /thalweg/v1/drafts/{name}", {"text": "a"})
+    parts = [("resources", ("c.txt", "c")), ("basedOn", (None, "resource:c.txt@0"))]
+    deployed = session.post(URL + "/thalweg/v1/deployments", files=parts, timeout=60)
+    assert deployed.ok, deployed.text
+    OPERATIONS["POST /thalweg/v1/deployments"].Case().validate_response(deployed, checks=CHECKS)
+    succeeded.add("POST /thalweg/v1/deployments")
 
 
 def walk_retries():

@@ -12,11 +12,14 @@ package struct SaveSchedule: ScheduleCommand {
     package var target: ScheduleAddress
     private var definition: [UInt8]
     private var secret: [UInt8]
+    private var basedOn: Int64?
 
     /// - Parameters:
     ///   - definition: a JSON object, as docs/guides/schedules.md describes it.
     ///   - secret: the key of a webhook, encrypted; empty keeps the one that it has.
-    package init(_ target: ScheduleAddress, definition: [UInt8], secret: [UInt8] = []) {
+    ///   - basedOn: the time of its last change, or 0 if it is new; nil replaces whatever is there.
+    package init(_ target: ScheduleAddress, definition: [UInt8], secret: [UInt8] = [], basedOn: Int64? = nil) {
+        self.basedOn = basedOn
         self.secret = secret
         self.target = target
         self.definition = definition
@@ -26,6 +29,7 @@ package struct SaveSchedule: ScheduleCommand {
         try target.fields(&visitor)
         try visitor.text("definition", &definition)
         try visitor.blob("secret", &secret)
+        try visitor.field("basedOn", &basedOn, since: 4)
     }
 
     package var byteCount: Int { definition.count }
@@ -57,12 +61,13 @@ package struct SaveSchedule: ScheduleCommand {
             )
             return .content(ScheduleAnswer(key: earlier.key, outcome: .unchanged))
         }
+        let changedAt = try changeDate(after: earlier?.changedAt, basedOn: basedOn, in: transaction)
         let hasOtherTimes = earlier.flatMap { try? ScheduleDefinition($0.definition) }?.timing != wanted.timing
         var row = earlier ?? ScheduleRecord(key: transaction.newKey(), name: target.name, tenantID: tenantID)
         let schedule = LiveSchedule(row, in: transaction)
         row.processID = try checkedProcess(wanted, isNewTime: hasOtherTimes, in: transaction)
         (row.definition, row.summary, row.limits) = (text, wanted.summary, wanted.limits)
-        (row.calendar, row.changedAt) = (wanted.calendar, transaction.now)
+        (row.calendar, row.changedAt) = (wanted.calendar, changedAt)
         if let trigger = wanted.trigger { try check(trigger, in: transaction.state) }
         try wanted.trigger?.install(tenantID: tenantID, in: transaction)
         row.source = wanted.trigger?.source
@@ -175,9 +180,13 @@ package struct ChangeCalendar: ScheduleCommand {
     package var target: ScheduleAddress
     private var isRemoval: Bool
     private var definition: [UInt8]
+    private var basedOn: Int64?
 
-    /// - Parameter definition: a JSON object, as docs/guides/schedules.md describes it; nil removes the calendar.
-    package init(_ target: ScheduleAddress, definition: [UInt8]?) {
+    /// - Parameters:
+    ///   - definition: a JSON object, as docs/guides/schedules.md describes it; nil removes the calendar.
+    ///   - basedOn: the time of its last change, or 0 if it is new; nil replaces whatever is there.
+    package init(_ target: ScheduleAddress, definition: [UInt8]?, basedOn: Int64? = nil) {
+        self.basedOn = basedOn
         self.target = target
         self.isRemoval = definition == nil
         self.definition = definition ?? []
@@ -187,6 +196,7 @@ package struct ChangeCalendar: ScheduleCommand {
         try target.fields(&visitor)
         try visitor.field("isRemoval", &isRemoval)
         try visitor.text("definition", &definition)
+        try visitor.field("basedOn", &basedOn, since: 4)
     }
 
     package var byteCount: Int { definition.count }
@@ -209,7 +219,9 @@ package struct ChangeCalendar: ScheduleCommand {
         _ = try WorkCalendar(text)
         var row = earlier ?? CalendarRecord(key: transaction.newKey(), name: target.name, tenantID: tenantID)
         guard row.definition != text else { return .content(ScheduleAnswer(key: row.key, outcome: .unchanged)) }
-        (row.definition, row.version, row.changedAt) = (text, row.version + 1, transaction.now)
+        row.changedAt = try changeDate(after: earlier?.changedAt, basedOn: basedOn, in: transaction)
+        row.definition = text
+        row.version += 1
         row.followedThrough = earlier.map { _ in Key(0) }
         try transaction.emit(CalendarSaved(row))
         return .content(ScheduleAnswer(key: row.key, outcome: earlier == nil ? .created : .changed))
@@ -228,5 +240,21 @@ package struct ChangeCalendar: ScheduleCommand {
         }
         try transaction.emit(CalendarRemoved(calendar.key))
         return .done
+    }
+}
+
+extension ScheduleCommand {
+    /// The time of this change. It serves as a version, so a conditional change never repeats the last one.
+    ///
+    /// - Throws: a rejection if the caller has not seen the last change.
+    fileprivate func changeDate(after last: GroupTime?, basedOn: Int64?, in transaction: Transaction) throws
+        -> GroupTime
+    {
+        guard let basedOn else { return transaction.now }
+        guard basedOn == (last?.rawValue ?? 0) else {
+            let event = last == nil ? "deleted" : basedOn == 0 ? "created" : "changed"
+            throw Rejection(.invalidState, "'\(target.name)' was \(event) meanwhile. Look at it, and save again")
+        }
+        return max(transaction.now, (last ?? 0).later(by: 1))
     }
 }

@@ -138,9 +138,9 @@ export async function openStream(path, lastID, signal) {
 }
 
 /** The content of a file. A plain link would not reach another cluster of the fleet. */
-export async function download(path) {
+export async function download(path, signal) {
     const sent = addressed('GET', path);
-    const response = await fetch(basePath + sent.path, { headers: sent.fields });
+    const response = await fetch(basePath + sent.path, { headers: sent.fields, signal });
     return response.ok ? response.blob() : answered(response, await response.text());
 }
 

@@ -34,6 +34,24 @@ export function otherNodes({ about }) {
     return origins.filter(origin => origin !== location.origin);
 }
 
+/** Whatever holds entries that the cluster does not have. Another node's page could not reach them. */
+export const unsaved = new Set();
+
+/** What the reader has chosen. Browsers store it for each node's address apart. */
+const choices = ['language', 'time zone', 'person'];
+
+/** The address of this page at another node, with the reader's choices. */
+export function linkToNode(origin) {
+    const chosen = choices.map(name => [name, localStorage.getItem(name)]).filter(([, value]) => value !== null);
+    return `${origin}${basePath}/?${new URLSearchParams([['moved', ''], ...chosen])}${location.hash}`;
+}
+
+/** Stores the choices that the reader has brought from another node. */
+export function keepChoices() {
+    const query = new URLSearchParams(location.search);
+    for (const name of choices) if (query.has('moved') && query.has(name)) localStorage.setItem(name, query.get(name));
+}
+
 /** Another origin's answer cannot be read, but that there is one can be seen. */
 async function answering(origin) {
     await fetch(`${origin}${basePath}/thalweg/v1/live`, {
@@ -44,13 +62,13 @@ async function answering(origin) {
     return origin;
 }
 
-/** Opens the same page at another node if this one is lost, but never while somebody is typing into a dialog. */
+/** Opens the same page at another node if this one is lost, unless a dialog is open or something is unsaved. */
 export async function moveIfLost(console) {
     const others = otherNodes(console);
     if (others.length === 0) return;
     const [own, other] = await Promise.allSettled([answering(location.origin), Promise.any(others.map(answering))]);
-    if (own.value || !other.value || console.question) return;
-    location.replace(`${other.value}${basePath}/?moved${location.hash}`);
+    if (own.value || !other.value || console.question || unsaved.size > 0) return;
+    location.replace(linkToNode(other.value));
 }
 
 /** How the cluster is, in one word: sound, degraded, or gone. */

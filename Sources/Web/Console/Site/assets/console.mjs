@@ -1,6 +1,6 @@
 // Holds what the page shows: where the reader is, what was loaded, what is asked and told.
 
-import { query, shownCluster } from './api.mjs';
+import { basePath, query, shownCluster } from './api.mjs';
 import { clusterState, moveIfLost, shownName } from './clusters.mjs';
 import { listen } from './events.mjs';
 import { described, frame } from './frame.mjs';
@@ -47,7 +47,7 @@ export class Console {
         this.loginProblem = loginProblem;
         setTimeout(fetchAllPages, firstPageTime);
         if (new URLSearchParams(location.search).has('moved')) {
-            history.replaceState(null, '', `/${location.hash}`);
+            history.replaceState(null, '', `${basePath}/${location.hash}`);
             this.tell(t('stale.moved'));
         }
     }

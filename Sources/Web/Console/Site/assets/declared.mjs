@@ -128,7 +128,7 @@ function declaredField(declaration, given) {
         isValid: text => text === value || type.read(text) !== undefined,
     };
     const jsonIn = ({ [field.name]: text }) => {
-        if (text === value) return json;
+        if (text === value) return given;
         if (type === types.string) return text === '' && usual === undefined ? undefined : type.read(text);
         return text.trim() === '' ? undefined : type.read(text);
     };

@@ -88,11 +88,14 @@ function isFilled(values, { name, options, type, isOptional, isValid, isShown })
  *     `suggestions`, `invalid` (what to say then), `isShown` (a function of all values) or `type`, which may be
  *     `lines`, `ticks` or `heading`. The rest are attributes. A `number` is sent as JSON writes it.
  * @param {string} [form.typed] what has to be typed first, for what cannot be undone
+ * @param {object[]} [form.changes] those of a `Conflict` that is known already. `send` may throw a further one
  * @param {(values: Record<string, string>) => Promise<*>} form.send
  * @param {string | ((result: *) => string)} form.done what to say then
  * @param {(result: *) => void} [form.then]
  */
-export function askForm(console, { title, confirm = title, kind, text, fields = [], typed, send, done, then }) {
+export function askForm(console, form) {
+    const { title, confirm = title, kind, text, fields = [], typed, send, done, then } = form;
+    let { changes = [] } = form;
     const word = {
         name: 'typed',
         label: t('bulk.type', { expected: typed }),
@@ -110,17 +113,32 @@ export function askForm(console, { title, confirm = title, kind, text, fields = 
     const onconfirm = async () => {
         let result;
         const sent = { ...values, ...Object.fromEntries(numbers()) };
-        const isDone = await console.act(async () => (result = await send(sent)), done);
+        const action = async () => {
+            try {
+                return (result = await send(sent));
+            } catch (error) {
+                if (error.changes) {
+                    changes = error.changes;
+                    values.isReplacing = false;
+                }
+                throw error;
+            }
+        };
+        const isDone = await console.act(action, done);
         if (isDone) then?.(result);
     };
+    const consent = { name: 'isReplacing', label: t('conflict.replace'), type: 'checkbox' };
+    // In a long dialog it would be out of sight.
+    const mount = node => node.scrollIntoView({ block: 'nearest' });
+    const conflict = () => changes.length > 0 && h('div', { key: 'conflict', mount }, changes, keyed(consent));
     const view = () =>
         dialog(console, {
             title,
             confirm,
             kind,
             onconfirm,
-            isReady: all.every(one => isFilled(values, one)),
-            body: [text && h('p', null, text), all.map(keyed)],
+            isReady: all.every(one => isFilled(values, one)) && (changes.length === 0 || values.isReplacing === true),
+            body: [text && h('p', null, text), all.map(keyed), conflict()],
         });
     console.ask(view, values);
 }

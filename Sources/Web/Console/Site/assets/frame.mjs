@@ -1,7 +1,16 @@
 // What stands around every page: the way to the others, the state of the cluster, notices and dialogs.
 
-import { basePath, shownCluster } from './api.mjs';
-import { clusterState, clusterTag, colourOf, linkToCluster, otherNodes, shownName } from './clusters.mjs';
+import { shownCluster } from './api.mjs';
+import {
+    clusterState,
+    clusterTag,
+    colourOf,
+    linkToCluster,
+    linkToNode,
+    otherNodes,
+    shownName,
+    unsaved,
+} from './clusters.mjs';
 import { h } from './element.mjs';
 import { shortTime } from './figures.mjs';
 import { askForm } from './forms.mjs';
@@ -67,6 +76,7 @@ function whichCluster(console, colour) {
 function freshness(console) {
     const { state, now } = console;
     if (!state.error && !state.isStale) return undefined;
+    const target = unsaved.size > 0 && '_blank';
     const since = state.at
         ? t('stale.as-of', { time: shortTime(state.at, now) })
         : state.data === undefined && t('stale.never');
@@ -75,8 +85,10 @@ function freshness(console) {
         { class: 'banner', role: 'status', key: 'freshness' },
         since && [h('strong', null, since), ' '],
         state.error ? loadingProblemText(state.error) : t('stale.no-majority'),
-        state.error?.status === 0 &&
-            otherNodes(console).map(origin => [' ', h('a', { href: `${origin}${basePath}/${location.hash}` }, origin)]),
+        state.error?.status === 0 && [
+            unsaved.size > 0 && [' ', t('stale.unsaved')],
+            otherNodes(console).map(origin => [' ', h('a', { href: linkToNode(origin), target }, origin)]),
+        ],
     );
 }
 

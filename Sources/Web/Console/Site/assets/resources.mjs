@@ -108,12 +108,16 @@ export function deleteButton(console, name, text, send, form = {}) {
     return formButton(console, { ...deletion, ...form }, { label: t('delete') });
 }
 
-export function deployText(name, text, tenantId) {
+/** @param {string[]} [basedOn] what must be the latest versions, such as `form:claim@3` */
+export function deployFiles(files, tenantId, basedOn) {
     const form = new FormData();
-    form.append('resources', new Blob([text]), name);
+    for (const { name, content } of files) form.append('resources', new Blob([content]), name);
+    for (const version of basedOn ?? []) form.append('basedOn', version);
     form.append('tenantId', tenantId);
-    return command('POST', '/v2/deployments', form);
+    return command('POST', basedOn ? '/thalweg/v1/deployments' : '/v2/deployments', form);
 }
+
+export const deployText = (name, content, tenantId, basedOn) => deployFiles([{ name, content }], tenantId, basedOn);
 
 /** The text of a file as it was deployed. */
 export const deployedText = async key => (await download(`/v2/resources/${key}/content/binary`)).text();

@@ -9,20 +9,15 @@ import { button } from '../parts.mjs';
 import { mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
-import { forgetDraft } from './draft.mjs';
+import { Deployment } from './deployment.mjs';
 import { fileKey } from './files.mjs';
 import { companionsOf } from './links.mjs';
 
 /** @returns {Promise<object>} the version of the draft's process, if it has one, and the `key` that opens the file */
-async function deploy(draft, companions, { tenantId = draft.tenantId }) {
-    const { console, format, id } = draft;
-    const form = new FormData();
-    for (const { name, content } of [{ name: draft.savedName, content: draft.text }, ...companions]) {
-        form.append('resources', new Blob([content]), name);
-    }
-    if (console.about.hasTenants) form.append('tenantId', tenantId);
-    const { deployments } = await command('POST', '/v2/deployments', form);
-    for (const { draftKey } of companions) if (draftKey) forgetDraft(console, draftKey);
+async function deploy(draft, deployment, { tenantId = draft.tenantId }) {
+    const { format, id } = draft;
+    const { deployments } = await deployment.send(tenantId);
+    for (const { draftKey, place } of deployment.files) if (draftKey) draft.shelf.remove(draftKey, place);
     if (format.kind !== 'process') return { key: fileKey(format.kind, id, tenantId) };
     const processes = deployments.flatMap(item => item.processDefinition ?? []);
     const made = processes.find(one => one.processDefinitionId === id) ?? processes[0];
@@ -30,36 +25,40 @@ async function deploy(draft, companions, { tenantId = draft.tenantId }) {
 }
 
 /** The same key is opened anew, too: a file that equals the latest version makes no new one. */
-function leave(console, draft, address) {
-    forgetDraft(console, draft.key);
+function leave(console, address) {
     console.local.draft = undefined;
     if (location.hash === address) console.reload();
     else console.go(address);
 }
 
-/** @param {(companions: object[], common: {text: string, fields: object[]}) => object} formOf */
+/** @param {(deployment: Deployment, common: {text: string, fields: object[], changes: object[]}) => object} formOf */
 function askAboutDeployment(console, draft, formOf) {
+    const { savedName: name, text: content, format, ids, base } = draft;
     const { latest } = console.data;
-    const isProcess = draft.format.kind === 'process';
-    const next = isProcess ? 'editor.deploy-next' : 'editor.deploy-linked';
-    const sentence = !latest ? 'editor.deploy-first' : latest.key === draft.base?.key ? next : 'editor.deploy-over';
-    const form = companions => {
-        const files = companions.map(file => file.name).join(', ');
-        const texts = [t(sentence, { name: draft.id, version: latest?.version }), files && t('editor.with', { files })];
-        const fields = [!draft.hasTenant && tenantField(console)];
-        return formOf(companions, { text: texts.filter(Boolean).join(' '), fields });
+    const isProcess = format.kind === 'process';
+    const sentence = !latest ? 'editor.deploy-first' : isProcess ? 'editor.deploy-next' : 'editor.deploy-linked';
+    const load = async reader => {
+        const own = { name, content, kind: format.kind, ids, base, draftKey: draft.key, place: draft.place };
+        const companions = isProcess ? await companionsOf(reader, draft) : draft.imports;
+        return new Deployment(console, [own, ...companions]).review(reader, draft.tenantId);
     };
-    return askLoaded(console, async reader => (isProcess ? companionsOf(reader, draft) : draft.imports), form);
+    const form = deployment => {
+        const files = deployment.files.slice(1).map(file => file.name).join(', ');
+        const texts = [t(sentence, { name: draft.id }), files && t('editor.with', { files })];
+        const fields = [!draft.hasTenant && tenantField(console)];
+        return formOf(deployment, { text: texts.filter(Boolean).join(' '), fields, changes: deployment.changes });
+    };
+    return askLoaded(console, load, form);
 }
 
 function askToDeploy(console, draft) {
     const { from, step } = console.route.query;
-    askAboutDeployment(console, draft, (companions, common) => ({
+    askAboutDeployment(console, draft, (deployment, common) => ({
         ...common,
         title: t('editor.deploy'),
-        send: values => deploy(draft, companions, values),
+        send: values => deploy(draft, deployment, values),
         done: t('editor.deployed'),
-        then: ({ key }) => leave(console, draft, linkTo('editor', key, from && { from, step })),
+        then: ({ key }) => leave(console, linkTo('editor', key, from && { from, step })),
     }));
 }
 
@@ -68,12 +67,13 @@ function askToRun(console, draft) {
     // The start form can only be shown once it is deployed.
     const hasForm = draft.session?.hasStartForm(draft.id);
     const asked = inputs ? inputs.fields : [!hasForm && variablesInput(t('variables.title'))];
-    askAboutDeployment(console, draft, (companions, { text, fields }) => ({
+    askAboutDeployment(console, draft, (deployment, { text, fields, changes }) => ({
         title: t('editor.run'),
         text,
+        changes,
         fields: [...fields, ...asked],
         async send(values) {
-            const { processDefinitionKey, tenantId } = await deploy(draft, companions, values);
+            const { processDefinitionKey, tenantId } = await deploy(draft, deployment, values);
             if (hasForm) return linkTo('new', processDefinitionKey);
             const variables = inputs ? inputs.read(values) : typedObject(values.variables);
             const started = await command('POST', '/v2/process-instances', {
@@ -84,7 +84,7 @@ function askToRun(console, draft) {
             return linkTo(inputs ? 'run' : 'instance', started.processInstanceKey);
         },
         done: t(hasForm ? 'editor.deployed' : 'process.started'),
-        then: address => leave(console, draft, address),
+        then: address => leave(console, address),
     }));
 }
 
@@ -94,9 +94,9 @@ export function actions(console, draft) {
         title: t('editor.discard'),
         kind: 'danger',
         text: t('editor.discard-text'),
-        send: async () => {},
+        send: async () => draft.forget(),
         then: () =>
-            leave(console, draft, from ? linkTo('editor', from, { step }) : linkTo('editor', draft.base && draft.key)),
+            leave(console, from ? linkTo('editor', from, { step }) : linkTo('editor', draft.base && draft.key)),
     };
     const disabled = !draft.isValid;
     const mayRun = draft.format.kind === 'process' && mayOnInstances(console, 'CREATE', draft.id);

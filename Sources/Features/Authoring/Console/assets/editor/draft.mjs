@@ -1,39 +1,16 @@
-// A file that is being edited. The browser keeps it until it is deployed or discarded, and the server checks it.
+// A file that is being edited. The shelf keeps it until it is deployed or discarded, and the server checks it.
 
-import { shownCluster } from '../api.mjs';
 import { parseModel } from '../diagram/model.mjs';
 import { problemText } from '../notices.mjs';
 import { usualTenant } from '../rights.mjs';
 import { decodedFile } from './files.mjs';
 import { formatOf } from './formats.mjs';
 import { linksIn } from './links.mjs';
+import { shelfOf } from './shelf.mjs';
 import { entriesOf } from './yaml.mjs';
 
 /** Milliseconds without a change before a draft is checked. */
 const pause = 250;
-
-/** Drafts are kept apart by cluster and user. */
-const shelf = ({ about }) => `draft ${JSON.stringify([shownCluster(), about.clusterId, about.caller.username])} `;
-
-/** @returns {{key: string, fileName: string, text: string, at: number, ids?: string[]}[]} the newest first */
-export const storedDrafts = console =>
-    Object.keys(localStorage)
-        .filter(name => name.startsWith(shelf(console)))
-        .map(name => ({ ...JSON.parse(localStorage.getItem(name)), key: name.slice(shelf(console).length) }))
-        .sort((one, other) => other.at - one.at);
-
-export const forgetDraft = (console, key) => localStorage.removeItem(shelf(console) + key);
-
-/** @returns {boolean} false if the browser has no room */
-export function storeDraft(console, key, draft) {
-    try {
-        localStorage.setItem(shelf(console) + key, JSON.stringify({ ...draft, at: Date.now() }));
-        return true;
-    } catch {
-        forgetDraft(console, key);
-        return false;
-    }
-}
 
 /**
  * - `report`: the server's last answer about it, and `isChecked` whether that is about the present text
@@ -45,21 +22,23 @@ export class Draft {
     /**
      * @param {{fileName: string, text: string, id?: string, tenantId?: string, base?: object, imports?: object[],
      *     isUnsaved?: boolean}} origin what is there without a stored draft
+     * @param {{draft?: object, place: object}} shelved what the shelf has under the key
      */
-    constructor(console, key, origin) {
-        const stored = storedDrafts(console).find(draft => draft.key === key);
+    constructor(console, key, origin, { draft: stored, place }) {
         const { fileName, text } = stored ?? origin;
         const format = origin.format ?? formatOf(fileName);
         Object.assign(this, { console, key, fileName, format, isBundle: format.name === 'bundle', ownID: origin.id });
-        this.base = stored?.base ?? origin.base;
+        this.shelf = shelfOf(console);
+        this.place = place;
+        this.base = (stored ?? origin).base;
         this.imports = origin.imports ?? [];
-        this.hasTenant = Boolean(origin.tenantId);
-        this.tenantId = origin.tenantId ?? usualTenant(console);
+        const tenantId = origin.tenantId ?? stored?.tenantId;
+        this.hasTenant = Boolean(tenantId);
+        this.tenantId = tenantId ?? usualTenant(console);
         // A text area knows no other line ends.
         const plain = source => (this.isBundle ? source.replace(/\r\n?/g, '\n') : source);
         this.original = origin.isUnsaved ? undefined : origin.text && plain(origin.text);
         this.text = plain(text);
-        this.isStored = Boolean(stored);
         this.since = performance.now();
         this.session = format.Session && new format.Session(text);
         if (this.isChanged && !stored?.ids) this.store();
@@ -109,14 +88,18 @@ export class Draft {
     store() {
         const { text, ids, base, savedName: fileName } = this;
         const tenantId = this.hasTenant ? this.tenantId : undefined;
-        this.isStored = storeDraft(this.console, this.key, { fileName, text, ids, base, tenantId });
+        this.shelf.put(this.key, { fileName, text, ids, base, tenantId }, this.place);
+    }
+
+    forget() {
+        this.shelf.remove(this.key, this.place);
     }
 
     change(text) {
         if (text !== this.text) {
             Object.assign(this, { text, isChecked: false });
             if (this.isChanged) this.store();
-            else forgetDraft(this.console, this.key);
+            else this.forget();
             clearTimeout(this.timer);
             this.timer = setTimeout(() => this.check(), pause);
         }

@@ -1,12 +1,11 @@
 // What all editors say about a draft: what is wrong with it, and how it differs from the deployed version.
 
+import { lineChanges } from '../difference.mjs';
 import { h, remembering } from '../element.mjs';
 import { button, nothing } from '../parts.mjs';
 import { t } from '../text.mjs';
-import { differenceOf, hunksOf } from './difference.mjs';
 import { linkWarning } from './links.mjs';
 
-const shownLines = 2_000;
 const remembered = remembering();
 
 /** @param {(finding: object) => void} show goes to the place of a finding */
@@ -46,31 +45,11 @@ export function findings(draft, show) {
     );
 }
 
-function hunks(older, newer) {
-    const all = hunksOf(differenceOf(older, newer));
-    let room = shownLines;
-    const line = ({ sign, text, line: number }) =>
-        h(
-            { '+': 'ins', '-': 'del' }[sign] ?? 'div',
-            null,
-            h('span', { class: 'line-number' }, sign === '-' ? '' : number),
-            h('span', null, `${sign} `),
-            h('span', null, text),
-        );
-    const shown = all.map(hunk => hunk.slice(0, Math.max(0, (room -= hunk.length) + hunk.length)));
-    if (all.length === 0) return nothing(t('editor.same'));
-    return h(
-        'div',
-        { class: 'line-changes', tabindex: 0, role: 'group', 'aria-label': t('editor.changed-lines') },
-        shown.map(hunk => hunk.length > 0 && h('div', null, hunk.map(line))),
-        room < 0 && h('p', { class: 'more' }, t('editor.more-changes', { count: shownLines })),
-    );
-}
-
 export function changes(console, draft) {
     const { latest } = console.data;
     const title = latest ? t('editor.changes', latest) : t('editor.changes-none');
-    const body = () => (latest ? hunks(latest.text, draft.text) : nothing(t('editor.first-version')));
+    const body = () =>
+        (latest && lineChanges(latest.text, draft.text)) ?? nothing(t(latest ? 'editor.same' : 'editor.first-version'));
     const name = `${t('editor.same')} ${latest?.key} ${draft.text}`;
     return h('section', { class: 'card', key: 'changes' }, h('h2', null, title), remembered(draft, name, body));
 }

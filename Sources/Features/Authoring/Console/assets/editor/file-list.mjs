@@ -4,11 +4,12 @@ import { Reader, saveFile } from '../api.mjs';
 import { h } from '../element.mjs';
 import { actionsColumn } from '../lists.mjs';
 import { button } from '../parts.mjs';
-import { resourcePage, rowLink, textColumn } from '../resources.mjs';
+import { linkToItem, resourcePage, rowLink, textColumn } from '../resources.mjs';
 import { may } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { deployedFiles, fileKey } from './files.mjs';
+import { versionsOf } from './versions.mjs';
 
 /** @param {{idOf: Function, load: Function, detail: {title: string, of: Function}}} list `detail` is a column */
 export function filePage(page, kind, { idOf, load, detail }) {
@@ -22,8 +23,11 @@ export function filePage(page, kind, { idOf, load, detail }) {
         mayEdit(console) && mayRead(console, item)
             ? rowLink(idOf(item), linkTo('editor', fileKey(kind, idOf(item), item.tenantId)))
             : idOf(item);
-    const download = (console, item) =>
-        mayRead(console, item) && button(t('editor.download'), () => console.act(() => save(item)));
+    const actions = (console, item) =>
+        mayRead(console, item) && [
+            h('a', { class: 'button', href: linkToItem(page, idOf(item), item.tenantId) }, t('editor.versions')),
+            button(t('editor.download'), () => console.act(() => save(item))),
+        ];
     const list = {
         hint: `listed.${page}-hint`,
         empty: `listed.${page}-empty`,
@@ -36,9 +40,8 @@ export function filePage(page, kind, { idOf, load, detail }) {
             { title: t('property.id'), cell: item => name(console, item) },
             textColumn(t(detail.title), detail.of),
             { title: t('column.version'), kind: 'number', cell: item => item.version },
-            actionsColumn(item => download(console, item)),
+            actionsColumn(item => actions(console, item)),
         ],
     };
-    // An item has no page of its own: it opens in the editor.
-    return { ...resourcePage(page, list, { load: async () => ({}) }), every: 3_000 };
+    return { ...resourcePage(page, list, versionsOf(kind)), every: 3_000 };
 }

@@ -32,11 +32,12 @@ export async function sourceOf(key, fileName) {
 
 /**
  * The file of a form, decision, resource or process, followed by those that it imports; nothing if there is none.
- * @param {string} [deployedWith] the key of a process definition that binds it by `deployment`; by default the latest
+ * @param {{deployedWith?: string, version?: number}} [which] the key of a process definition that binds it by
+ *     `deployment`, or a version; by default the latest
  * @returns {Promise<{key: string, name: string, version: number, content: Uint8Array}[] | undefined>}
  */
-export async function deployedFiles(reader, kind, id, tenantId, deployedWith) {
-    const pairs = Object.entries({ kind, id, tenantId, ...(deployedWith && { deployedWith }) });
+export async function deployedFiles(reader, kind, id, tenantId, which) {
+    const pairs = Object.entries({ kind, id, tenantId, ...which }).filter(([, value]) => value);
     const query = pairs.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join('&');
     return (await reader.find(`/thalweg/v1/deployed-files?${query}`))?.items.map(file => ({
         ...file,
@@ -45,10 +46,25 @@ export async function deployedFiles(reader, kind, id, tenantId, deployedWith) {
     }));
 }
 
-/** The key by which the editor opens a form or a decision, whether or not it is deployed. */
-export const fileKey = (kind, id, tenantId) => `${kind}:${tenantId === '<default>' ? '' : tenantId}:${id}`;
+/** The key by which the editor opens a form or a decision, whether or not it is deployed; or one of its versions. */
+export const fileKey = (kind, id, tenantId, version) =>
+    `${kind}${version ? `@${version}` : ''}:${tenantId === '<default>' ? '' : tenantId}:${id}`;
 
 export function fileOfKey(key) {
-    const [, kind, tenantId, id] = /^(form|decision):([^:]*):(.+)$/s.exec(key) ?? [];
-    return kind && { kind, id, tenantId: tenantId || '<default>' };
+    const [, kind, version, tenantId, id] = /^(form|decision)(?:@(\d{1,9}))?:([^:]*):(.+)$/s.exec(key) ?? [];
+    return kind && { kind, id, version, tenantId: tenantId || '<default>' };
+}
+
+/** The deployed version that a draft would supersede: its `key`, `version`, `text`, and the key that `opens` it. */
+export async function latestOf(reader, { kind, id, tenantId }, known) {
+    if (!/^.{1,1024}$/.test(id ?? '') || (kind === 'process' && !/^\S{1,256}$/.test(id))) return undefined;
+    if (kind !== 'process') {
+        const [file] = (await deployedFiles(reader, kind, id, tenantId)) ?? [];
+        return file && { ...file, text: decodedFile(file.content), opens: fileKey(kind, id, tenantId) };
+    }
+    const filter = { processDefinitionId: id, tenantId, isLatestVersion: true };
+    const [found] = (await reader.search('/v2/process-definitions/search', filter)).items;
+    if (!found) return undefined;
+    const { processDefinitionKey: key, version, resourceName } = found;
+    return key === known?.key ? known : { key, version, opens: key, text: await sourceOf(key, resourceName) };
 }

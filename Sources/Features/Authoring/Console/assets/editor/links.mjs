@@ -8,9 +8,9 @@ import { isJSON } from '../json.mjs';
 import { declarationsOf } from '../declared.mjs';
 import { may } from '../rights.mjs';
 import { t } from '../text.mjs';
-import { storedDrafts } from './draft.mjs';
 import { decodedFile, deployedFiles, fileKey, isBundle, sourceOf } from './files.mjs';
 import { formatOf } from './formats.mjs';
+import { isCopy } from './shelf.mjs';
 
 /** By the name of the tag: the kind of what it links, and the attribute with its id. */
 const linkTags = new Map([
@@ -41,6 +41,7 @@ export function linksIn(xml) {
 export const draftWith = (drafts, { kind, id }, tenantId) =>
     drafts.find(
         draft =>
+            !isCopy(draft.key) &&
             formatOf(draft.fileName).kind === kind &&
             draft.ids?.includes(id) &&
             (draft.tenantId ?? tenantId) === tenantId,
@@ -52,24 +53,29 @@ export const keyOfLinked = (drafts, link, tenantId) =>
 /**
  * The files that go into one deployment with a process: the drafts of the forms and decisions that it links, and what
  * it binds by `deployment`, as its own version had it.
- * @returns {Promise<{name: string, content: string | Uint8Array, draftKey?: string}[]>}
+ * @returns {Promise<object[]>} as `Deployment` takes them; drafts also have their `draftKey` and `place`
  */
 export async function companionsOf(reader, draft) {
-    const { console, tenantId } = draft;
-    const drafts = storedDrafts(console);
+    const { shelf, tenantId } = draft;
+    await shelf.refresh(reader);
+    const { drafts } = shelf;
     const files = new Map();
     const open = draft.links.map(link => ({ ...link, deployedWith: draft.base?.key }));
     const seen = new Set(draft.ids.map(id => `process ${id}`));
     for (const { kind, id, binding, deployedWith } of open) {
-        const own = kind !== 'process' && draftWith(drafts, { kind, id }, tenantId);
-        if ((!own && binding !== 'deployment') || seen.has(`${kind} ${id}`)) continue;
+        if (seen.has(`${kind} ${id}`)) continue;
+        const draftKey = kind !== 'process' && draftWith(drafts, { kind, id }, tenantId)?.key;
+        const { draft: own, place } = draftKey ? await shelf.read(reader, draftKey) : {};
+        if (!own && binding !== 'deployment') continue;
         seen.add(`${kind} ${id}`);
-        const find = key => deployedFiles(reader, kind, id, tenantId, key);
+        const find = key => deployedFiles(reader, kind, id, tenantId, { deployedWith: key });
         const [first, ...imports] = (deployedWith && (await find(deployedWith))) || (await find()) || [];
         if (!own && !first) throw new Problem(400, 'MISSING', t(`link.missing-${kind}`, { id }));
         const isCalledBundle = kind === 'process' && isBundle(first.name);
         const content = isCalledBundle ? await sourceOf(first.key, first.name) : first?.content;
-        const file = own ? { name: own.fileName, content: own.text, draftKey: own.key } : { ...first, content };
+        const file = own
+            ? { name: own.fileName, content: own.text, kind, ids: own.ids, base: own.base, draftKey, place }
+            : { ...first, content, kind, ids: kind === 'decision' ? undefined : [id] };
         for (const one of [file, ...imports]) files.set(one.draftKey ?? `${one.name} ${one.content.length}`, one);
         if (kind !== 'process') continue;
         open.push(...linksIn(decodedFile(first.content)).map(link => ({ ...link, deployedWith: first.key })));

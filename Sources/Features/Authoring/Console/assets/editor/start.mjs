@@ -7,9 +7,9 @@ import { card, heading, moment, table } from '../parts.mjs';
 import { chooseByName } from '../resources.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
-import { storedDrafts, storeDraft } from './draft.mjs';
 import { decodedFile } from './files.mjs';
 import { formats } from './formats.mjs';
+import { isCopy, newPlace, shelfOf } from './shelf.mjs';
 
 /** The server takes no larger request, and the file has to be quoted in it. */
 const fileMegabytes = 3;
@@ -29,7 +29,8 @@ async function open(console, file) {
         return refuse('editor.file-broken', { detail: error.message });
     }
     const [key, fileName] = [`file-${Date.now()}`, file.name.replace(format.pattern, format.ending)];
-    return storeDraft(console, key, { fileName, text }) ? console.go(linkTo('editor', key)) : refuse('editor.no-room');
+    shelfOf(console).put(key, { fileName, text }, newPlace());
+    return console.go(linkTo('editor', key));
 }
 
 const tile = (tag, name, props, ...more) =>
@@ -47,9 +48,10 @@ export function startView(console) {
         target.value = '';
     };
     const link = (key, text) => h('a', { class: 'row-link', href: linkTo('editor', key) }, text);
-    const drafts = storedDrafts(console);
+    const { drafts } = shelfOf(console);
+    const nameOf = ({ key, fileName: name }) => (isCopy(key) ? t('editor.copy', { name }) : name);
     const draftColumns = [
-        { title: t('editor.file'), cell: draft => link(draft.key, draft.fileName) },
+        { title: t('editor.file'), cell: draft => link(draft.key, nameOf(draft)) },
         { title: t('editor.changed'), cell: draft => moment(new Date(draft.at).toISOString(), console.now) },
     ];
     const columns = [

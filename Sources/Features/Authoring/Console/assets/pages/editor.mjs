@@ -1,13 +1,15 @@
 // The frame of all editors. The key of the address is that of a process definition, of a draft, or a `fileKey`.
 
+import { checksVersions } from '../conflicts.mjs';
 import { decisionView } from '../decision-editor/view.mjs';
 import { actions } from '../editor/actions.mjs';
 import { bundleView } from '../editor/bundle.mjs';
-import { Draft, storedDrafts } from '../editor/draft.mjs';
+import { Draft } from '../editor/draft.mjs';
 import { changesOnRequest } from '../editor/feedback.mjs';
-import { decodedFile, deployedFiles, fileKey, fileOfKey, sourceOf } from '../editor/files.mjs';
+import { decodedFile, deployedFiles, fileOfKey, latestOf, sourceOf } from '../editor/files.mjs';
 import { formatNamed } from '../editor/formats.mjs';
 import { loadCatalogue } from '../editor/links.mjs';
+import { shelfOf } from '../editor/shelf.mjs';
 import { loadStart, startView } from '../editor/start.mjs';
 import { h } from '../element.mjs';
 import { formEditorView } from '../form-editor/view.mjs';
@@ -23,8 +25,9 @@ const catalogueTime = 30_000;
 const blank = (format, id = format.newID) => ({ fileName: id + format.ending, text: format.blank(id) });
 
 /** A form or decision that is not deployed begins as a draft with that id. */
-async function linkedOrigin(reader, { kind, id, tenantId }) {
-    const [file, ...imports] = (await deployedFiles(reader, kind, id, tenantId)) ?? [];
+async function linkedOrigin(reader, { kind, id, tenantId, version }) {
+    const [file, ...imports] = (await deployedFiles(reader, kind, id, tenantId, { version })) ?? [];
+    if (!file && version) return undefined;
     if (!file) return { ...blank(formatNamed(kind), id), id, tenantId, isUnsaved: true };
     const base = { key: file.key, version: file.version };
     return {
@@ -38,39 +41,28 @@ async function linkedOrigin(reader, { kind, id, tenantId }) {
     };
 }
 
-async function originOf(reader, console, key) {
+async function originOf(reader, key) {
     const format = key.startsWith('new-') && formatNamed(key.slice('new-'.length));
     if (format) return blank(format);
     if (fileOfKey(key)) return linkedOrigin(reader, fileOfKey(key));
     const definition = /^\d{1,19}$/.test(key) && (await reader.find(`/v2/process-definitions/${key}`));
-    if (!definition) return storedDrafts(console).some(draft => draft.key === key) ? {} : undefined;
+    if (!definition) return undefined;
     const { resourceName: fileName, processDefinitionId: id, tenantId, version } = definition;
     return { fileName, text: await sourceOf(key, fileName), id, tenantId, base: { key, version } };
 }
 
-/** The deployed version that a draft would supersede: its `key`, `version`, `text`, and the key that `opens` it. */
-async function latestOf(reader, { format: { kind }, id, tenantId }, known) {
-    if (!/^[^\s]{1,256}$/.test(id ?? '')) return undefined;
-    if (kind !== 'process') {
-        const [file] = (await deployedFiles(reader, kind, id, tenantId)) ?? [];
-        return file && { ...file, text: decodedFile(file.content), opens: fileKey(kind, id, tenantId) };
-    }
-    const filter = { processDefinitionId: id, tenantId, isLatestVersion: true };
-    const [found] = (await reader.search('/v2/process-definitions/search', filter)).items;
-    if (!found) return undefined;
-    const { processDefinitionKey: key, version, resourceName } = found;
-    return key === known?.key ? known : { key, version, opens: key, text: await sourceOf(key, resourceName) };
-}
-
 async function load(reader, console) {
     const { local, route, now } = console;
+    const shelf = shelfOf(console);
+    await shelf.refresh(reader);
     if (!route.key) return loadStart(reader, console);
-    if (!local.draft) {
-        const origin = await originOf(reader, console, route.key);
+    if (!local.draft || (!console.question && shelf.isOutdated(route.key, local.draft.place))) {
+        const origin = await originOf(reader, route.key);
+        const shelved = await shelf.read(reader, route.key);
         reader.signal.throwIfAborted();
-        if (!origin) return {};
-        local.draft = new Draft(console, route.key, origin);
-        local.draft.session?.select([local.draft.format.kind === 'process' ? route.query.step : origin.id]);
+        if (!origin && !shelved.draft) return {};
+        local.draft = new Draft(console, route.key, origin ?? {}, shelved);
+        local.draft.session?.select([local.draft.format.kind === 'process' ? route.query.step : origin?.id]);
     }
     const { draft } = local;
     if (draft.isBundle) local.schema ??= await reader.get('/thalweg/v1/bundles/schema.json');
@@ -79,21 +71,27 @@ async function load(reader, console) {
     }
     // A check that has failed is repeated.
     if (draft.problem) draft.check();
-    const { id } = draft;
-    const latest = await latestOf(reader, draft, console.data?.latest);
-    return { draft, id, latest, catalogue: local.catalogue, drafts: storedDrafts(console) };
+    const { id, tenantId, format } = draft;
+    const latest = await latestOf(reader, { kind: format.kind, id, tenantId }, console.data?.latest);
+    return { draft, id, latest, catalogue: local.catalogue, drafts: shelf.drafts };
+}
+
+function savingState({ console, shelf, key }) {
+    const sign = (kind, text) => h('span', { class: `sign is-${kind}` }, t(text));
+    const waiting = shelf.unsent.get(key);
+    if (!waiting) return sign('active', 'editor.saved');
+    if (checksVersions(console) && !shelf.problems.has(key)) return sign('ended', 'editor.saving');
+    return waiting.isKept ? sign('warning', 'editor.kept') : sign('bad', 'editor.no-room');
 }
 
 function state({ latest, draft }) {
-    const { base, isChanged, isStored } = draft;
+    const { base, isChanged } = draft;
     const isBehind = base && latest && latest.key !== base.key;
-    const saving = isStored
-        ? h('span', { class: 'sign is-active' }, t('editor.kept'))
-        : h('span', { class: 'sign is-bad' }, t('editor.no-room'));
     return [
-        isChanged && saving,
+        isChanged && savingState(draft),
         base ? t('editor.version', base) : t('editor.not-deployed'),
         isBehind && [' · ', h('a', { href: linkTo('editor', latest.opens) }, t('editor.newer', latest))],
+        draft.shelf.problems.has(draft.key) && [' · ', draft.shelf.problems.get(draft.key)],
     ];
 }
 

@@ -8,7 +8,7 @@ export const authoringTexts = {
     'editor.new-model': ['New model', 'Neues Modell'],
     'editor.new-model-about': ['Draw a process in BPMN.', 'Einen Prozess in BPMN zeichnen.'],
     'editor.open': ['Open a file', 'Datei öffnen'],
-    'editor.drafts': ['Drafts in this browser', 'Entwürfe in diesem Browser'],
+    'editor.drafts': ['Drafts', 'Entwürfe'],
     'editor.processes': ['Deployed processes', 'Bereitgestellte Prozesse'],
     'editor.no-processes': [
         'Nothing is deployed yet. Begin with a new bundle or model.',
@@ -39,10 +39,6 @@ export const authoringTexts = {
         'New runs of {name} will use this file. Running ones keep their version.',
         'Neue Läufe von {name} verwenden diese Datei. Laufende behalten ihre Version.',
     ],
-    'editor.deploy-over': [
-        'This supersedes version {version} of {name}, on which the draft is not based. Check the changes first.',
-        'Dies löst Version {version} von {name} ab, auf der der Entwurf nicht beruht. Zuerst die Änderungen prüfen.',
-    ],
     'editor.deployed': ['The file is deployed.', 'Die Datei ist bereitgestellt.'],
     'editor.source': ['Source of the bundle', 'Quelltext des Bundles'],
     'editor.completions': ['Suggestions', 'Vorschläge'],
@@ -63,15 +59,10 @@ export const authoringTexts = {
     'editor.changes': ['Changes from version {version}', 'Änderungen gegenüber Version {version}'],
     'editor.changes-none': ['Changes', 'Änderungen'],
     'editor.show-changes': ['Show changes', 'Änderungen zeigen'],
-    'editor.changed-lines': ['Changed lines', 'Geänderte Zeilen'],
     'editor.same': ['The file equals the deployed one.', 'Die Datei gleicht der bereitgestellten.'],
     'editor.first-version': [
         'No process of this name is deployed.',
         'Kein Prozess dieses Namens ist bereitgestellt.',
-    ],
-    'editor.more-changes': [
-        'Only the first {count} lines are shown.',
-        'Nur die ersten {count} Zeilen werden gezeigt.',
     ],
     'editor.new-form': ['New form', 'Neues Formular'],
     'editor.new-form-about': ['Ask people for values.', 'Menschen nach Werten fragen.'],

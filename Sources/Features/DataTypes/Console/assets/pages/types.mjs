@@ -1,9 +1,10 @@
 // Data types: their schemas, a check of values, and what a new version would break.
 
-import { command, Reader } from '../api.mjs';
+import { command } from '../api.mjs';
+import { guarded, guardedNew } from '../conflicts.mjs';
 import { h } from '../element.mjs';
 import { count } from '../figures.mjs';
-import { formButton } from '../forms.mjs';
+import { askForm, formButton } from '../forms.mjs';
 import { typedJSON } from '../json.mjs';
 import { filterBar, setFilter } from '../lists.mjs';
 import { button, card, choice, columns, link, stateSign } from '../parts.mjs';
@@ -17,8 +18,17 @@ const firstSchema = { type: 'object', required: ['name'], properties: { name: { 
 
 const mayDeploy = console => may(console, 'RESOURCE CREATE');
 const typePath = (tenantId, name) => resources.ownPath(tenantId)`/types/${name}`;
-const deploy = (name, schema, tenantId) => resources.deployText(`${name}.schema.json`, schema, tenantId);
 const schemaField = value => resources.jsonField('schema', t('types.schema'), { value, rows: 14 });
+
+const deploy = (name, schema, tenantId) => version => {
+    const file = `${name}.schema.json`;
+    return resources.deployText(file, schema, tenantId, version && [`resource:${file}@${version}`]);
+};
+
+const readerOf = (name, tenantId) => async reader => {
+    const latest = await reader.find(typePath(tenantId, name));
+    return latest && { version: latest.version, text: await resources.deployedText(latest.resourceKey) };
+};
 
 const addition = console => ({
     title: t('types.add'),
@@ -30,8 +40,7 @@ const addition = console => ({
         schemaField(resources.jsonText(firstSchema)),
     ],
     async send({ name, schema, tenantId = resources.tenantOf(console) }) {
-        await resources.refuseExisting(name, new Reader().find(typePath(tenantId, name)));
-        await deploy(name, schema, tenantId);
+        await guardedNew(console, name, readerOf(name, tenantId), '0')(deploy(name, schema, tenantId));
         return resources.linkToItem('types', name, tenantId);
     },
     done: t('resource.deployed'),
@@ -74,7 +83,7 @@ const validation = (console, { name, version }) => ({
     then: checked => console.change({ checked }),
 });
 
-const change = (console, { name }) => ({
+const change = (console, { name, version }, seen = { version, text: console.data.text }) => ({
     title: t('types.change'),
     confirm: t('types.test'),
     kind: 'primary',
@@ -82,7 +91,8 @@ const change = (console, { name }) => ({
     fields: [schemaField(console.local.impact?.schema ?? console.data.text)],
     async send({ schema }) {
         const path = actionPath(console, name, 'impact');
-        return { schema, ...(await command('POST', path, { schema: typedJSON(schema) })) };
+        const impact = await command('POST', path, { schema: typedJSON(schema) });
+        return { schema, seen: console.local.impact?.seen ?? seen, ...impact };
     },
     then: impact => console.change({ impact }),
 });
@@ -102,12 +112,26 @@ const verdict = (isGood, text) => h('p', { role: 'status' }, stateSign(isGood ? 
 const checkedCard = ({ valid, version, errors }) =>
     card(t('types.checked'), verdict(valid, `${t('column.version')} ${version}`), errorList(errors));
 
-function impactCards(console, impact) {
-    const { name, schema, compatible, misfitCount, checkedValues } = impact;
+/** Asks only if somebody has deployed another version since the schema was begun. */
+function deployTested(console, { name, schema, seen }) {
+    const tenantId = resources.tenantOf(console);
+    const save = guarded(console, name, seen, readerOf(name, tenantId), '0');
+    const form = { title: t('types.deploy'), done: t('resource.deployed') };
     const send = async () => {
-        await deploy(name, schema, resources.tenantOf(console));
+        try {
+            await save(deploy(name, schema, tenantId));
+        } catch (error) {
+            form.changes = error.changes;
+            throw error;
+        }
         console.change({ impact: undefined });
     };
+    const failed = text => (form.changes ? askForm(console, { ...form, send }) : console.tell(text, true));
+    return console.act(send, form.done, failed);
+}
+
+function impactCards(console, impact) {
+    const { compatible, misfitCount, checkedValues } = impact;
     const isGood = compatible && misfitCount === 0;
     const values = t('types.values', { number: count(checkedValues), misfits: count(misfitCount) });
     const place = ({ collection, name: own, processInstanceKey: key }) =>
@@ -118,7 +142,7 @@ function impactCards(console, impact) {
             t('types.impact'),
             resources.cardActions(
                 button(t('types.discard'), () => console.change({ impact: undefined })),
-                button(t('types.deploy'), () => console.act(send, t('resource.deployed')), {
+                button(t('types.deploy'), () => deployTested(console, impact), {
                     kind: isGood ? 'primary' : 'danger',
                 }),
             ),

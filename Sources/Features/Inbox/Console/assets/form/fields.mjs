@@ -51,6 +51,7 @@ const notes = (node, context) =>
         'div',
         { id: `${node.id}-notes`, class: 'form-notes', key: 'notes' },
         node.description && h('small', null, node.description),
+        node.unshown && h('small', null, t('draft.unshown', { value: node.unshown })),
         shownError(node, context) && h('p', { class: 'form-error' }, shownError(node, context)),
     );
 

@@ -9,6 +9,7 @@ import { t } from '../text.mjs';
 import { contents } from './contents.mjs';
 import { emptyValues, setValue, valueAt } from './draft.mjs';
 import { errorOf, fields } from './fields.mjs';
+import { outdatedNotice } from './outdated.mjs';
 import { hasPlainErrors, plainEditor, plainValues } from './plain.mjs';
 
 const gridColumns = 16;
@@ -124,7 +125,10 @@ async function submit(draft, element, { action, done, then }) {
     const send = async () => {
         Object.assign(draft, { wasSubmitted: true, problem: undefined });
         const hasForm = Boolean(draft.form.components);
-        if (hasForm) await draft.evaluate();
+        if (!(await draft.isCurrent())) {
+            failed(t('draft.check-first'));
+            return;
+        }
         if (hasForm ? flattened(draft.form.components).some(errorOf) : hasPlainErrors(draft)) {
             failed(t('input.correct'));
             return;
@@ -141,6 +145,9 @@ async function submit(draft, element, { action, done, then }) {
     if (done) console.tell(done);
     if (element.isConnected) then(result.response);
 }
+
+const fieldsOf = (draft, context) =>
+    draft.form.components ? lines(draft.form.components, context) : plainEditor(draft, context.isLocked);
 
 /**
  * The form of a draft, or an editor for variables if it has none.
@@ -162,7 +169,8 @@ export function formOf(draft, options) {
     return h(
         'form',
         { class: 'form', key: draft.path, novalidate: true, onsubmit, onkeydown },
-        h('div', { class: 'form-lines' }, components ? lines(components, context) : plainEditor(draft, isLocked)),
+        !isLocked && outdatedNotice(draft),
+        h('div', { class: 'form-lines', key: 'lines' }, fieldsOf(draft, context)),
         draft.problem && h('p', { class: 'problem', role: 'alert' }, draft.problem),
         !isLocked && !hasButton && h('div', { class: 'actions', key: 'submit' }, formButton({ label }, context)),
     );

@@ -1,75 +1,109 @@
 // The draft of a task, which the server stores for each person, so that it outlasts the tab.
 
 import { command, download } from '../api.mjs';
+import { unsaved } from '../clusters.mjs';
+import { checksVersions } from '../conflicts.mjs';
 import { exactValue, JSONText, serialized } from '../json.mjs';
 import { problemText } from '../notices.mjs';
-import { Draft, emptyValues } from './draft.mjs';
+import { Draft } from './draft.mjs';
+import { mergedDrafts } from './merging.mjs';
 
 /** Each save is a write to the cluster's log, so it waits for a pause in typing. */
 const savingPause = 1_000;
-/** Holds the rows of the editor for variables, and the ids of uploads. No key of a form has a `$`. */
-const ownKey = '$console';
+const retryPause = 10_000;
+const readingTime = 30_000;
 
-/** `setValue` continues only objects without a prototype. */
-function restored(value) {
-    if (Array.isArray(value)) return value.map(restored);
-    if (typeof value !== 'object' || value === null || value instanceof JSONText) return value;
-    const copy = emptyValues();
-    for (const [name, member] of Object.entries(value)) copy[name] = restored(member);
-    return copy;
-}
-
-/** `saving` is undefined until there is a draft, and then `pending`, `saved` or `failed`. */
+/**
+ * - `saving` is undefined until there is a draft, and then `pending`, `saved` or `failed`
+ * - `savedText` and `version` are those of the server's draft, as far as this tab knows
+ */
 export class StoredDraft extends Draft {
-    /** @param {string} query says who is acting */
-    async restore(query) {
-        const path = `${this.path}/draft${query}`;
-        if (this.storePath === path) return;
-        // A task can be worked on without its draft, for example while the cluster is being upgraded.
-        const stored = await download(path).then(file => file.text(), () => undefined);
-        if (this.storePath === path || !stored) return;
-        // What was entered before the draft could be read, or before its author said who they are, is kept.
-        const isBegun = this.saving && !this.storePath?.includes('?');
-        Object.assign(this, { storePath: path, savedText: undefined });
-        if (isBegun) this.touched();
-        else this.adopt(exactValue(stored).values ?? {});
+    savedText = '{}';
+    touches = 0;
+    turn = Promise.resolve();
+    username = this.console.about.caller.username;
+
+    /** One request at a time, so that an older draft cannot arrive last. */
+    inTurn(task) {
+        this.turn = this.turn.then(task);
+        return this.turn;
     }
 
-    adopt({ [ownKey]: own, ...values }) {
-        Object.assign(this, { values: restored(values), added: own?.added ?? [], revision: this.revision + 1 });
-        this.edited = new Map(own?.edited);
-        this.uploaded = new Set(own?.uploaded);
-        this.savedText = this.text;
-        this.saving = this.text === '{}' ? undefined : 'saved';
+    /**
+     * Reads the server's draft, which another tab may have changed.
+     * @param {string} query says who is acting
+     */
+    restore(query) {
+        return this.inTurn(async () => {
+            if (this.query !== undefined && this.query !== query) {
+                Object.assign(this, { savedText: '{}', version: undefined });
+                // What was entered before its author said who they are is kept.
+                if (this.query) this.adopt({});
+                this.touched();
+            }
+            this.query = query;
+            // A task can be worked on without its draft, for example while the cluster is being upgraded.
+            await this.pull().catch(() => {});
+        });
     }
 
-    get text() {
-        const own = { edited: [...this.edited], added: this.added, uploaded: [...this.uploaded] };
-        const isUsed = Object.values(own).some(list => list.length > 0);
-        return serialized({ ...this.values, [ownKey]: isUsed ? own : undefined });
+    async pull() {
+        const file = await download(`${this.path}/draft${this.query}`, AbortSignal.timeout(readingTime));
+        const { values, version } = exactValue(await file.text());
+        const text = serialized(values ?? {});
+        const isKnown = text === this.savedText || (version && version === this.version);
+        this.version = version;
+        if (isKnown) return;
+        const isBegun = this.saving === 'pending' || this.saving === 'failed';
+        this.adopt(isBegun ? mergedDrafts(...[this.savedText, this.text, text].map(exactValue)) : (values ?? {}));
+        this.savedText = text;
+        if (isBegun) this.changed();
+        else this.saving = text === '{}' ? undefined : 'saved';
     }
 
     touched() {
         this.saving = 'pending';
-        clearTimeout(this.savingTimer);
-        this.savingTimer = setTimeout(() => this.save(), savingPause);
+        this.touches += 1;
+        this.saveAfter(savingPause);
         super.touched();
     }
 
-    /** One request at a time, so that an older draft cannot arrive last. */
+    saveAfter(pause) {
+        clearTimeout(this.savingTimer);
+        this.savingTimer = setTimeout(() => this.inTurn(() => this.save()), pause);
+    }
+
     async save() {
-        const { text } = this;
-        if (this.isSaving || this.isDiscarded || !this.storePath) return;
-        this.isSaving = true;
+        const { console, touches } = this;
+        if (this.isDiscarded) return;
+        // Somebody else may have logged in.
+        const isOwn = console.about?.caller.username === this.username && !console.isLocked;
+        if (!isOwn || this.query === undefined) return this.saveAfter(retryPause);
         try {
-            if (text !== this.savedText) await command('PUT', this.storePath, { values: new JSONText(text) });
-            Object.assign(this, { savedText: text, isSaving: false });
-            if (text !== this.text) await this.save();
-            else this.saving = text === '{}' ? undefined : 'saved';
+            if (!this.version) await this.pull();
+            await this.push().catch(async error => {
+                if (error.status !== 409) throw error;
+                await this.pull();
+                await this.push();
+            });
+            if (touches !== this.touches) return;
+            this.saving = this.text === '{}' ? undefined : 'saved';
+            unsaved.delete(this);
         } catch (error) {
-            Object.assign(this, { isSaving: false, saving: 'failed', savingProblem: problemText(error) });
+            Object.assign(this, { saving: 'failed', savingProblem: problemText(error) });
+            // The task has ended, or is no longer the reader's.
+            if ([403, 404].includes(error.status)) unsaved.delete(this);
+            else if (error.status !== 400) this.saveAfter(retryPause);
         }
-        this.console.draw();
+        console.draw();
+    }
+
+    async push() {
+        const { text, query, version } = this;
+        if (text === this.savedText) return;
+        const condition = version && checksVersions(this.console) ? `${query ? '&' : '?'}basedOn=${version}` : '';
+        const saved = await command('PUT', `${this.path}/draft${query}${condition}`, { values: new JSONText(text) });
+        Object.assign(this, { savedText: text, version: saved.version });
     }
 
     discard() {

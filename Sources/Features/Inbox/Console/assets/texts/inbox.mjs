@@ -129,6 +129,16 @@ export const inboxTexts = {
     ],
     'tasks.delegate-anyway': ['Delegate anyway', 'Trotzdem delegieren'],
     'draft.pending': ['Saving the draft…', 'Entwurf wird gespeichert …'],
+    'draft.outdated': [
+        'These values have changed since you began. Your entries are kept, and take their place where you made any.',
+        'Diese Werte haben sich geändert, seit Sie begonnen haben. Ihre Eingaben bleiben und haben Vorrang.',
+    ],
+    'draft.checked': ['I have checked this', 'Ich habe das geprüft'],
+    'draft.check-first': ['First check the changed values above.', 'Prüfen Sie zuerst die geänderten Werte oben.'],
+    'draft.unshown': [
+        'Holds “{value}”, which stays unless you enter something.',
+        'Enthält „{value}“. Das bleibt so, wenn Sie nichts eingeben.',
+    ],
     'draft.saved': ['Draft saved', 'Entwurf gespeichert'],
     'draft.failed': ['The draft was not saved. {problem}', 'Der Entwurf wurde nicht gespeichert. {problem}'],
 };

@@ -1,6 +1,7 @@
 // The form of a connection. Its fields follow the type; the server checks what is filled in.
 
 import { command, Reader } from '../api.mjs';
+import { comparable, guarded, guardedNew, pathBasedOn } from '../conflicts.mjs';
 import * as resources from '../resources.mjs';
 import { t } from '../text.mjs';
 
@@ -43,16 +44,18 @@ function settingFields(type, { settings = {}, secretNames = [] } = {}) {
     const all = [...declared(type), ...own.filter(one => !declared(type).some(other => isSame(one, other)))];
     return all.map(({ key, isSecret, choices, auth }) => {
         const value = isSecret ? '' : (settings[key] ?? '');
+        const isGiven = isSecret ? secretNames.includes(key) : Object.hasOwn(settings, key);
+        // What the connection has stays, even where its `auth` makes no use of it.
+        const isUsed = chosen => !auth || auth.includes(chosen) || (isGiven && chosen === (settings.auth ?? ''));
         const hasLines = inPEM.includes(key) || value.includes('\n');
         return {
             name: `${type} ${isSecret ? 'secrets' : 'settings'} ${key}`,
             label: key,
             value,
-            isOptional: !(isSecret && secretNames.includes(key)),
+            isOptional: !(isSecret && isGiven),
             options: choices && [...new Set([...choices, value])].map(choice => [choice, choice || '–']),
             ...(hasLines ? { type: 'lines', rows: 2 } : isSecret && { type: 'password', autocomplete: 'new-password' }),
-            isShown: values =>
-                (values.type ?? type) === type && (!auth || auth.includes(values[`${type} settings auth`])),
+            isShown: values => (values.type ?? type) === type && isUsed(values[`${type} settings auth`]),
         };
     });
 }
@@ -74,10 +77,11 @@ const pairsField = (name, label, isShown) => ({
     isShown,
 });
 
-function bodyOf(type, fields, values) {
+function bodyOf(type, fields, values, old) {
     const part = name => {
+        const isKept = ([key, value]) => value !== '' || old?.[name]?.[key] === '';
         const shown = fields.filter(field => field.name.split(' ')[1] === name && field.isShown(values));
-        const pairs = shown.map(field => [field.label, values[field.name]]).filter(([, value]) => value !== '');
+        const pairs = shown.map(field => [field.label, values[field.name]]).filter(isKept);
         const further = declared(type).length === 0 ? pairsIn(values[name]) : [];
         return Object.fromEntries([...pairs, ...further.map(([key, value]) => [key.trim(), value])]);
     };
@@ -85,9 +89,18 @@ function bodyOf(type, fields, values) {
     return { type, settings: part('settings'), secrets: part('secrets'), processes };
 }
 
+function versionOf(connection) {
+    const { updatedAt: version, type, settings, secretNames, processes } = connection ?? {};
+    return connection && { version, text: comparable({ type, settings, secretNames, processes }) };
+}
+
+const readerOf = ({ name, tenantId }) => async reader =>
+    versionOf((await reader.search(searchPath, { name, tenantId }, { limit: 1 })).items[0]);
+
 /** @param {object} [old] the connection to replace */
 export function connectionForm(console, old) {
     const fields = old ? settingFields(old.type, old) : Object.keys(types).flatMap(type => settingFields(type));
+    const replace = old && guarded(console, old.name, versionOf(old), readerOf(old));
     const typeOf = values => old?.type ?? (values.type || values.otherType.trim());
     const isFree = values => declared(typeOf(values)).length === 0;
     const options = [...Object.keys(types).map(type => [type, type]), ['', t('connections.other')]];
@@ -110,9 +123,10 @@ export function connectionForm(console, old) {
         ],
         async send(values) {
             const { name, tenantId = resources.tenantOf(console) } = old ?? values;
-            if (!old) await resources.refuseExisting(name, exists(searchPath, name, tenantId));
+            const save = replace ?? guardedNew(console, name, readerOf({ name, tenantId }));
             const path = resources.ownPath(tenantId)`/connections/${name}`;
-            await command('PUT', path, bodyOf(typeOf(values), fields, values));
+            const body = bodyOf(typeOf(values), fields, values, old);
+            await save(version => command('PUT', pathBasedOn(path, version), body));
             return resources.linkToItem('connections', name, tenantId);
         },
         done: t('resource.saved'),

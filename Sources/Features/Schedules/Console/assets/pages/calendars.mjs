@@ -1,6 +1,7 @@
 // Calendars of working days, and the schedules that follow each.
 
-import { allOf, command, Reader } from '../api.mjs';
+import { allOf, command } from '../api.mjs';
+import { guarded, guardedNew, pathBasedOn } from '../conflicts.mjs';
 import { h } from '../element.mjs';
 import { count } from '../figures.mjs';
 import { formButton } from '../forms.mjs';
@@ -11,6 +12,7 @@ import { columns, facts, moment, stateSign } from '../parts.mjs';
 import * as resources from '../resources.mjs';
 import { mayOnInstances } from '../rights.mjs';
 import { t } from '../text.mjs';
+import { versionOf } from './schedule-editor.mjs';
 
 const firstDefinition = {
     workdays: ['MON', 'TUE', 'WED', 'THU', 'FRI'],
@@ -30,7 +32,9 @@ const holidaysOf = ({ definition }) => count(definition.holidays?.length ?? 0);
 /** A calendar can move the runs of any process. */
 const mayChange = console => ['CREATE', 'UPDATE'].every(verb => mayOnInstances(console, verb, '*'));
 
-const calendarForm = (console, old) => ({
+const readerOf = calendar => async reader => versionOf(await reader.find(pathOf(calendar)));
+
+const calendarForm = (console, old, replace = old && guarded(console, old.name, versionOf(old), readerOf(old))) => ({
     title: old ? t('resource.edit', { name: old.name }) : t('calendars.add'),
     confirm: t('save'),
     kind: 'primary',
@@ -45,9 +49,8 @@ const calendarForm = (console, old) => ({
         }),
     ],
     async send({ name = old.name, tenantId = resources.tenantOf(console), text }) {
-        const path = pathOf({ name, tenantId });
-        if (!old) await resources.refuseExisting(name, new Reader().find(path));
-        await command('PUT', path, typedJSON(text));
+        const save = replace ?? guardedNew(console, name, readerOf({ name, tenantId }));
+        await save(version => command('PUT', pathBasedOn(pathOf({ name, tenantId }), version), typedJSON(text)));
         return resources.linkToItem('calendars', name, tenantId);
     },
     done: t('resource.saved'),

@@ -2,6 +2,7 @@
 
 import { command, download, Reader } from '../api.mjs';
 import { allProcesses, latestVersion } from '../bundles.mjs';
+import { comparable, guarded, guardedNew, pathBasedOn } from '../conflicts.mjs';
 import { asGiven, declarationsOf, declaredForm } from '../declared.mjs';
 import { askForm, askLoaded } from '../forms.mjs';
 import { exactValue, JSONText, serialized, spread } from '../json.mjs';
@@ -16,8 +17,18 @@ export const pathOf = ({ name, tenantId }, action = '') =>
     resources.ownPath(tenantId)`/schedules/${name}`.replace('?', `${action}?`);
 
 /** With all digits of the numbers in its variables. */
-export const exactDefinition = async schedule =>
-    exactValue(await (await download(pathOf(schedule))).text()).definition;
+export const exactSchedule = async schedule => exactValue(await (await download(pathOf(schedule))).text());
+
+/** Of a schedule or calendar, for `guarded`. */
+export const versionOf = item => item && { version: item.changeDate, text: comparable(item.definition) };
+
+/** Gives a function that saves a definition in place of the one that was read, if that is still there. */
+export function saver(console, schedule, seen) {
+    const read = async reader => (await reader.find(pathOf(schedule))) && versionOf(await exactSchedule(schedule));
+    const { name } = schedule;
+    const save = seen ? guarded(console, name, versionOf(seen), read) : guardedNew(console, name, read);
+    return definition => save(version => command('PUT', pathBasedOn(pathOf(schedule), version), definition));
+}
 
 const rules = ['cron', 'every', 'at'];
 const durations = ['every', 'jitter', 'lateAfter', 'catchUpWithin', 'rememberFor', 'stableFor', 'pollEvery'];
@@ -200,13 +211,14 @@ async function loadKnown(reader, console, { tenantId }, { processDefinitionId, p
     };
 }
 
-const editing = (console, schedule, definition, known, title) => {
+const editing = (console, schedule, definition, known, title, seen) => {
+    const save = saver(console, schedule, seen);
     const { fields, read } = definitionForm(known, definition);
     return {
         title,
         confirm: t('save'),
         fields,
-        send: values => command('PUT', pathOf(schedule), read(values)),
+        send: values => save(read(values)),
         done: t('resource.saved'),
         then({ warnings }) {
             // Going to another page would clear them.
@@ -218,10 +230,11 @@ const editing = (console, schedule, definition, known, title) => {
 
 export function askToEdit(console, schedule) {
     const load = async reader => {
-        const definition = await exactDefinition(schedule);
-        return [definition, await loadKnown(reader, console, schedule, definition)];
+        const seen = await exactSchedule(schedule);
+        return [seen, await loadKnown(reader, console, schedule, seen.definition)];
     };
-    return askLoaded(console, load, loaded => editing(console, schedule, ...loaded, t('resource.edit', schedule)));
+    const title = t('resource.edit', schedule);
+    return askLoaded(console, load, ([seen, known]) => editing(console, schedule, seen.definition, known, title, seen));
 }
 
 /** The process comes first, because its inputs are fields of the second dialog. */

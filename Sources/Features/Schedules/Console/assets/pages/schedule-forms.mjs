@@ -8,14 +8,14 @@ import * as resources from '../resources.mjs';
 import { mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
-import { askToEdit, declaredInputs, exactDefinition, pathOf, variablesForm } from './schedule-editor.mjs';
+import { askToEdit, declaredInputs, exactSchedule, pathOf, saver, variablesForm } from './schedule-editor.mjs';
 import { secretButton } from './webhook-secret.mjs';
 
 export const mayChange = (console, process) =>
     ['CREATE', 'UPDATE'].every(verb => mayOnInstances(console, verb, process));
 
 async function loadInputs(reader, schedule) {
-    const { variables, processDefinitionVersion } = await exactDefinition(schedule);
+    const { variables, processDefinitionVersion } = (await exactSchedule(schedule)).definition;
     const latest = await latestVersion(reader, schedule);
     const inputs = await declaredInputs(reader, schedule, processDefinitionVersion);
     return { page: latest && isBundle(latest) ? 'run' : 'instance', inputs: variablesForm(inputs, variables) };
@@ -63,8 +63,9 @@ const backfilling = (console, schedule) => ({
     then: ({ queued, alreadyRun }) => console.tell(t('schedules.backfilled', { count: queued, alreadyRun })),
 });
 
-async function saveSecret(schedule, secret) {
-    return command('PUT', pathOf(schedule), { ...(await exactDefinition(schedule)), webhook: { secret } });
+async function saveSecret(console, schedule, secret) {
+    const seen = await exactSchedule(schedule);
+    return saver(console, schedule, seen)({ ...seen.definition, webhook: { secret } });
 }
 
 /** Whether it fires at times, and not on events. */
@@ -79,7 +80,7 @@ export function actions(console, schedule) {
         mayChange(console, process) && [
             resources.deleteButton(console, name, t('schedules.delete-question'), remove),
             button(t('edit'), () => askToEdit(console, schedule)),
-            schedule.definition.webhook && secretButton(console, secret => saveSecret(schedule, secret)),
+            schedule.definition.webhook && secretButton(console, secret => saveSecret(console, schedule, secret)),
             isTimed(schedule) && formButton(console, backfilling(console, schedule)),
             formButton(console, (schedule.state === 'PAUSED' ? resuming : pausing)(schedule)),
         ],

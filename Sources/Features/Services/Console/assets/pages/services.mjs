@@ -1,6 +1,7 @@
 // Service descriptions with their providers, a trial of selection rules, and the latest bindings.
 
 import { command } from '../api.mjs';
+import { guarded, guardedNew } from '../conflicts.mjs';
 import { h } from '../element.mjs';
 import { count } from '../figures.mjs';
 import { askLoaded, formButton } from '../forms.mjs';
@@ -25,6 +26,14 @@ const mayDeploy = console => may(console, 'RESOURCE CREATE');
 const listing = (reader, console, page) =>
     reader.ask('/thalweg/v1/services/listing', { tenantId: resources.tenantOf(console), ...page });
 
+const deploy = (name, text, tenantId) => version =>
+    resources.deployText(`${name}.service.yaml`, text, tenantId, version && [`service:${name}@${version}`]);
+
+const versionOf = async item => item && { version: item.version, text: await resources.deployedText(item.resourceKey) };
+
+const readerOf = (console, name, tenantId) => async reader =>
+    versionOf((await listing(reader, console, { service: name, tenantId })).items.find(one => nameOf(one) === name));
+
 const addition = console => ({
     title: t('services.add'),
     confirm: t('resource.deploy'),
@@ -35,20 +44,21 @@ const addition = console => ({
         { name: 'text', label: t('services.description'), type: 'lines', rows: 14, value: firstDescription },
     ],
     send: ({ name, text, tenantId = resources.tenantOf(console) }) =>
-        resources.deployText(`${name}.service.yaml`, text, tenantId),
+        guardedNew(console, name, readerOf(console, name, tenantId), '0')(deploy(name, text, tenantId)),
     done: t('resource.deployed'),
 });
 
 function editButton(console, item) {
-    const form = value => ({
-        title: t('resource.edit', { name: nameOf(item) }),
+    const [name, tenantId] = [nameOf(item), resources.tenantOf(console)];
+    const form = (seen, save = guarded(console, name, seen, readerOf(console, name, tenantId), '0')) => ({
+        title: t('resource.edit', { name }),
         confirm: t('resource.deploy'),
         text: t('services.edit-hint'),
-        fields: [{ name: 'text', label: t('services.description'), type: 'lines', rows: 14, value }],
-        send: ({ text }) => resources.deployText(`${nameOf(item)}.service.yaml`, text, resources.tenantOf(console)),
+        fields: [{ name: 'text', label: t('services.description'), type: 'lines', rows: 14, value: seen.text }],
+        send: ({ text }) => save(deploy(name, text, tenantId)),
         done: t('resource.deployed'),
     });
-    return button(t('edit'), () => askLoaded(console, () => resources.deployedText(item.resourceKey), form));
+    return button(t('edit'), () => askLoaded(console, () => versionOf(item), form));
 }
 
 const list = {

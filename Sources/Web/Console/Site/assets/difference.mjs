@@ -1,5 +1,9 @@
 // The difference between two texts, line by line.
 
+import { h } from './element.mjs';
+import { t } from './text.mjs';
+
+const shownLines = 2_000;
 /** Memory grows with the square of this. Beyond it, all between the first and the last change counts as changed. */
 const editLimit = 2_000;
 const context = 3;
@@ -58,4 +62,26 @@ export function hunksOf(rows) {
         last = index;
     }
     return hunks;
+}
+
+/** The changed lines as a page shows them; nothing if there are none. */
+export function lineChanges(older, newer) {
+    const all = hunksOf(differenceOf(older, newer));
+    let room = shownLines;
+    const line = ({ sign, text, line: number }) =>
+        h(
+            { '+': 'ins', '-': 'del' }[sign] ?? 'div',
+            null,
+            h('span', { class: 'line-number' }, sign === '-' ? '' : number),
+            h('span', null, `${sign} `),
+            h('span', null, text),
+        );
+    const shown = all.map(hunk => hunk.slice(0, Math.max(0, (room -= hunk.length) + hunk.length)));
+    if (all.length === 0) return undefined;
+    return h(
+        'div',
+        { class: 'line-changes', tabindex: 0, role: 'group', 'aria-label': t('difference.lines') },
+        shown.map(hunk => hunk.length > 0 && h('div', null, hunk.map(line))),
+        room < 0 && h('p', { class: 'more' }, t('difference.more', { count: shownLines })),
+    );
 }

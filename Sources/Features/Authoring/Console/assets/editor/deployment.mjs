@@ -1,0 +1,65 @@
+// Deploys files so that they replace no version which the reader has neither begun from nor been shown.
+
+import { Reader } from '../api.mjs';
+import { change, Conflict, sendUnlessStale } from '../conflicts.mjs';
+import { parseXML } from '../diagram/xml.mjs';
+import { deployFiles } from '../resources.mjs';
+import { may } from '../rights.mjs';
+import { t } from '../text.mjs';
+import { decodedFile, latestOf } from './files.mjs';
+
+/** What a file defines. One that is only imported does not say so itself. */
+function definitionsOf({ name, kind, ids }, text) {
+    if (ids) return { kind, ids };
+    if (kind !== 'decision' && !/\.dmn$/i.test(name)) return { kind: 'resource', ids: [name] };
+    return { kind: 'decision', ids: parseXML(text).all('decision').map(tag => tag.get('id')) };
+}
+
+const mayRead = (console, kind, id) =>
+    may(console, kind === 'process' ? 'PROCESS_DEFINITION READ_PROCESS_DEFINITION' : 'RESOURCE READ', id);
+
+/** `changes` has what the reader must agree to, and `basedOn` the versions that were looked at for that. */
+export class Deployment {
+    /** @param {{name: string, content: string | Uint8Array, kind?: string, ids?: string[], base?: object}[]} files */
+    constructor(console, files) {
+        Object.assign(this, { console, files });
+    }
+
+    async review(reader, tenantId) {
+        const [basedOn, changes] = [[], []];
+        for (const file of this.files) {
+            const text = typeof file.content === 'string' ? file.content : decodedFile(file.content);
+            const { kind, ids } = definitionsOf(file, text);
+            const readable = ids.filter(id => mayRead(this.console, kind, id));
+            const found = await Promise.all(readable.map(id => latestOf(reader, { kind, id, tenantId })));
+            // The other ids of a file have keys of their own, but the same text.
+            const known = new Set([text, found.find(latest => latest && latest.key === file.base?.key)?.text]);
+            for (const [index, latest] of found.entries()) {
+                const about = { name: file.name, id: readable[index], version: latest?.version ?? 0 };
+                basedOn.push(`${kind}:${about.id}@${about.version}`);
+                if (!latest || known.has(latest.text)) continue;
+                known.add(latest.text);
+                changes.push(change(t('editor.supersedes', about), latest.text, text));
+            }
+        }
+        return Object.assign(this, { tenantId, basedOn, changes });
+    }
+
+    /** @throws {Conflict} */
+    async send(tenantId = this.tenantId) {
+        const mark = () => JSON.stringify([this.tenantId, this.basedOn]);
+        const check = async () => {
+            const before = mark();
+            await this.review(new Reader(), tenantId);
+            if (mark() !== before && this.changes.length > 0) throw new Conflict(this.changes);
+        };
+        if (tenantId !== this.tenantId) await check();
+        const send = isConditional => deployFiles(this.files, tenantId, isConditional ? this.basedOn : undefined);
+        const sent = mark();
+        return sendUnlessStale(this.console, check, send).catch(error => {
+            // The newer version is one that loses nothing, such as this very text.
+            if (error.status !== 409 || mark() === sent) throw error;
+            return this.send(tenantId);
+        });
+    }
+}

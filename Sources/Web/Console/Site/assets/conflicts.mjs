@@ -1,0 +1,76 @@
+// Saves that name the version which they began from, and what the reader is shown when that is no longer the latest.
+
+import { Problem, Reader } from './api.mjs';
+import { lineChanges } from './difference.mjs';
+import { h } from './element.mjs';
+import { JSONText, serialized, spread } from './json.mjs';
+import { t } from './text.mjs';
+
+/** A cluster that is being upgraded, or an older one of the fleet, checks no versions and keeps no drafts of files. */
+export const checksVersions = ({ about }) => about?.featureLevel >= 4;
+
+/** A dialog of `askForm` shows its `changes`, and sends again only when the reader has agreed to them. */
+export class Conflict extends Problem {
+    constructor(changes) {
+        super(412, 'CONFLICT', '');
+        this.changes = changes;
+    }
+}
+
+/** One of the `changes` of a conflict. */
+export const change = (text, older, newer) =>
+    h('div', null, h('p', { class: 'banner' }, text), newer !== undefined && lineChanges(older, newer));
+
+/**
+ * @param {() => Promise<void>} check throws a `Conflict` if there is a version that the reader has not seen
+ * @param {(isConditional: boolean) => Promise<*>} send
+ */
+export async function sendUnlessStale(console, check, send) {
+    const isConditional = checksVersions(console);
+    if (!isConditional) await check();
+    try {
+        return await send(isConditional);
+    } catch (error) {
+        if (error.status === 409) await check();
+        throw error;
+    }
+}
+
+/**
+ * Guards the saves of one dialog. The result takes a function that sends, and gives it the version to name, if any.
+ * @param {{version: string, text: string}} seen what the dialog began from
+ * @param {(reader: Reader) => Promise<object | undefined>} read gives the same for what there is now
+ * @param {string} [none] the version of what does not exist
+ */
+export function guarded(console, name, seen, read, none = 'none') {
+    const check = async () => {
+        const now = await read(new Reader());
+        const before = seen;
+        seen = now;
+        if (now?.version === before?.version) return;
+        const text = t(now ? 'conflict.changed' : 'conflict.deleted', { name });
+        throw new Conflict([change(text, before?.text ?? '', now?.text)]);
+    };
+    const version = isConditional => (isConditional ? (seen?.version ?? none) : undefined);
+    return send => sendUnlessStale(console, check, isConditional => send(version(isConditional)));
+}
+
+/** The same for something new, whose name must be free. */
+export function guardedNew(console, name, read, none = 'none') {
+    const check = async () => {
+        if (await read(new Reader())) throw new Problem(400, 'EXISTS', t('resource.exists', { name }));
+    };
+    return send => sendUnlessStale(console, check, isConditional => send(isConditional ? none : undefined));
+}
+
+/** A path that has a query, with the version. */
+export const pathBasedOn = (path, version) => (version ? `${path}&basedOn=${encodeURIComponent(version)}` : path);
+
+function sorted(value) {
+    if (Array.isArray(value)) return value.map(sorted);
+    if (typeof value !== 'object' || value === null || value instanceof JSONText) return value;
+    return Object.fromEntries(Object.keys(value).sort().map(name => [name, sorted(value[name])]));
+}
+
+/** JSON to compare line by line, in whichever order its members were written. */
+export const comparable = value => spread(serialized(sorted(value)));
