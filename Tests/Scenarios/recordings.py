@@ -129,7 +129,7 @@ class Player:
             # The recording took some keys from wherever they were in a page. Any row that has one will do.
             if (row := re.fullmatch(r"/items/([1-9]\d*)/(\w+)", pointer)) and value["items"]:
                 rows = value["items"][int(row[1]) :] + value["items"]
-                self.values[name] = [item[row[2]] for item in rows if item[row[2]] is not None][0]
+                self.values[name] = next(item[row[2]] for item in rows if item[row[2]] is not None)
                 continue
             for step in pointer.split("/")[1:]:
                 value = value[int(step) if isinstance(value, list) else step]

@@ -23,7 +23,7 @@ REFUSED = [
 # Errors that the recordings do not mark: a denial by a listener, a wrong model, and two keys of the wrong kind.
 PROVOKED = ["java 137", "node 32", "node 312", "node 343"]
 # This run took the names that it had chosen from positions in the audit log, which depend on timing.
-CHOSEN_NAMES = {"node 275": dict(zip((f"k{number}" for number in range(29, 37)), "v l g bo t r m c".split()))}
+CHOSEN_NAMES = {"node 275": dict(zip((f"k{number}" for number in range(29, 37)), ["v", "l", "g", "bo", "t", "r", "m", "c"]))}
 
 # By path, the members that the Java client parses as numbers without a test for null.
 KEYS = {
@@ -66,8 +66,7 @@ WORDS = {
 # Values in the built-in roles that are newer than the Java client. It reads them as UNKNOWN_ENUM_VALUE.
 NEWER_WORDS = {
     "ResourceTypeEnum": ["BACKUP", "EXPORTER", "SECRET"],
-    "PermissionTypeEnum": """PAUSE RESTORE REVEAL SUSPEND_PROCESS_INSTANCE CREATE_BATCH_OPERATION_UPDATE_JOB
-        CREATE_BATCH_OPERATION_SUSPEND_PROCESS_INSTANCE""".split(),
+    "PermissionTypeEnum": ["PAUSE", "RESTORE", "REVEAL", "SUSPEND_PROCESS_INSTANCE", "CREATE_BATCH_OPERATION_UPDATE_JOB", "CREATE_BATCH_OPERATION_SUSPEND_PROCESS_INSTANCE"],
 }
 
 ENDED = ("COMPLETED", "TERMINATED")
@@ -134,7 +133,7 @@ class Replay:
             request = replace(request, saves={k: v for k, v in request.saves.items() if k not in CHOSEN_NAMES[request.name]})
         try:
             self.player.save(request, response)
-        except LookupError as error:
+        except (LookupError, StopIteration) as error:
             raise AssertionError(f"{request.name} lacks {request.saves}: {response.body}\n{self.faults}") from error
         if request.path.endswith("/search"):
             self.compare_lower_case(request, response)
