@@ -9,11 +9,20 @@ package struct ProxySettings: Sendable {
         /// The value of `Proxy-Authorization`.
         let login: String?
 
+        /// People do not escape passwords. A URL parser would end the host at a `/`, `?` or `#` in one, and the log
+        /// would show the part before it.
         init?(_ address: String) {
-            guard let target = WebTarget(address.contains("://") ? address : "http://" + address), !target.isSecure
+            let hasScheme = address.prefix(7).lowercased() == "http://"
+            let rest = address.dropFirst(hasScheme ? 7 : 0)
+            let end = rest.lastIndex(of: "@")
+            guard hasScheme || !rest.drop(while: { $0 != ":" }).hasPrefix("://"),
+                let target = WebTarget("http://" + (end.map { rest[$0...].dropFirst() } ?? rest))
             else { return nil }
             (host, port) = (target.host, target.port)
-            login = target.login.map { "Basic " + Data("\($0.user):\($0.password)".utf8).base64EncodedString() }
+            login = end.map { end in
+                let written = String(rest[..<end]) + (rest[..<end].contains(":") ? "" : ":")
+                return "Basic " + Data((written.removingPercentEncoding ?? written).utf8).base64EncodedString()
+            }
         }
 
         var url: String { "http://\(WebTarget.bracketed(host)):\(port)" }

@@ -142,6 +142,12 @@ import Testing
         #expect(server.connections == 0)
     }
 
+    @Test(arguments: ["1234/x", "12?x", "12#x", "p@ss/x", "100%"])
+    func `a proxy's password may be written as it is, and is never shown`(password: String) {
+        let settings = ProxySettings(["HTTP_PROXY": "http://me:\(password)@proxy.example.com:3128/"])
+        #expect(settings.summary == "HTTP_PROXY=http://proxy.example.com:3128")
+    }
+
     @Test func `a checked client reaches only allowed addresses`() async throws {
         let server = try RawServer()
         defer { server.stop() }
