@@ -16,6 +16,10 @@ node:
   # Further options of "thalweg serve".
   options: []
   env: []
+  # Secrets and ConfigMaps by a name of your choice. Each key becomes the file /etc/thalweg/NAME/KEY, like this:
+  #   ldap: {secret: thalweg-ldap}
+  #   company: {configMap: company-ca}
+  mounts: {}
   resources:
     requests: {cpu: 500m, memory: 1Gi}
   data: {size: 20Gi, storageClass: ""}
@@ -30,7 +34,10 @@ runner:
   # Further options of "thalweg runner", such as --allow-host.
   options: []
   env: []
+  # As for nodes.
+  mounts: {}
   resources:
     requests: {cpu: 250m, memory: 512Mi}
-  # The folder that jobs may use. An emptyDir ends with its pod.
-  files: {emptyDir: {}}
+  # The folder that jobs may use. It is any volume, such as {persistentVolumeClaim: {claimName: files}}.
+  # Default: an emptyDir, which ends with its pod.
+  files: {}

@@ -31,3 +31,43 @@ securityContext:
 {{- if $pod }},{{ end }}{{ $id }}={{ $.Release.Name }}-{{ $pod }}.{{ $.Release.Name }}-peers:9301
 {{- end }}
 {{- end }}
+
+{{- /* Arguments must be strings. Helm reads numbers as floats, and would print a million as 1e+06. */}}
+{{- define "thalweg.arguments" -}}
+{{- $words := list }}
+{{- range . }}
+{{- $words = append $words (kindIs "string" . | ternary . (toJson .)) }}
+{{- end }}
+{{- toJson $words }}
+{{- end }}
+
+{{- define "thalweg.env" -}}
+{{- range . }}
+{{- $variable := deepCopy . }}
+{{- if and (hasKey . "value") (not (kindIs "string" .value)) }}{{ $_ := set $variable "value" (toJson .value) }}{{ end }}
+- {{ toJson $variable }}
+{{- end }}
+{{- end }}
+
+{{- define "thalweg.mounts" -}}
+{{- range $name, $_ := . }}
+- {name: mount-{{ $name }}, mountPath: /etc/thalweg/{{ $name }}, readOnly: true}
+{{- end }}
+{{- end }}
+
+{{- define "thalweg.volumes" -}}
+{{- range $name, $source := . }}
+{{- if or (eq $name "certs") (not (regexMatch "^[a-z0-9]([-a-z0-9]{0,55}[a-z0-9])?$" $name)) }}
+{{- fail (printf "The mount %q needs another name. Use lower-case letters, digits and dashes, other than \"certs\"" $name) }}
+{{- end }}
+{{- if or (not (kindIs "map" $source)) (ne (len $source) 1) (not (or $source.secret $source.configMap)) }}
+{{- fail (printf "The mount %q must be {secret: NAME} or {configMap: NAME}" $name) }}
+{{- end }}
+- name: mount-{{ $name }}
+  {{- if $source.secret }}
+  secret: {secretName: {{ quote $source.secret }}, defaultMode: 0440}
+  {{- else }}
+  configMap: {name: {{ quote $source.configMap }}}
+  {{- end }}
+{{- end }}
+{{- end }}

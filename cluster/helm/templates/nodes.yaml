@@ -33,7 +33,7 @@ spec:
         - name: node
           {{- include "thalweg.container" . | nindent 10 }}
           command: [thalweg-node, --secrets-key-file, /etc/thalweg/certs/secrets.key, --backup-dir, /var/backups/thalweg]
-          args: {{ toJson .Values.node.options }}
+          args: {{ include "thalweg.arguments" .Values.node.options }}
           env:
             - {name: THALWEG_POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: THALWEG_NODE_IDS, value: {{ join "," .Values.nodeIds | quote }}}
@@ -42,9 +42,7 @@ spec:
             {{- if .Values.found }}
             - {name: THALWEG_FIRST_MEMBERS, value: {{ include "thalweg.members" . | quote }}}
             {{- end }}
-            {{- range .Values.node.env }}
-            - {{ toJson . }}
-            {{- end }}
+            {{- include "thalweg.env" .Values.node.env | indent 12 }}
           ports:
             - {name: https, containerPort: 8080}
             - {name: peers, containerPort: 9301}
@@ -67,8 +65,10 @@ spec:
             - {name: backups, mountPath: /var/backups/thalweg}
             - {name: certs, mountPath: /etc/thalweg/certs, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- include "thalweg.mounts" .Values.node.mounts | indent 12 }}
       volumes:
         - {name: tmp, emptyDir: {}}
+        {{- include "thalweg.volumes" .Values.node.mounts | indent 8 }}
         - name: certs
           secret:
             secretName: {{ .Values.certificates }}
