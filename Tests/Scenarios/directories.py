@@ -13,14 +13,14 @@ PASSWORD = "Grüße aus: dem Verzeichnis"
 ODD_NAME = r"o*(d)\d"
 
 
-def person(name, rdn=None, unit="people"):
+def person(name, rdn=None, unit="people", password=PASSWORD):
     rdn = rdn or name
     attributes = [
         ("objectClass", "inetOrgPerson"),
         ("uid", name),
         ("cn", rdn),
         ("sn", name),
-        ("userPassword", PASSWORD),
+        ("userPassword", password),
     ]
     escaped = rdn.replace(",", r"\,")
     return f"cn={escaped},ou={unit},{BASE}", [*attributes, ("mail", "someone@example.com")]
@@ -68,15 +68,29 @@ class OpenLDAP:
         lines += [f'access to * by dn.exact="{SEARCHER}" read by * auth']
         (self.folder / "slapd.conf").write_text("\n".join(lines) + "\n")
         (self.folder / "password").write_text(SEARCHER_PASSWORD + "\n")
-        records = [[("dn", name), *attributes] for name, attributes in ENTRIES]
-        text = "\n".join("".join(f"{k}:: {base64.b64encode(v.encode()).decode()}\n" for k, v in one) for one in records)
+        self.add(*ENTRIES)
         slapd, configuration = program("slapd"), ["-f", self.folder / "slapd.conf"]
-        subprocess.run([slapd, "-T", "add", *configuration], input=text, text=True, check=True, env=LIBRARIES)
         urls = f"ldap://127.0.0.1:{self.port} ldaps://127.0.0.1:{self.secure_port}"
         command = [slapd, *configuration, "-d", "stats", "-h", urls]
         self.server = Server(command, self.secure_port, self.folder / "log", env=LIBRARIES)
         add_cleanup(self.server.stop)
         self.server.start()
+
+    def add(self, *entries):
+        records = [[("dn", name), *attributes] for name, attributes in entries]
+        text = "\n".join("".join(f"{k}:: {base64.b64encode(v.encode()).decode()}\n" for k, v in one) for one in records)
+        self._write("add", text)
+
+    def modify(self, name, action, attribute, value):
+        self._write("modify", f"dn: {name}\nchangetype: modify\n{action}: {attribute}\n{attribute}: {value}\n")
+
+    def delete(self, name):
+        self._write("modify", f"dn: {name}\nchangetype: delete\n")
+
+    def _write(self, tool, text):
+        """The database allows that while the server runs."""
+        command = [program("slapd"), "-T", tool, "-f", self.folder / "slapd.conf"]
+        subprocess.run(command, input=text, text=True, check=True, env=LIBRARIES, stdout=subprocess.DEVNULL)
 
     def options(self, *urls):
         options = [word for url in urls for word in ("--ldap-url", url)]

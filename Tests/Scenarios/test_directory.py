@@ -10,6 +10,7 @@ import sys
 import unittest
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from pathlib import Path
 
 from directories import BASE, ODD_NAME, PASSWORD, OpenLDAP, create_administrator, logged_in
@@ -126,6 +127,26 @@ class OpenLDAPTests(unittest.TestCase):
         findings = json.loads(self.thalweg.cli("doctor", "--json", check=False).stdout)["findings"]
         self.assertIn("directory", [finding["check"] for finding in findings])
 
+    def test_doctor_names_a_server_that_is_down_and_a_malformed_filter(self):
+        def problems(admin):
+            findings = admin.call("GET", "/thalweg/v1/checkup")["findings"]
+            return [finding["problem"] for finding in findings if finding["check"] == "directory"]
+
+        self.assertEqual([self.urls[0] in problem for problem in problems(self.admin)], [True])
+        options = ["--auth", *self.directory.options(self.urls[1]), "--ldap-ca-file", str(self.directory.certificate)]
+        options += ["--ldap-user-filter", "(&(uid={user})(objectClass=person)"]
+        broken = create_administrator(start_thalweg(self.addCleanup, options=options, runner=False))
+        self.assertIn("Correct --ldap-user-filter", problems(broken)[0])
+
+    def test_logins_stay_with_the_server_that_answers(self):
+        first = self.enterContext(socket.create_server(("127.0.0.1", int(self.urls[0].rpartition(":")[2]))))
+        self.assertEqual(self.attempt("lin", PASSWORD)[0], 200)
+        first.setblocking(False)
+        with suppress(BlockingIOError):
+            first.accept()[0].close()
+        self.assertEqual(self.attempt("grace", PASSWORD)[0], 200)
+        self.assertRaises(BlockingIOError, first.accept)
+
     def test_only_a_trusted_certificate_gets_the_password(self):
         other, _ = make_certificate(temporary_folder(self.addCleanup))
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
@@ -203,7 +224,7 @@ class ActiveDirectoryTests(unittest.TestCase):
             options = ["--auth", "--ldap-url", address, "--ldap-ca-file", str(certificate), "--ldap-user-base", BASE]
             options += ["--ldap-bind-dn", "thalweg@example.com", "--ldap-bind-password-file", str(folder / "password")]
             url = start_thalweg(self.addCleanup, options=[*options, "--ldap-group-base", BASE], runner=False).api.url
-            for name in ("Grace", "grace@example.com"):
+            for name in ("Grace", "grace@example.com", "EXAMPLE\\grace"):
                 me = logged_in(url, name, password).call("GET", ME)
                 self.assertEqual((me["username"], sorted(me["groups"])), ("grace", ["Night Shift", "operations"]))
             for name, wrong in [("grace", ""), ("grace", "other"), ("left", password), ("gr*", password)]:

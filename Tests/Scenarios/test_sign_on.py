@@ -1,22 +1,13 @@
 """Single sign-on: with Glewlwyd on three nodes, and with a stand-in provider for the faults that no real one has."""
 
 import base64
-import http.server
-import json
-import subprocess
-import threading
-import time
 import unittest
-import urllib.parse
 
 from glewlwyd import CLIENT_SECRET, Agent, Glewlwyd
 from harness import change, free_port, settled, start_thalweg, temporary_folder, wait_for
+from providers import StandIn
 
 PATH = "/thalweg/v1/session/sign-on"
-
-
-def encoded(data):
-    return base64.urlsafe_b64encode(data if isinstance(data, bytes) else json.dumps(data).encode()).decode().rstrip("=")
 
 
 def post(agent, url, body=None):
@@ -109,65 +100,17 @@ class RealProviderTests(unittest.TestCase):
         self.assertEqual((own[0], repeated[0]), (204, 401))
 
 
-class StandIn(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        status, body = self.server.replies[self.path]
-        self.send_response(status)
-        self.end_headers()
-        self.wfile.write(json.dumps(body).encode())
-
-    do_POST = do_GET
-
-    def log_message(self, *_):
-        pass
-
-
 class FaultyProviderTests(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.folder = temporary_folder(cls.addClassCleanup)
-        for name in ["key", "other"]:
-            subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", cls.folder / name], check=True)
-        public = subprocess.check_output(["openssl", "pkey", "-in", cls.folder / "key", "-pubout", "-outform", "der"])
-        cls.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), StandIn)
-        threading.Thread(target=cls.server.serve_forever, args=[0.02], daemon=True).start()
-        cls.addClassCleanup(cls.server.server_close)
-        cls.addClassCleanup(cls.server.shutdown)
-        cls.issuer = f"http://127.0.0.1:{cls.server.server_port}"
-        endpoints = {f"{name}_endpoint": f"{cls.issuer}/{name}" for name in ["authorization", "token", "userinfo"]}
-        cls.server.replies = {
-            "/.well-known/openid-configuration": (
-                200,
-                endpoints | {"issuer": cls.issuer, "jwks_uri": f"{cls.issuer}/keys"},
-            ),
-            "/keys": (200, {"keys": [{"kty": "OKP", "crv": "Ed25519", "x": encoded(public[-32:])}]}),
-        }
-        options = [
-            "--auth",
-            "--oidc-issuer",
-            cls.issuer,
-            "--oidc-client-id",
-            "console",
-            "--oidc-username-claim",
-            "nick",
-        ]
+        cls.provider = StandIn(cls.addClassCleanup)
+        options = ["--auth", *cls.provider.options("nick")]
         cls.url = start_thalweg(cls.addClassCleanup, options=options, runner=False).api.url
 
-    def log_in(self, claims=(), info=(), key="key", status=200):
+    def log_in(self, info=(), **faults):
         agent = Agent()
-        begun = post(agent, self.url + PATH)[1]
-        nonce = urllib.parse.parse_qs(urllib.parse.urlsplit(begun["url"]).query)["nonce"][0]
-        now = int(time.time())
-        usual = {"iss": self.issuer, "aud": "console", "sub": "1", "iat": now, "exp": now + 600, "nonce": nonce}
-        signed = f"{encoded({'alg': 'EdDSA'})}.{encoded(usual | dict(claims))}"
-        (self.folder / "signed").write_text(signed)
-        signature = subprocess.check_output(
-            ["openssl", "pkeyutl", "-sign", "-rawin", "-inkey", key, "-in", "signed"], cwd=self.folder
-        )
-        self.server.replies["/token"] = (status, {"id_token": f"{signed}.{encoded(signature)}", "access_token": "a"})
-        self.server.replies["/userinfo"] = (200, {"sub": "1", "nick": "ada"} | dict(info))
-        return agent, *post(agent, f"{self.url}{PATH}/completion", {"code": "c", "state": begun["state"]})
+        body = self.provider.approve(post(agent, self.url + PATH)[1], info={"nick": "ada"} | dict(info), **faults)
+        return agent, *post(agent, f"{self.url}{PATH}/completion", body)
 
     def test_only_a_valid_id_token_begins_a_session(self):
         for reason, fault in [
@@ -180,6 +123,8 @@ class FaultyProviderTests(unittest.TestCase):
             ("not signed", {"key": "other"}),
             ("another user", {"info": {"sub": "2"}}),
             ("'nick' is missing", {"info": {"nick": None}}),
+            ("not verified", {"info": {"nick": "a@example.com", "email": "a@example.com", "email_verified": False}}),
+            ("too many groups", {"claims": {"_claim_names": {"groups": "src1"}}}),
             ("exceed 16384 bytes", {"info": {"groups": ["g" * 100] * 200}}),
             ("not available", {"status": 500}),
         ]:

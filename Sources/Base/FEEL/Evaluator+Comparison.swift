@@ -9,7 +9,8 @@ extension Evaluator {
         case (.null, _), (_, .null): return false
         case (.boolean(let first), .boolean(let second)): return first == second
         case (.number(let first), .number(let second)): return first == second
-        case (.string(let first), .string(let second)): return Evaluator.areEqual(first, second)
+        case (.string(let first), .string(let second)):
+            return Evaluator.areEqual(first, second) || self.environment.alias?.joins(first, second) == true
         case (.list(let first), .list(let second)): return try self.equal(first, second, depth: depth + 1)
         case (.context(let first), .context(let second)): return try self.equal(first, second, depth: depth + 1)
         case (.range(let first), .range(let second)):

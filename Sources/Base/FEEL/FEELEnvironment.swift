@@ -24,6 +24,7 @@ package struct FEELEnvironment: Sendable {
     /// The zone of `now()` and `today()`, and of a date and time without one that meets one with a zone, as in a
     /// database's session. Without it, the former are in UTC and the latter have no order.
     package var localZone: String?
+    package var alias: FEELAlias?
 
     /// An environment; without rules only UTC and fixed offsets are known.
     package init(

@@ -11,6 +11,7 @@ struct FieldComparison {
         switch comparison {
         case .in: return try self.membership(values, isMember: true)
         case .notIn: return try self.membership(values, isMember: false)
+        case .sameName: return self.sameName(values)
         case .equal, .notEqual, .less, .lessOrEqual, .greater, .greaterOrEqual, .like, .exists:
             guard values.count == 1 else {
                 throw .invalid("'\(self.field.name)' takes one value, not \(values.count)")
@@ -18,7 +19,7 @@ struct FieldComparison {
         }
         let value = values[0]
         switch comparison {
-        case .in, .notIn, .equal: return try self.equality(value, isEqual: true)
+        case .in, .notIn, .sameName, .equal: return try self.equality(value, isEqual: true)
         case .notEqual: return try self.equality(value, isEqual: false)
         case .less: return try self.range("<", value)
         case .lessOrEqual: return try self.range("<=", value)
@@ -127,6 +128,16 @@ struct FieldComparison {
         var result = SQLText()
         result.append("\(self.expression) GLOB ")
         result.append(value: .text(try LikePattern.glob(pattern)))
+        return result
+    }
+
+    private func sameName(_ values: [ViewValue]) -> SQLText {
+        let (isList, stored) = (self.field.type == .json, self.expression)
+        let inList = "(\(stored) <> '[]' AND EXISTS(SELECT 1 FROM json_each(\(stored)) AS element WHERE element.value"
+        var result = SQLText()
+        result.append("\(isList ? inList : stored) COLLATE NOCASE IN (")
+        result.append(values: values)
+        result.append(isList ? ")))" : ")")
         return result
     }
 

@@ -73,7 +73,7 @@ struct RecordFilter {
         case .less, .lessOrEqual, .greater, .greaterOrEqual:
             guard case .own = field.source else { return nil }
             return .compares(column: column, comparison, values[0])
-        case .like: return nil
+        case .like, .sameName: return nil
         }
     }
 
@@ -96,7 +96,7 @@ struct RecordFilter {
             case .lessOrEqual: order <= 0
             case .greater: order > 0
             case .greaterOrEqual: order >= 0
-            case .equal, .notEqual, .in, .notIn, .like, .exists: false
+            case .equal, .notEqual, .in, .notIn, .like, .exists, .sameName: false
             }
         }
     }

@@ -23,7 +23,7 @@ enum CheckupRoute {
     static let route = Route(
         .GET,
         "/thalweg/v1/checkup",
-        "Have this node check its disk, open files, certificate and directory",
+        "Have this node check its disk, open files, certificate, directory and identity provider",
         needs: .administrator,
         gives: ["time": .integer, "findings": [["check problem fix": .text]]],
         note: "`time` is the node's clock, in milliseconds",
@@ -37,10 +37,8 @@ enum CheckupRoute {
             MachineChecks.disk(settings.data) + MachineChecks.openFiles("The server") + Self.check(settings.certificate)
         }
         guard var found = local else { throw Problem.tooMany("Other checkups are running. Retry") }
-        if let problem = await (call.backend.gate as? Gatekeeper)?.directoryProblem() {
-            let fix = "Correct the --ldap options, or start the directory. Until then only local users can log in."
-            found.append(Diagnosis("directory", "The directory cannot be used: \(problem).", fix: fix))
-        }
+        let logins = await (call.backend.gate as? Gatekeeper)?.loginProblems() ?? []
+        found += logins.map { Diagnosis($0.check, $0.problem, fix: $0.fix) }
         return .json(
             JSONValue(members: ["time": .int(SystemClock.now.rawValue), "findings": .array(found.map(\.json))])
         )

@@ -8,8 +8,9 @@ struct DoctorCommand: AsyncParsableCommand {
         abstract: "Check an installation, and say how to fix each finding.",
         discussion: """
             On this machine it checks the libraries of jobs and the sandbox of plug-ins. Through the server it checks \
-            sync speed, free space, open files, clocks, certificates, peers, backups, the directory, and job types \
-            that no runner or worker serves. That needs an administrator. Run it on every node and runner.
+            sync speed, free space, open files, clocks, certificates, peers, backups, each directory server, the \
+            identity provider, and job types that no runner or worker serves. That needs an administrator. Run it on \
+            every node and runner.
 
             The exit code is 1 if there are findings.
 

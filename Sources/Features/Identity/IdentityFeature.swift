@@ -16,7 +16,7 @@ package struct IdentityFeature: Feature {
     package var routes: [Route] {
         [
             LoginRoutes.routes, SignOnRoutes.routes, EntityRoutes.routes, AuthorizationRoutes.routes,
-            AuditRoutes.routes,
+            AuditRoutes.routes, PeopleRoutes.routes,
         ].flatMap { $0 }
     }
 

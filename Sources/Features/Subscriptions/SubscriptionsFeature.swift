@@ -24,5 +24,9 @@ package struct SubscriptionsFeature: Feature {
     package func nodeService(on node: NodeContext) -> (any NodeService)? { Dispatcher(node, trigger: trigger) }
 
     /// Lets a node deliver. That needs services of the API, such as the key for secrets.
-    package static func startDeliveries(with services: Services) { services[Dispatcher.self]?.start(with: services) }
+    package static func startDeliveries(with services: Services, gate: (any Gate)? = nil) {
+        var services = services
+        services[(any Gate).self] = gate
+        services[Dispatcher.self]?.start(with: services)
+    }
 }

@@ -51,7 +51,6 @@ struct ServerRun {
         let node = try await startNode(configuration)
         guard try await options.awaitSettings(of: node, until: stop) else { return }
         api.services.add(node.services)
-        SubscriptionsFeature.startDeliveries(with: api.services)
         TracingFeature.startExport(with: api.services)
         let gate: Gatekeeper?
         do {
@@ -61,6 +60,7 @@ struct ServerRun {
             await node.stop()
             throw ServeFailure("thalweg cannot start: \(error)")
         }
+        SubscriptionsFeature.startDeliveries(with: api.services, gate: gate)
         let ownRunner = options.runner.runner(of: node, &api, hasTenants: options.login.multiTenancy, logger)
         let restartMonitor = RestartMonitor(node: node, data: data, stop: stop, logger: logger)
         if options.drills.allowDrillFaults { api.services[FaultHost.self] = restartMonitor.faultHost }

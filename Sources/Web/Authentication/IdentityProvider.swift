@@ -20,6 +20,8 @@ package final class IdentityProvider: Sendable {
         /// A token that has this claim stands for a client.
         package var clientIDClaim: String?
         package var groupsClaim: String?
+        /// A PEM file with authorities to trust beside the system's.
+        package var authorityFile: String?
 
         package init(issuer: String, audience: String) {
             self.issuer = issuer
@@ -41,12 +43,15 @@ package final class IdentityProvider: Sendable {
 
     private let settings: Settings
     private let logger: Logger
+    private let secureClient: OutboundClient
     private let lane = SlowWorkQueue("signatures", limit: 1_024)
     private let state = Mutex(State())
 
     package init(_ settings: Settings, logger: Logger) {
         self.settings = settings
         self.logger = logger
+        self.secureClient =
+            settings.authorityFile.map { Self.client(proxies: .current, authorityFiles: [$0]) } ?? Self.clients.secure
     }
 
     /// Whether keys that come from this URL can be trusted: over TLS, or from this machine.
@@ -78,6 +83,23 @@ package final class IdentityProvider: Sendable {
         return token.claims
     }
 
+    /// Whom a token says that it is from, for the log. Nothing is verified.
+    package func allegedName(in text: String) -> String? {
+        guard let claims = WebToken(text)?.claims else { return nil }
+        return [settings.usernameClaim, "sub"].flatMap { ProviderClaims.values($0, in: claims) }.first
+    }
+
+    /// Why the provider cannot be used now; nil if it can.
+    package func problem(needsDiscovery: Bool) async -> String? {
+        do {
+            if needsDiscovery, settings.keys != nil { _ = try await discovery() }
+            _ = try await currentKeys()
+            return nil
+        } catch {
+            return "\(settings.issuer): \(error)"
+        }
+    }
+
     /// - Returns: the keys that were in use.
     private func verify(_ token: WebToken) async throws(ProviderFailure) -> [SigningKey] {
         if !state.withLock({ $0.keys.contains(where: token.mayBeSigned) }) {
@@ -101,8 +123,7 @@ package final class IdentityProvider: Sendable {
     /// If it fails, the keys that are known stay in use.
     private func loadKeys() async {
         do {
-            let keys = SigningKey.all(in: try await keyDocument())
-            guard !keys.isEmpty else { throw ProviderFailure.invalid("the key set has no usable key for signatures") }
+            let keys = try await currentKeys()
             state.withLock { state in
                 if state.keys != keys { (state.keys, state.verified) = (keys, [:]) }
             }
@@ -111,23 +132,32 @@ package final class IdentityProvider: Sendable {
         }
     }
 
+    private func currentKeys() async throws -> [SigningKey] {
+        let keys = SigningKey.all(in: try await keyDocument())
+        guard !keys.isEmpty else { throw ProviderFailure.invalid("the key set has no usable key for signatures") }
+        return keys
+    }
+
     private func keyDocument() async throws -> [UInt8] {
         if let fetchKeys = settings.fetchKeys { return try await fetchKeys() }
         if let place = settings.keys {
-            guard !place.contains("://") else { return try await Self.send(to: place).body }
+            guard !place.contains("://") else { return try await send(to: place).body }
             let bytes = await lane.run(rank: -1) {
                 try? FileHandle(forReadingAtPath: place)?.read(upToCount: Self.documentBytes)
             }
             guard let bytes = bytes ?? nil else { throw ProviderFailure.invalid("'\(place)' cannot be read") }
             return Array(bytes)
         }
-        return try await Self.send(to: discovery()["jwks_uri"]?.stringValue ?? "").body
+        return try await send(to: discovery()["jwks_uri"]?.stringValue ?? "").body
     }
 
     /// The provider's description of itself (OpenID Connect Discovery 1.0).
     package func discovery() async throws -> JSONObject {
         let base = settings.issuer.dropLast(settings.issuer.hasSuffix("/") ? 1 : 0)
-        let reply = try await Self.send(to: "\(base)/.well-known/openid-configuration")
+        let reply = try await send(to: "\(base)/.well-known/openid-configuration")
+        guard reply.status == 200 else {
+            throw ProviderFailure.invalid("the request for the discovery document got status \(reply.status)")
+        }
         guard let discovery = try JSONParser.parse(reply.body).objectValue,
             discovery["issuer"]?.stringValue == settings.issuer, discovery["jwks_uri"]?.stringValue != nil
         else {
@@ -137,10 +167,12 @@ package final class IdentityProvider: Sendable {
     }
 
     /// A GET request to the provider, or a POST if it has an encoded form.
-    package static func send(to url: String, authorization: String? = nil, form: String? = nil) async throws
+    package func send(to url: String, authorization: String? = nil, form: String? = nil) async throws
         -> (status: Int, body: [UInt8])
     {
-        guard isSafe(url: url) else { throw ProviderFailure.invalid("'\(url.prefix(200))' is not an HTTPS address") }
+        guard Self.isSafe(url: url) else {
+            throw ProviderFailure.invalid("'\(url.prefix(200))' is not an HTTPS address")
+        }
         var request = OutboundRequest(form == nil ? .GET : .POST, url)
         if let authorization { request.headers.add(name: "Authorization", value: authorization) }
         if let form {
@@ -148,16 +180,22 @@ package final class IdentityProvider: Sendable {
             request.headers.add(name: "Content-Type", value: "application/x-www-form-urlencoded")
         }
         // Plain HTTP is safe only because it does not leave this machine.
-        let client = url.hasPrefix("https:") ? clients.secure : clients.local
+        let client = url.hasPrefix("https:") ? secureClient : Self.clients.local
         let response = try await client.send(request, timeout: .seconds(5))
-        return (response.status, try await response.body.collect(upTo: documentBytes))
+        return (response.status, try await response.body.collect(upTo: Self.documentBytes))
     }
 
     /// They last as long as the process.
     private static let clients = (secure: client(proxies: .current), local: client(proxies: .none))
 
-    private static func client(proxies: ProxySettings) -> OutboundClient {
-        let idleTimeout = OutboundClient.Settings.shortIdleTimeout
-        return OutboundClient(.init(readTimeout: .seconds(5), idleTimeout: idleTimeout, proxies: proxies))
+    private static func client(proxies: ProxySettings, authorityFiles: [String] = []) -> OutboundClient {
+        OutboundClient(
+            .init(
+                readTimeout: .seconds(5),
+                idleTimeout: OutboundClient.Settings.shortIdleTimeout,
+                security: ClientSecurity(authorityFiles: authorityFiles),
+                proxies: proxies
+            )
+        )
     }
 }

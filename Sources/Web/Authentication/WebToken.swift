@@ -47,7 +47,18 @@ package struct ProviderClaims: Sendable {
     package let isClient: Bool
     /// Who vouches for a user; it precedes their name in the audit log.
     package internal(set) var realm = "oidc"
+    /// Outlasts a rename, and is never another person's. Nil for a client, or if the claims have none.
+    package internal(set) var stableID: String?
+    /// Whether the name is the same in any case, as those of a directory and mail addresses are.
+    package internal(set) var ignoresCase = false
+    /// When the claims were made, in milliseconds since 1970; 0 if that is not known.
+    package internal(set) var seenAt: Int64 = 0
     package private(set) var groups: [String] = []
+    /// Whether the provider says that it has left the groups out, as Entra ID does when there are too many.
+    package private(set) var omitsGroups = false
+    /// Whether `groups` should have come from what is left out.
+    package private(set) var lacksGroups = false
+    private let isEmailUnverified: Bool
     package let claims: JSONValue
     /// In seconds since 1970.
     private let begin: Double
@@ -69,8 +80,16 @@ package struct ProviderClaims: Sendable {
         guard let end = time("exp") else { throw .invalid("it has no expiry") }
         let client = values(settings.clientIDClaim).first
         guard let name = client ?? values(settings.usernameClaim).first, (1...256).contains(name.utf8.count) else {
-            throw .invalid("it names neither a client nor a user")
+            let who = values("sub").first.map { " for '\($0.prefix(256))'" } ?? ""
+            let advice = "Check --oidc-username-claim and --oidc-scopes"
+            throw .invalid("the claim '\(settings.usernameClaim)' is missing\(who), or too long. \(advice)")
         }
+        let isEmailUnverified = values("email_verified").first?.lowercased() == "false"
+        let isEmail = values("email").first?.lowercased() == name.lowercased() && settings.usernameClaim != "sub"
+        if isEmailUnverified, isEmail, client == nil {
+            throw .invalid("the address '\(name)' is not verified. Verify it at the identity provider")
+        }
+        self.isEmailUnverified = isEmailUnverified
         self.digest = digest
         self.name = name
         self.isClient = client != nil
@@ -78,18 +97,35 @@ package struct ProviderClaims: Sendable {
         self.begin = time("nbf") ?? 0
         self.end = end
         self.groups = values(settings.groupsClaim)
+        self.omitsGroups =
+            values("groups").isEmpty && (!values("_claim_names.groups").isEmpty || values("hasgroups") == ["true"])
+        self.lacksGroups = omitsGroups && ["groups", "$.groups"].contains(settings.groupsClaim)
+        self.ignoresCase = ["email", "upn"].contains(settings.usernameClaim)
+        self.seenAt = Int64(min(max(time("iat") ?? begin, 0), 1e12) * 1_000)
+        if !isClient, let subject = values("sub").first, (1...256).contains(subject.utf8.count) {
+            self.stableID = "oidc:\(settings.issuer) \(subject)"
+        }
     }
+
+    package var isOfDirectory: Bool { realm == DirectoryLogin.realm }
+    package var displayName: String? { claims.objectValue?["name"]?.stringValue }
+    /// Nil unless it is the person's own, as far as the provider knows.
+    package var email: String? { isEmailUnverified ? nil : claims.objectValue?["email"]?.stringValue }
 
     /// - Parameter now: in seconds since 1970.
     package func isValid(at now: Double) -> Bool { begin - Self.skew <= now && now < end + Self.skew }
 
-    /// Whether a claim is this value, or a list with it.
+    /// Whether a claim is this value, or a list with it. A directory's values are compared as it compares them.
     package func has(_ claim: String, _ value: String) -> Bool {
-        Self.values(claim, in: claims).contains { $0.utf8.elementsEqual(value.utf8) }
+        let (known, name) = (Self.values(claim, in: claims), claim.dropFirst(claim.hasPrefix("$.") ? 2 : 0))
+        if name == "email", isEmailUnverified { return false }
+        guard isOfDirectory else { return known.contains { $0.utf8.elementsEqual(value.utf8) } }
+        if name == "memberOf" { return known.lazy.map(DistinguishedName.init).contains(DistinguishedName(value)) }
+        return known.lazy.map { $0.lowercased() }.contains(value.lowercased())
     }
 
     /// - Parameter name: of a claim, or a path like `realm_access.roles`, which may begin with `$.`.
-    private static func values(_ name: String, in claims: JSONValue) -> [String] {
+    static func values(_ name: String, in claims: JSONValue) -> [String] {
         var found = claims.objectValue?[name]
         if found == nil {
             found = claims
@@ -104,8 +140,12 @@ package struct ProviderClaims: Sendable {
 }
 
 /// Why a provider's token was not accepted.
-package enum ProviderFailure: Error, Equatable {
+package enum ProviderFailure: Error, Equatable, CustomStringConvertible {
     case invalid(String)
     /// The provider's keys could not be fetched, or the node is too busy.
     case unavailable
+
+    package var description: String {
+        if case .invalid(let reason) = self { reason } else { "the provider's keys are not available" }
+    }
 }

@@ -73,7 +73,7 @@ import Testing
         let forUploads = ["BEGIN_UPLOAD", "END_UPLOAD", "MOVE_BLOB", "RENEW_UPLOAD"]
         let others = ["APPEND_AUDIT_LOG", "CHANGE_ALARMS", "CHANGE_PLACEMENT", "MOVE_SLOTS", "RETIRE_GROUP"]
         let forEvents = ["KEEP_TRACE_CURSOR", "NOTE_DEAD_LETTER"]
-        #expect(forNodes == Set(others + forTriggers + forJobs + forUploads + forEvents))
+        #expect(forNodes == Set(others + ["NOTE_PERSON"] + forTriggers + forJobs + forUploads + forEvents))
     }
 
     @Test func `a user has 100 tokens and no more`() throws {

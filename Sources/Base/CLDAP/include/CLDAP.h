@@ -5,7 +5,14 @@
 #include <stddef.h>
 
 /* Functions that return an int return an LDAP result code. All of them block. */
-enum { CLDAP_SUCCESS = 0, CLDAP_INVALID_CREDENTIALS = 49 };
+enum {
+    CLDAP_BAD_FILTER = -7,
+    CLDAP_SUCCESS = 0,
+    CLDAP_REFERRAL = 10,
+    CLDAP_NO_SUCH_OBJECT = 32,
+    CLDAP_INVALID_CREDENTIALS = 49,
+    CLDAP_NO_ACCESS = 50,
+};
 
 /* Loads libldap, once. False if it is not installed. */
 bool cldap_load(void);

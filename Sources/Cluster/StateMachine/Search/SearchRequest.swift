@@ -15,6 +15,9 @@ package enum ComparisonOperator: UInt8, Hashable, Sendable {
     case like
     /// One boolean value: whether the field is not null.
     case exists
+    /// The text, or an element of the list, is one of the values once its ASCII letters are in lower case. It needs
+    /// feature level 4, and no client can ask for it.
+    case sameName
 }
 
 /// A condition on rows of a view.

@@ -35,12 +35,18 @@ extension Call {
     func change(_ change: ChangeIdentity, then respond: (Answer) -> Response = { _ in .done() }) async throws
         -> Response
     {
+        try await self.change(identities: Command(change), then: respond)
+    }
+
+    func change(identities command: Command, then respond: (Answer) -> Response = { _ in .done() }) async throws
+        -> Response
+    {
         // Otherwise its holder could obtain credentials without a scope.
         if case .scoped? = self.login?.proof {
             throw Problem.forbidden("A scoped token cannot change users, permissions or tokens")
         }
         let identities = try self.identities()
-        var response = respond(try await self.submitFurther(Command(change)))
+        var response = respond(try await self.submitFurther(command))
         let silent = await identities.spread()
         if !silent.isEmpty {
             response.fields.append((Self.unconfirmedField, silent.map { String($0) }.joined(separator: ", ")))

@@ -38,6 +38,8 @@ package final class Gatekeeper: Gate {
 
     let settings: Settings
     let secrets = SecretChecker()
+    let people: People
+    let log: LoginLog
     private let audit: AuditWriter
     private let identities: any IdentityGateway
     /// Principals derived from one registry.
@@ -49,13 +51,12 @@ package final class Gatekeeper: Gate {
         self.settings = settings
         self.identities = identities
         self.audit = AuditWriter(commands: commands, logger: logger)
+        self.people = People(identities: identities, commands: commands, directory: settings.directory, logger: logger)
+        self.log = LoginLog(logger)
     }
 
     /// Flushes the audit log. Call it after the server's last response.
     package func finish() async { await self.audit.finish() }
-
-    /// Why the directory cannot be used; nil if it can, or if there is none.
-    package func directoryProblem() async -> String? { await self.settings.directory?.problem() }
 
     package var hasTenants: Bool { self.settings.hasTenants }
 
@@ -74,8 +75,9 @@ package final class Gatekeeper: Gate {
     /// - Throws: `Problem`: 401, 403, 429 or 503.
     package func admit(_ call: Call, to need: RouteNeed) async throws -> (any Caller)? {
         guard need != .open || self.settings.runner != nil else { return nil }
-        let registry = try await self.identityRegistry()
+        var registry = try await self.identityRegistry()
         let proof = try await self.proof(of: call, registry)
+        if let claims = proof.claims { registry = try await self.people.record(claims, in: registry) }
         guard let principal = self.principal(proof, registry) else {
             throw Problem.unauthorized("The token has expired. Create a new one, or log in again")
         }
@@ -127,9 +129,15 @@ package final class Gatekeeper: Gate {
         guard let provider = self.settings.provider, !value.hasPrefix(Self.tokenPrefix) else {
             return try await self.proof(token: value, isSession: false, registry)
         }
-        do {
-            return .provider(try await provider.claims(of: value))
+        do throws(ProviderFailure) {
+            let claims = try await provider.claims(of: value)
+            if let reason = registry.omission(in: claims) { throw .invalid(reason) }
+            if !claims.isValid(at: Double(SystemClock.now.rawValue) / 1_000) {
+                self.log.noteFailure(of: claims.name, "the token is not valid at this time", call)
+            }
+            return .provider(claims)
         } catch {
+            self.log.noteFailure(of: provider.allegedName(in: value), "the token was rejected: \(error)", call)
             if case .invalid(let reason) = error { throw Problem.unauthorized("The token was rejected: \(reason)") }
             let detail = "Tokens of the identity provider cannot be verified now. See the server's log"
             throw Problem(status: 503, title: "UNAVAILABLE", detail: detail)
@@ -143,16 +151,8 @@ package final class Gatekeeper: Gate {
         let hash = user?.passwordHash ?? []
         // Local accounts never depend on the directory, and their passwords are never sent to it.
         if hash.isEmpty, let directory = self.settings.directory {
-            switch await directory.check(password: password, of: username, from: call.peer.network) {
-            // Another spelling must not lead to the tasks of a local user.
-            case .right(let claims) where registry[EntityID(.user, claims.name)]?.passwordHash.isEmpty != false:
-                return .provider(claims)
-            case .right, .wrong: throw Problem.unauthorized(Self.wrongPassword)
-            case .throttled: throw Problem.tooManyLogins
-            case .unavailable:
-                let detail = "The directory cannot check passwords now. Try again, or see the server's log"
-                throw Problem(status: 503, title: "UNAVAILABLE", detail: detail)
-            }
+            let typed = directory.credentials(username: username, password: password)
+            return try await self.proof(of: username, typed, directory, call, registry)
         }
         let verdict = await self.secrets.check(
             password: password,
@@ -161,8 +161,33 @@ package final class Gatekeeper: Gate {
             from: call.peer.network,
             on: call.peer.proof
         )
+        if case .wrong = verdict {
+            let reason = hash.isEmpty ? "no user with a password has this name" : "the password is wrong"
+            self.log.noteFailure(of: username, reason, call)
+        }
         try Self.check(verdict, Self.wrongPassword)
         return .password(username: username, hash: hash)
+    }
+
+    private func proof(
+        of username: String,
+        _ typed: DirectoryLogin.Credentials,
+        _ directory: DirectoryLogin,
+        _ call: Call,
+        _ registry: IdentityRegistry
+    ) async throws(Problem) -> Proof {
+        switch await directory.check(typed, from: call.peer.network) {
+        // Another spelling must not lead to the tasks of a local user.
+        case .right(let claims) where registry.hides(claims):
+            self.log.noteFailure(of: username, "the local user '\(claims.name)' hides the directory's", call)
+        case .right(let claims): return .directory(claims, typed)
+        case .wrong(let reason): self.log.noteFailure(of: username, reason, call)
+        case .throttled: throw .tooManyLogins
+        case .unavailable(let reason):
+            self.log.noteFailure(of: username, "cannot use the directory: \(reason)", call)
+            throw .directoryUnavailable
+        }
+        throw .unauthorized(Self.wrongPassword)
     }
 
     /// A token is `thw_`, its id, `_` and its secret. A scoped one has a longer prefix.
@@ -186,7 +211,26 @@ package final class Gatekeeper: Gate {
         let claims =
             isOfDirectory ? DirectoryLogin.claims(ofSession: stored) : self.settings.signOn?.claims(ofSession: stored)
         guard let claims else { throw Problem.unauthorized(refusal) }
-        return scoped(.signOn(record, claims))
+        return try await self.renewed(scoped(.signOn(record, claims)))
+    }
+
+    /// The proof with what the directory says now.
+    private func renewed(_ proof: Proof) async throws(Problem) -> Proof {
+        let refusal = "The directory no longer admits this user. Log in again, or ask an administrator"
+        switch proof {
+        case .scoped(let inner, let scope): return .scoped(try await self.renewed(inner), scope)
+        case .directory(let known, let typed):
+            guard let standing = await self.settings.directory?.standing(of: typed) else { return proof }
+            guard let claims = standing.claims, claims.stableID == known.stableID else { throw .unauthorized(refusal) }
+            return .directory(claims, typed)
+        case .signOn(let record, let known) where known.isOfDirectory:
+            switch await self.people.presence(of: known.stableID, named: known.name, fallback: known) {
+            case .present(let claims): return .signOn(record, claims)
+            case .gone: throw .unauthorized(refusal)
+            case .unknown: throw .directoryUnavailable
+            }
+        default: return proof
+        }
     }
 
     private static func check(_ verdict: Verdict, _ refusal: String) throws(Problem) {
@@ -200,7 +244,7 @@ package final class Gatekeeper: Gate {
     // MARK: Permissions
 
     /// - Returns: nil if the proof does not hold any more.
-    private func principal(_ proof: Proof, _ registry: IdentityRegistry) -> Principal? {
+    func principal(_ proof: Proof, _ registry: IdentityRegistry) -> Principal? {
         guard proof.holds(in: registry, at: SystemClock.now) else { return nil }
         let added = self.settings.addedJobTypes()
         let name = added.isEmpty ? proof.cacheName : "\(added.count)"
@@ -222,7 +266,8 @@ package final class Gatekeeper: Gate {
     func stillAdmits(_ caller: Login) async -> Bool {
         // A client that has disconnected gets no response, but a server that shuts down cancels the wait and responds.
         let registry = Task.isCancelled ? self.identities.lastKnown : try? await self.identityRegistry()
-        return registry.flatMap { self.principal(caller.proof, $0) }?.access.covers(caller.access) ?? false
+        guard let proof = try? await self.renewed(caller.proof) else { return false }
+        return registry.flatMap { self.principal(proof, $0) }?.access.covers(caller.access) ?? false
     }
 
     // MARK: Quotas
@@ -264,32 +309,4 @@ package final class Gatekeeper: Gate {
             )
         }
     }
-}
-
-extension Request {
-    /// The scheme of an `Authorization` field, in lower case, and what follows it.
-    static func credentials(in field: String) -> (scheme: String, value: String) {
-        let scheme = field.utf8.prefix { $0 != UInt8(ascii: " ") }
-        let value = field.utf8.dropFirst(scheme.count).drop { $0 == UInt8(ascii: " ") }
-        return (String(decoding: scheme, as: UTF8.self).lowercased(), String(decoding: value, as: UTF8.self))
-    }
-
-    func cookie(_ name: String) -> String? {
-        let pairs = self.headers["Cookie"].flatMap { $0.split(whereSeparator: { $0 == ";" || $0 == " " }) }
-        return pairs.first { $0.hasPrefix(name + "=") }.map { String($0.dropFirst(name.count + 1)) }
-    }
-}
-
-extension Problem {
-    static func unauthorized(_ detail: String) -> Problem {
-        Problem(status: 401, title: "UNAUTHORIZED", detail: detail)
-    }
-
-    static let tooManyLogins = Problem.tooMany("Too many logins have failed. Retry in a few seconds")
-
-    static let identitiesUnsure = Problem(
-        status: 503,
-        title: "UNAVAILABLE",
-        detail: "This node cannot confirm that its users and permissions are current. Use another node"
-    )
 }

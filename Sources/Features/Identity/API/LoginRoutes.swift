@@ -125,11 +125,11 @@ enum LoginRoutes {
         let registry = call.caller == nil ? IdentityRegistry.empty : try await call.identityRegistry()
         let user = call.login?.proof.username.flatMap { registry[EntityID(.user, $0)] }
         let components = call.access?.resources(Permission("COMPONENT", "ACCESS"))
-        let claims = call.login?.proof.claims?.claims.objectValue
+        let claims = call.login?.proof.claims
         return .object { writer in
             writer.member("username", call.access.map { $0.userName ?? $0.subject } ?? "anonymous")
-            writer.optionalMember("displayName", user?.title ?? claims?["name"]?.stringValue)
-            writer.optionalMember("email", user?.email ?? claims?["email"]?.stringValue)
+            writer.optionalMember("displayName", user?.title ?? claims?.displayName)
+            writer.optionalMember("email", user?.email ?? claims?.email)
             writer.stringsMember("authorizedComponents", components ?? ["*"])
             writer.key("tenants")
             writer.beginArray()
@@ -251,6 +251,7 @@ enum LoginRoutes {
             call.identityRegistry()
         )
         if let claims = proof.claims {
+            _ = try await gate.people.record(claims, in: call.identityRegistry())
             let text = String(decoding: claims.claims.serialized(), as: UTF8.self)
             return try await Self.beginSession(of: claims.subject, claims: text, call)
         }

@@ -12,6 +12,8 @@ enum Proof: Sendable {
     /// A `token` or `signOn` that is good only for some operations.
     indirect case scoped(Proof, TokenScope)
     case provider(ProviderClaims)
+    /// A password that the directory has accepted. It is kept to ask again while the request is open.
+    case directory(ProviderClaims, DirectoryLogin.Credentials)
     /// A session from single sign-on or the directory. It outlasts the token that its claims came from.
     case signOn(TokenRecord, ProviderClaims)
     /// The node's own runner.
@@ -23,13 +25,13 @@ enum Proof: Sendable {
         case .password(let username, _): username
         case .token(let record): record.username
         case .scoped(let proof, _): proof.username
-        case .provider, .signOn, .runner: nil
+        case .provider, .directory, .signOn, .runner: nil
         }
     }
 
     var claims: ProviderClaims? {
         switch self {
-        case .provider(let claims), .signOn(_, let claims): claims
+        case .provider(let claims), .directory(let claims, _), .signOn(_, let claims): claims
         case .scoped(let proof, _): proof.claims
         case .password, .token, .runner: nil
         }
@@ -39,15 +41,15 @@ enum Proof: Sendable {
     var session: TokenRecord? {
         switch self {
         case .token(let record), .signOn(let record, _): record.isSession ? record : nil
-        case .password, .provider, .runner, .scoped: nil
+        case .password, .provider, .directory, .runner, .scoped: nil
         }
     }
 
     /// The same for proofs that give the same permissions.
     var cacheName: String {
         switch self {
-        case .provider(let claims): ":" + claims.digest
-        case .signOn(let record, _): "::" + record.tokenID
+        case .provider(let claims), .directory(let claims, _): ":" + claims.digest
+        case .signOn(let record, let claims): "::" + record.tokenID + claims.digest
         case .scoped(let proof, _): proof.cacheName
         case .password, .token, .runner: self.username ?? ""
         }
@@ -62,7 +64,7 @@ enum Proof: Sendable {
             proof.holds(in: registry, at: now)
                 && (scope.parentID.map { registry.token($0)?.hasExpired(at: now) == false } ?? true)
         case .provider(let claims): claims.isValid(at: Double(now.rawValue) / 1_000)
-        case .runner: true
+        case .directory, .runner: true
         }
     }
 }
@@ -71,12 +73,32 @@ extension ProviderClaims {
     var subject: String { "\(self.isClient ? "client" : self.realm):\(self.name)" }
 }
 
+extension IdentityRegistry {
+    /// The client, groups and mapping rules that claims amount to.
+    func roots(of claims: ProviderClaims) -> [EntityID] {
+        var roots = (claims.isClient ? [EntityID(.client, claims.name)] : [])
+        roots += claims.groups.map { EntityID(.group, $0) }
+        // A directory's group is the same in any case, unless a group here is spelt exactly so.
+        let unmatched = Set(roots.filter { claims.isOfDirectory && self[$0] == nil }.map { $0.name.lowercased() })
+        for row in self.entities {
+            if let name = row.claimName, let value = row.claimValue {
+                if claims.has(name, value) { roots.append(row.entity) }
+            } else if row.entity.kind == .group, unmatched.contains(row.entity.name.lowercased()) {
+                roots.append(row.entity)
+            }
+        }
+        return roots
+    }
+}
+
 /// A caller's permissions, derived from one registry.
 struct Principal: Sendable {
     let access: Access
     /// What the needs of routes are checked against.
     let routeAccess: Access
-    /// The caller's entity, and those that it is a member of.
+    /// The caller's entity, or what their claims amount to.
+    let roots: [EntityID]
+    /// Those, and all that they are members of.
     let entities: [EntityID]
     let isClient: Bool
     let quotas: [(tenant: String, rate: Int64)]
@@ -86,20 +108,26 @@ struct Principal: Sendable {
     init(_ proof: Proof, _ registry: IdentityRegistry, hasTenants: Bool) {
         var subject = proof.username ?? ""
         var (roots, userName) = ([EntityID(.user, subject)], proof.username)
+        let account = proof.username.flatMap { registry[EntityID(.user, $0)] }
+        var (key, person, origins) = (account?.accountKey, Person(), [EntityID]?.none)
+        person.id = account?.personID
         if let claims = proof.claims {
-            subject = claims.subject
-            userName = claims.isClient ? nil : claims.name
-            roots = claims.isClient ? [EntityID(.client, claims.name)] : []
-            roots += claims.groups.map { EntityID(.group, $0) }
-            for rule in registry.entities {
-                guard let name = rule.claimName, let value = rule.claimValue, claims.has(name, value) else { continue }
-                roots.append(rule.entity)
-            }
+            let row = claims.stableID.flatMap(registry.person)
+            // A session or token may be older than a rename.
+            let name = row.flatMap { $0.seenAt.rawValue > claims.seenAt ? $0.name : nil } ?? claims.name
+            subject = claims.isClient ? claims.subject : "\(claims.realm):\(name)"
+            userName = claims.isClient ? nil : name
+            roots = registry.roots(of: claims)
+            key = row?.key
+            if !claims.isClient { person = registry.person(named: name, row, ignoresCase: claims.ignoresCase) }
+            person.groupsIgnoreCase = claims.isOfDirectory
+            if !claims.isOfDirectory { origins = roots.filter { $0.kind == .client || registry[$0] != nil } }
         }
         let entities = registry.closure(of: roots)
         let access = registry.access(ofClosure: entities, subject: subject, userName: userName, hasTenants: hasTenants)
         self.access = access.with(roles: entities.filter { $0.kind == .role }.map(\.name))
-            .with(accountKey: proof.username.flatMap { registry[EntityID(.user, $0)]?.accountKey })
+            .with(accountKey: key, person: person, origins: origins)
+        self.roots = roots
         self.routeAccess = access.with(grants: access.grantsWithFoldersApart)
         self.entities = entities
         self.isClient = userName == nil
@@ -123,6 +151,7 @@ extension Principal {
             tenants: hasTenants ? tenants : [defaultTenantID],
             isConfined: hasTenants
         )
+        self.roots = []
         (self.routeAccess, self.entities, self.isClient, self.quotas) = (self.access, [], true, [])
     }
 }

@@ -72,8 +72,19 @@ enum SignOnRoutes {
         guard !secret.isEmpty, SecretHash.areEqual(attempt.state, state) else {
             throw Problem.unauthorized("This login has expired, or was begun in another browser. Log in again")
         }
-        let user = try await signOn.redeem(code, of: attempt)
-        var response = try await LoginRoutes.beginSession(of: "oidc:" + user.name, claims: user.claims, call)
+        let user: (claims: ProviderClaims, text: String)
+        var name: String?
+        do {
+            user = try await signOn.redeem(code, of: attempt)
+            name = user.claims.name
+            if let reason = try await call.identityRegistry().omission(in: user.claims) {
+                throw SingleSignOn.rejected(reason)
+            }
+        } catch let problem as Problem {
+            call.gatekeeper?.log.noteFailure(of: name, problem.detail, call)
+            throw problem
+        }
+        var response = try await LoginRoutes.beginSession(of: user.claims.subject, claims: user.text, call)
         response.fields.append(call.cookie(Self.cookieName(attempt.state), "", path: Self.path, seconds: 0))
         return response
     }

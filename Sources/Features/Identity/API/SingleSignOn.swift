@@ -42,7 +42,7 @@ final class SingleSignOn: Sendable {
     let attempts = RateLimiter()
     private let client: Client
     private let settings: IdentityProvider.Settings
-    private let provider: IdentityProvider
+    let provider: IdentityProvider
     private let logger: Logger
 
     /// - Parameter settings: with the client's id as the audience.
@@ -67,8 +67,8 @@ final class SingleSignOn: Sendable {
 
     /// Redeems the code that the browser has come back with.
     ///
-    /// - Returns: the user's name, and the claims to keep with the session.
-    func redeem(_ code: String, of attempt: Attempt) async throws -> (name: String, claims: String) {
+    /// - Returns: the claims, also as the text to keep with the session.
+    func redeem(_ code: String, of attempt: Attempt) async throws -> (claims: ProviderClaims, text: String) {
         let discovery = try await self.discovery()
         let tokens = try await self.tokens(for: code, attempt, discovery)
         var claims = try await self.verified(idToken: tokens["id_token"]?.stringValue ?? "", attempt)
@@ -76,19 +76,19 @@ final class SingleSignOn: Sendable {
             guard info["sub"] == claims["sub"] else {
                 throw Self.rejected("the user information is about another user")
             }
+            // It belongs to the address that comes with it.
+            if claims["email"] == nil, let mark = info["email_verified"] { claims.set("email_verified", mark) }
             for member in info.members where claims[member.key] == nil { claims.set(member.key, member.value) }
         }
         let text = String(decoding: JSONValue.object(claims).serialized(), as: UTF8.self)
         guard text.utf8.count <= Self.claimBytes else {
             throw Self.rejected("the claims exceed \(Self.claimBytes) bytes. Have the provider send fewer")
         }
-        guard let name = self.claims(ofSession: text)?.name else {
-            throw Self.rejected(
-                "the claim \(Problem.quoted(self.settings.usernameClaim)) is missing. "
-                    + "Check --oidc-username-claim and --oidc-scopes"
-            )
+        do throws(ProviderFailure) {
+            return (try ProviderClaims(claims: .object(claims), digest: "", self.settings), text)
+        } catch {
+            throw Self.rejected("\(error)")
         }
-        return (name, text)
     }
 
     /// Nil if they are of another issuer or client than this node has now.
@@ -131,7 +131,7 @@ final class SingleSignOn: Sendable {
         let url = try self.endpoint("token_endpoint", in: discovery)
         let reply: (status: Int, body: [UInt8])
         do {
-            reply = try await IdentityProvider.send(to: url, authorization: authorization, form: Self.form(fields))
+            reply = try await self.provider.send(to: url, authorization: authorization, form: Self.form(fields))
         } catch {
             throw self.unavailable("\(error)")
         }
@@ -170,7 +170,7 @@ final class SingleSignOn: Sendable {
     /// Many providers put names and groups only here. Without them a user has fewer permissions, never more.
     private func userInfo(_ accessToken: String?, _ discovery: JSONObject) async -> JSONObject? {
         guard let accessToken, let url = discovery["userinfo_endpoint"]?.stringValue else { return nil }
-        let reply = try? await IdentityProvider.send(to: url, authorization: "Bearer \(accessToken)")
+        let reply = try? await self.provider.send(to: url, authorization: "Bearer \(accessToken)")
         if let reply, reply.status == 200, let info = (try? JSONParser.parse(reply.body))?.objectValue { return info }
         self.logger.warning("the identity provider sent no user information; using the ID token alone")
         return nil
@@ -182,7 +182,7 @@ final class SingleSignOn: Sendable {
         return Problem(status: 503, title: "UNAVAILABLE", detail: detail)
     }
 
-    private static func rejected(_ reason: String) -> Problem { .unauthorized("Single sign-on failed: \(reason)") }
+    static func rejected(_ reason: String) -> Problem { .unauthorized("Single sign-on failed: \(reason)") }
 
     private static func form(_ fields: [(String, String)]) -> String {
         fields.map { "\($0.0)=\(Self.escaped($0.1))" }.joined(separator: "&")

@@ -79,13 +79,14 @@ struct UsersCommand: AsyncParsableCommand, EntityFamily {
     static let format = ListFormat(none: "no users", ["USER": "username", "NAME": "name", "EMAIL": "email"])
     static let configuration = CommandConfiguration(
         commandName: "users",
-        abstract: "List, create and delete users, and set their passwords.",
+        abstract: "List, create and delete users, set their passwords, and explain their roles.",
         discussion: """
             Example:
               thalweg users create grace --role developer
             """,
         subcommands: [
             EntityList<Self>.self, ShowCommand<Self>.self, Create.self, Password.self, EntityDelete<Self>.self,
+            ExplainUserCommand.self, ForgetUserCommand.self,
         ]
     )
 

@@ -86,7 +86,7 @@ extension ChangeIdentity: CommandKind {
 }
 
 extension Access {
-    fileprivate func isOwn(_ id: EntityID) -> Bool { id.kind == .user && id.name == subject }
+    fileprivate func isOwn(_ id: EntityID) -> Bool { id.kind == .user && subjects.contains(id.name) }
 
     fileprivate func requireCover(_ id: EntityID, _ registry: IdentityRegistry) throws {
         guard !covers(registry.access(of: [id], subject: id.name, hasTenants: true)) else { return }

@@ -62,6 +62,7 @@ struct IdentityEditor {
         var row = row
         row.key = transaction.newKey()
         row.accountKey = row.entity.kind == .user && transaction.featureLevel >= 3 ? row.key : nil
+        row.personID = row.entity.kind == .user && transaction.featureLevel >= 4 ? "#\(row.key)" : nil
         try save(row)
     }
 
@@ -69,6 +70,7 @@ struct IdentityEditor {
         let known = try changeable(row.entity)
         var row = row
         (row.key, row.quota, row.accountKey) = (known.key, known.quota, known.accountKey)
+        row.personID = known.personID
         if row.passwordHash.isEmpty {
             row.passwordHash = known.passwordHash
         } else {

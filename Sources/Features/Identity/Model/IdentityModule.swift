@@ -8,14 +8,14 @@ extension Module {
         eventNumbers: 1_400...1_499,
         records: [
             EntityRecord.self, MemberRecord.self, AuthorizationRecord.self, TokenRecord.self,
-            IdentityVersionRecord.self, AuditRecord.self,
+            IdentityVersionRecord.self, AuditRecord.self, PersonRecord.self,
         ],
         views: [.auditLog],
         events: [
             EntitySaved.self, MemberAdded.self, AuthorizationSaved.self, TokenIssued.self, IdentityRemoved.self,
-            AuditEntryAdded.self, AuditEntryDropped.self,
+            AuditEntryAdded.self, AuditEntryDropped.self, PersonSaved.self, PersonRemoved.self,
         ],
-        commands: [ChangeIdentity.self, AppendAudit.self]
+        commands: [ChangeIdentity.self, AppendAudit.self, NotePerson.self, ForgetPerson.self]
     )
 }
 
@@ -35,12 +35,12 @@ package struct IdentityVersionRecord: Record {
 }
 
 extension GroupState {
-    fileprivate func save<Row: Record>(identity row: Row) throws {
+    func save<Row: Record>(identity row: Row) throws {
         try rows(Row.self).put(row)
         try raiseIdentityVersion()
     }
 
-    fileprivate func raiseIdentityVersion() throws {
+    func raiseIdentityVersion() throws {
         try rows(IdentityVersionRecord.self).put(
             IdentityVersionRecord(version: IdentityRegistry.version(in: self) &+ 1)
         )

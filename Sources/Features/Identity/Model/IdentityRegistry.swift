@@ -13,8 +13,10 @@ package final class IdentityRegistry: Sendable {
     package let members: [MemberRecord]
     package let authorizations: [AuthorizationRecord]
     package let tokens: [TokenRecord]
+    package let people: [PersonRecord]
 
     private let entityByID: [EntityID: EntityRecord]
+    private let personByID: [String: PersonRecord]
     private let tokenByID: [String: TokenRecord]
     private let membershipsByMember: [EntityID: [MemberRecord]]
     private let authorizationsByOwner: [EntityID: [AuthorizationRecord]]
@@ -28,7 +30,8 @@ package final class IdentityRegistry: Sendable {
             entities: try state.rows(EntityRecord.self).scan(limit: .max),
             members: try state.rows(MemberRecord.self).scan(limit: .max),
             authorizations: try state.rows(AuthorizationRecord.self).scan(limit: .max),
-            tokens: try state.rows(TokenRecord.self).scan(limit: .max)
+            tokens: try state.rows(TokenRecord.self).scan(limit: .max),
+            people: try state.rows(PersonRecord.self).scan(limit: .max)
         )
     }
 
@@ -36,7 +39,8 @@ package final class IdentityRegistry: Sendable {
         entities: [EntityRecord],
         members: [MemberRecord],
         authorizations: [AuthorizationRecord],
-        tokens: [TokenRecord]
+        tokens: [TokenRecord],
+        people: [PersonRecord] = []
     ) {
         // Roles for single job types are listed while they have members.
         var seen: Set<EntityID> = []
@@ -47,6 +51,8 @@ package final class IdentityRegistry: Sendable {
         self.members = members
         self.authorizations = authorizations + ReadyRoles.authorizations
         self.tokens = tokens
+        self.people = people
+        personByID = Dictionary(people.map { ($0.stableID, $0) }) { $1 }
         entityByID = Dictionary(self.entities.map { ($0.entity, $0) }) { $1 }
         tokenByID = Dictionary(tokens.map { ($0.tokenID, $0) }) { $1 }
         membershipsByMember = Dictionary(grouping: members, by: \.member)
@@ -63,6 +69,13 @@ package final class IdentityRegistry: Sendable {
     package subscript(id: EntityID) -> EntityRecord? { entityByID[id] ?? Self.worker(id, key: Key(0)) }
 
     package func token(_ tokenID: String) -> TokenRecord? { tokenByID[tokenID] }
+
+    package func person(_ stableID: String) -> PersonRecord? { personByID[stableID] }
+
+    /// The person whom `Access.isOwner` accepts.
+    package func owner(_ subject: String, key: Key?) -> PersonRecord? {
+        people.first { key == nil ? $0.firstSubject == subject : $0.key == key }
+    }
 
     package func memberships(of member: EntityID) -> [MemberRecord] { membershipsByMember[member] ?? [] }
 

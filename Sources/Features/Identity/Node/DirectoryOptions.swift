@@ -60,6 +60,10 @@ package struct DirectoryOptions: ParsableArguments {
     @Flag(help: .setting("Use ldap:// without StartTLS, so that passwords travel in plain text."))
     var ldapInsecure = false
 
+    /// For tests: for how long the directory's answers count.
+    @Option(help: .hidden)
+    var ldapMemoryMilliseconds: Int?
+
     package init() {}
 
     /// Nil without `--ldap-url`.
@@ -90,6 +94,7 @@ package struct DirectoryOptions: ParsableArguments {
         (directory.groupBase, directory.userFilter, directory.account) = (ldapGroupBase, filter, try account())
         (directory.authorityFile, directory.allowsPlainText) = (ldapCaFile, ldapInsecure)
         if let ldapNameAttribute { directory.nameAttributes = [ldapNameAttribute] }
+        if let ldapMemoryMilliseconds { directory.memory = .milliseconds(ldapMemoryMilliseconds) }
         return directory
     }
 

@@ -55,4 +55,6 @@ private final class IdentityObserver: StateObserver {
 
 // A login stores its session and is audited.
 extension ChangeIdentity: AccessCommand {}
+extension NotePerson: AccessCommand {}
+extension ForgetPerson: AccessCommand {}
 extension AppendAudit: AccessCommand {}

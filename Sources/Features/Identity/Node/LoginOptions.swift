@@ -46,6 +46,16 @@ package struct LoginOptions: ParsableArguments {
     )
     var oidcKeys: String?
 
+    @Option(
+        help: .setting(
+            "Authorities of the issuer's certificate (PEM), to trust beside the system's.",
+            valueName: "file",
+            .file
+        ),
+        completion: .file()
+    )
+    var oidcCaFile: String?
+
     @Option(help: .setting("The claim that names the user.", valueName: "claim", .agreedInSite))
     var oidcUsernameClaim = "sub"
 
@@ -87,7 +97,7 @@ package struct LoginOptions: ParsableArguments {
         }
         guard let oidcIssuer, oidcAudience != nil || oidcClientId != nil else {
             let given = [oidcIssuer, oidcAudience, oidcKeys, oidcClientIdClaim, oidcGroupsClaim, oidcClientId]
-            guard given.allSatisfy({ $0 == nil }) else {
+            guard given.allSatisfy({ $0 == nil }), oidcCaFile == nil else {
                 throw ValidationError(
                     "OpenID Connect requires both --oidc-issuer and --oidc-audience, "
                         + "or --oidc-issuer and --oidc-client-id for single sign-on."
@@ -99,6 +109,9 @@ package struct LoginOptions: ParsableArguments {
             throw ValidationError("Single sign-on requires an HTTPS address as --oidc-issuer.")
         }
         _ = try clientSecret()
+        if let oidcCaFile, access(oidcCaFile, R_OK) != 0 {
+            throw ValidationError("Cannot read --oidc-ca-file '\(oidcCaFile)'. Name a PEM file.")
+        }
         let place = oidcKeys ?? oidcIssuer
         guard IdentityProvider.isSafe(url: place) || oidcKeys != nil && access(place, R_OK) == 0 else {
             throw ValidationError(
@@ -127,9 +140,10 @@ package struct LoginOptions: ParsableArguments {
         settings.signOn = try signOn(logger)
         settings.directory = directory.map { DirectoryLogin($0, logger: logger) }
         let gate = Gatekeeper(settings, identities: identities, commands: node.commands, logger: logger)
-        Task {
-            guard let problem = await gate.directoryProblem() else { return }
-            logger.warning("cannot use the directory", metadata: ["error": "\(problem)"])
+        Task { [directory = settings.directory] in
+            for problem in await directory?.problems().each ?? [] {
+                logger.warning("cannot use the directory", metadata: ["error": "\(problem)"])
+            }
         }
         let path = "\(node.folder.path)/\(Self.setupTokenFile)"
         unlink(path)
@@ -171,6 +185,7 @@ package struct LoginOptions: ParsableArguments {
         var settings = IdentityProvider.Settings(issuer: oidcIssuer, audience: audience)
         (settings.keys, settings.usernameClaim) = (oidcKeys, oidcUsernameClaim)
         (settings.clientIDClaim, settings.groupsClaim) = (oidcClientIdClaim, oidcGroupsClaim)
+        settings.authorityFile = oidcCaFile
         return settings
     }
 }

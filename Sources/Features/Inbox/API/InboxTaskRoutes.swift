@@ -133,7 +133,7 @@ private struct InboxTask {
     /// Whether the caller has to leave it to its assignee.
     var belongsToAnother: Bool {
         guard let assignee = self.text("assignee") else { return false }
-        return assignee != self.call.access?.userName && !self.allows("UPDATE")
+        return self.call.access?.isNamed(assignee) != true && !self.allows("UPDATE")
     }
 
     func text(_ field: String) -> String? {

@@ -63,7 +63,7 @@ enum TaskNoteRoutes {
             query: personShape,
             note: personNote
         ) { call in
-            let person = try call.person()
+            let person = try call.access.map { $0.userName ?? $0.subject } ?? call.person()
             guard !person.isEmpty else { throw Problem.invalid("The query needs the 'person' who takes the task") }
             return try await call.perform(Command(TakeBackTask(try call.key("userTaskKey"), by: person)))
         },
@@ -113,9 +113,9 @@ enum TaskNoteRoutes {
         return try await call.perform(Command(DelegateTask(key, from: try call.person(), to: name)))
     }
 
-    /// Users of an identity provider, and all on a server without login, have no account. Their tasks name them.
+    /// People who have never logged in, and all on a server without login, are known only by their tasks.
     private static func isKnown(_ name: String, beside task: ViewRow, _ call: Call) async throws -> Bool {
-        if call.access != nil, try await call.identityRegistry()[EntityID(.user, name)] != nil { return true }
+        if call.access != nil, try await !call.identityRegistry().contacts(named: name).isEmpty { return true }
         let view = View.userTask
         let names = SearchFilter.any([
             .all([view.equals("assignee", .text(name)), view.equals("state", .text("COMPLETED"))]),
@@ -127,9 +127,9 @@ enum TaskNoteRoutes {
 }
 
 extension Call {
-    /// Who is acting. Without login that is whoever the query names, and may be empty.
+    /// The caller's `personID`. Without login that is whoever the query names, and may be empty.
     func person() throws(Problem) -> String {
-        if let access { return access.userName ?? access.subject }
+        if let access { return access.personID }
         let name = self.queryText("person") ?? ""
         guard name.utf8.count <= 256 else { throw .invalid("The 'person' is longer than 256 bytes. Shorten it") }
         return name

@@ -132,7 +132,8 @@ package struct TakeBackTask: CommandKind, FieldCoded {
     /// The note stays, since a listener may deny the assignment.
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         guard let task = try transaction.state.userTask(key) else { throw unknown }
-        guard let holder = task.assignee, try transaction.note(of: person, at: task)?.delegate == holder else {
+        let author = transaction.access?.personID ?? person
+        guard let holder = task.assignee, try transaction.note(of: author, at: task)?.delegate == holder else {
             throw refusal
         }
         return try assignment.execute(in: transaction, as: request)

@@ -281,12 +281,12 @@ enum DocumentRoutes {
         )
     }
 
-    /// The key of the local user who makes a link, with whose account it ends. Nodes before level 3 refuse such a link.
+    /// The key of the person who makes a link, with whose account it ends. Nodes before level 3 refuse such a link.
     private static func issuer(_ call: Call) async throws -> Key? {
         guard let name = call.access?.subject, await call.backend.status.clusterStatus().featureLevel >= 3 else {
             return nil
         }
-        return try await call.identityRegistry()[EntityID(.user, name)]?.key
+        return try await call.identityRegistry()[EntityID(.user, name)]?.key ?? call.access?.accountKey
     }
 
     @Sendable
@@ -317,9 +317,7 @@ enum DocumentRoutes {
         guard let object = row.map(FoundObject.init),
             SecretHash.areEqual(given, signature(object, until: until, issuer: issuer))
         else { throw refusal }
-        if let issuer, try await !call.identityRegistry().entities.contains(where: { $0.key == issuer }) {
-            throw refusal
-        }
+        if let issuer, try await !call.hasAccount(issuer) { throw refusal }
         return try await call.content(of: object)
     }
 }

@@ -43,7 +43,7 @@ enum ProcessViewRules {
 
     /// A batch operation belongs to no tenant, so where tenants are isolated, callers see only their own.
     private static let ownOperations: ViewRule.Scope = { viewer, _, _ in
-        viewer.access.isConfined ? viewer.view.oneOf([viewer.access.subject], "actorId") : []
+        viewer.access.isConfined ? viewer.view.oneOf(viewer.access.subjects, "actorId") : []
     }
 
     private static let ownItems: ViewRule.Scope = { viewer, queries, consistency in
@@ -76,14 +76,9 @@ enum ProcessViewRules {
         if properties.contains("candidateGroups"), !access.roles.isEmpty {
             ways.append(.element(field: view.position("candidateRoles"), values: access.roles.map { .text($0) }))
         }
-        for property in properties {
-            let names = property == "candidateGroups" ? access.groups : access.userName.map { [$0] } ?? []
-            guard !names.isEmpty else { continue }
-            if property == "assignee" {
-                ways += view.oneOf(names, property)
-            } else if property == "candidateUsers" || property == "candidateGroups" {
-                ways.append(.element(field: view.position(property), values: names.map { .text($0) }))
-            }
+        for property in properties where ["assignee", "candidateUsers", "candidateGroups"].contains(property) {
+            let way = access.isNamed(in: property, of: view)
+            if way != Viewer.nothing { ways.append(way) }
         }
         return [.any(ways)]
     }

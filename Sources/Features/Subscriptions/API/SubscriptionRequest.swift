@@ -65,11 +65,12 @@ enum SubscriptionRequest {
         return .json(JSONValue.object(result))
     }
 
-    /// Nil for the accounts of an identity provider, which have only names.
+    /// Nil for a client, and for a person who is known only by their name.
     private static func accountKey(of owner: String, _ call: Call) async throws -> Key? {
         // The group refuses another name from them, so they do not learn which users exist.
         if let access = call.access, !access.isAdministrator { return access.accountKey }
-        guard !owner.hasPrefix("client:"), !EventSubscriptions.isOutsideUser(owner) else { return nil }
+        if owner.hasPrefix("client:") { return nil }
+        if EventSubscriptions.isOutsideUser(owner) { return try await call.personKey(of: owner) }
         guard let user = try await call.identityRegistry()[EntityID(.user, owner)] else {
             throw Problem.invalid("There is no user \(Problem.quoted(owner)). Create the owner first")
         }

@@ -13,7 +13,7 @@ package struct SaveSubscription: SubscriptionCommand {
     private var cursor: String
     /// Nil keeps the owner, or makes the caller the owner of a new one.
     package var owner: String?
-    /// Of that owner, if it is a local user.
+    /// Of that owner, if it has one.
     package var ownerAccountKey: Key?
     /// The webhook's signing key, encrypted.
     package var secret: String?
@@ -66,10 +66,12 @@ package struct SaveSubscription: SubscriptionCommand {
         if let owner { (row.owner, row.ownerAccountKey) = (owner, ownerAccountKey) }
         row.settings = settings
         row.secret = settings.webhookURL == nil ? nil : keepsSecret ? row.secret ?? secret : secret
-        if settings.webhookURL != nil, row.owner.map(EventSubscriptions.isOutsideUser) == true {
+        if settings.webhookURL != nil, let owner = row.owner,
+            owner.hasPrefix("oidc:") || owner.hasPrefix("ldap:") && transaction.featureLevel < 4
+        {
             throw Rejection(
                 .invalidArgument,
-                "The permissions of '\(row.owner ?? "")' are only known during a login. Have an administrator name a "
+                "The permissions of '\(owner)' are only known during a login. Have an administrator name a "
                     + "local user or a client as the webhook's owner"
             )
         }

@@ -36,7 +36,7 @@ extension SubscriptionCommand {
 
 extension EventSubscriptionRecord {
     func isOpen(to access: Access, allowsOperators: Bool) -> Bool {
-        let isOwner = owner?.hasSameBytes(as: access.subject) == true && ownerAccountKey == access.accountKey
+        let isOwner = owner.map { access.isOwner($0, accountKey: ownerAccountKey) } ?? false
         return access.isAdministrator || isOwner || allowsOperators && access.allows(.updateSystem)
     }
 

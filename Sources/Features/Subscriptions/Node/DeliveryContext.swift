@@ -2,15 +2,12 @@ import EventReading
 import EventStream
 import Gateway
 import Identifiers
-import Identity
-import IdentityFeature
 import Node
 import OutboundHTTP
 import Outcomes
 import Records
 import StateMachine
 import Subscriptions
-import Synchronization
 
 /// What the workers of subscriptions use of their node.
 struct DeliveryContext: Sendable {
@@ -90,48 +87,5 @@ struct DeliveryContext: Sendable {
                 tasks.addTask { await WebhookDelivery.run(row, feed: feed, owner: owner, context: self) }
             }
         }
-    }
-}
-
-/// The permissions with which a node reads on behalf of a subscription's owner.
-final class OwnerAccess: Sendable {
-    private let row: EventSubscriptionRecord
-    private let identities: (any IdentityGateway)?
-    private let hasTenants: Bool
-    private let known = Mutex<(registry: IdentityRegistry, access: Access)?>(nil)
-
-    init(_ row: EventSubscriptionRecord, _ context: DeliveryContext) {
-        self.row = row
-        identities = context.services[(any IdentityGateway).self]
-        hasTenants = context.node.configuration.hasTenants
-    }
-
-    /// - Returns: nil for all events of the tenant.
-    /// - Throws: if they cannot be confirmed, or allow nothing. Events then wait, and are not skipped.
-    func current() async throws(DeliveryFailure) -> Access? {
-        guard let owner = row.owner else { return nil }
-        // What an identity provider grants is known only during a request. A webhook does without it.
-        if row.settings.webhookURL == nil, EventSubscriptions.isOutsideUser(owner) || owner.hasPrefix("client:") {
-            return row.savedAccess.first
-        }
-        guard let registry = await identities?.inForce(isStrict: true) else {
-            throw DeliveryFailure("the owner's permissions cannot be confirmed")
-        }
-        let client = "client:"
-        let root =
-            owner.hasPrefix(client) ? EntityID(.client, String(owner.dropFirst(client.count))) : EntityID(.user, owner)
-        guard root.kind == .client || registry[root].map({ $0.accountKey == row.ownerAccountKey }) == true else {
-            throw DeliveryFailure("the owner '\(owner)' was deleted. Have an administrator name a new owner")
-        }
-        let access = known.withLock { known in
-            if let known, known.registry === registry { return known.access }
-            let access = registry.access(of: [root], subject: owner, hasTenants: hasTenants)
-            known = (registry, access)
-            return access
-        }
-        guard access.isAdministrator || !access.grants.isEmpty && access.belongs(to: row.address.tenantID) else {
-            throw DeliveryFailure("the owner '\(owner)' has no permissions in this tenant. Grant some, or name another")
-        }
-        return access
     }
 }

@@ -1,23 +1,38 @@
 import CLDAP
 import Foundation
+import Synchronization
 
 /// A user as the directory has them.
 package struct DirectoryUser: Sendable {
     /// The directory's spelling, whatever was typed.
     package let name: String
-    package let displayName: String?
-    package let email: String?
-    /// Nested ones included, by their distinguished names.
-    package let groups: [String: String]
+    /// The distinguished name.
+    package let entry: String
+    /// Nil in a directory that has none.
+    let stableID: String?
+    let displayName: String?
+    let email: String?
+    /// Nested ones included.
+    package let groups: [DirectoryGroup]
+}
+
+enum DirectoryAnswer: Sendable {
+    case user(DirectoryUser)
+    /// With the reason, which is for administrators only.
+    case refused(String)
 }
 
 /// Finds users and their groups in LDAP or Active Directory. Every call blocks.
 package struct Directory: Sendable {
+    /// The position of the server that has answered last.
+    private final class Turn: Sendable { let first = Atomic(0) }
+
     package static let missingLibrary = "Directory login needs libldap. Install libldap-2.5-0 on this machine"
     package static let placeholder = "{user}"
     package static let standardUserFilter = "(|(uid={user})(sAMAccountName={user})(userPrincipalName={user}))"
-    private static let groupLimit = 1_000
-    private static let membersInFilter = 50
+    private static let matchLimit = 1_000
+    /// Active Directory's `DOMAIN\name` of an entry.
+    private static let qualifiedName = "msDS-PrincipalName"
 
     /// Tried in turn.
     package var urls: [String]
@@ -30,89 +45,140 @@ package struct Directory: Sendable {
     package var nameAttributes = ["sAMAccountName", "uid"]
     package var authorityFile: String?
     package var allowsPlainText = false
+    /// For how long an answer about a user counts. With the time for the next one, that stays below a minute.
+    package var memory = Duration.seconds(50)
+    private let turn = Turn()
 
     package init(urls: [String], userBase: String) { (self.urls, self.userBase) = (urls, userBase) }
 
     package static var isLibraryInstalled: Bool { cldap_load() }
 
-    /// Nil if there is no such user, or the password is wrong.
-    func user(named typed: String, password: [UInt8]) throws(DirectoryFailure) -> DirectoryUser? {
-        guard !password.isEmpty, (1...256).contains(typed.utf8.count) else { return nil }
-        let connection = try connect()
-        let found = try connection.search(
-            userBase,
-            filter: userFilter.replacing(Self.placeholder, with: DirectoryConnection.escaped(typed)),
-            attributes: nameAttributes + ["displayName", "cn", "mail"],
-            limit: Self.groupLimit
-        )
-        guard found.count == 1, let entry = found.first, try connection.bind(as: entry.name, password: password) else {
-            return nil
+    /// The user who types this name.
+    ///
+    /// - Parameter password: nil to check none.
+    func user(typed: String, password: [UInt8]?, explains: Bool = false) throws(DirectoryFailure) -> DirectoryAnswer {
+        guard password?.isEmpty != true else { return .refused("the password is empty") }
+        guard (1...256).contains(typed.utf8.count) else { return .refused("the name is empty or too long") }
+        return try ask { (connection) throws(DirectoryFailure) -> DirectoryAnswer in
+            try answer(about: entries(typed: typed, connection), password: password, explains: explains, connection)
         }
-        guard let name = nameAttributes.compactMap({ entry[$0] }).first else {
-            throw DirectoryFailure("'\(entry.name)' has no name. Check --ldap-name-attribute")
-        }
-        // Users often may not read groups.
-        try logIn(connection)
-        return DirectoryUser(
-            name: name,
-            displayName: entry["displayName"] ?? entry["cn"],
-            email: entry["mail"],
-            groups: try groups(of: entry.name, named: name, connection)
-        )
     }
 
-    /// Tries the account and the bases, without a user.
-    package func check() throws(DirectoryFailure) {
-        let connection = try connect()
+    /// A user who has logged in before, if the filter still admits them.
+    ///
+    /// - Parameter name: counts only without an id.
+    func user(id: String?, name: String) throws(DirectoryFailure) -> DirectoryAnswer {
+        let byName = "(|" + nameAttributes.map { "(\($0)=\(DirectoryConnection.escaped(name)))" }.joined() + ")"
+        // What was typed is not known, and may have changed. The filter's other conditions must hold.
+        let others = userFilter.replacing(/\([^()]*\{user\}[^()]*\)/, with: "(objectClass=*)")
+        let filter = "(&\(id.map(DirectoryConnection.Entry.filter(forID:)) ?? byName)\(others))"
+        return try ask { (connection) throws(DirectoryFailure) -> DirectoryAnswer in
+            try answer(about: entries(filter, connection), password: nil, explains: false, connection)
+        }
+    }
+
+    /// Tries one server with the account, the bases and the filter.
+    func check(_ url: String) throws(DirectoryFailure) {
+        let connection = try connect(to: url)
         for base in [userBase, groupBase].compactMap({ $0 }) {
             _ = try connection.search(base, filter: "(!(objectClass=*))", attributes: ["cn"], limit: 1)
         }
+        _ = try entries(typed: "thalweg-doctor", connection)
     }
 
-    private func connect() throws(DirectoryFailure) -> DirectoryConnection {
+    /// Makes the next question go to this server first.
+    func prefer(_ position: Int) { turn.first.store(position, ordering: .relaxed) }
+
+    // MARK: Servers
+
+    private func ask(_ question: (DirectoryConnection) throws(DirectoryFailure) -> DirectoryAnswer)
+        throws(DirectoryFailure) -> DirectoryAnswer
+    {
+        let first = turn.first.load(ordering: .relaxed)
         var failures: [String] = []
-        for url in urls {
-            let isLocal = ["127.0.0.1", "localhost", "::1"].contains(URL(string: url)?.host) && authorityFile == nil
+        for position in urls.indices.map({ ($0 + first) % urls.count }) {
             do {
-                let startsTLS = url.hasPrefix("ldap:") && !isLocal && !allowsPlainText
-                let connection = try DirectoryConnection(url, authorityFile: authorityFile, startsTLS: startsTLS)
-                try logIn(connection)
-                return connection
+                let answer = try question(connect(to: urls[position]))
+                if position != first { prefer(position) }
+                return answer
             } catch {
-                failures.append("\(url): \(error)")
+                if error.kind == .user { throw error }
+                failures.append("\(urls[position]): \(error)")
             }
         }
-        let advice = "Check the server, the account, and that --ldap-ca-file trusts a certificate with this host name"
-        throw DirectoryFailure(failures.joined(separator: "; ") + ". " + advice)
+        throw DirectoryFailure(failures.joined(separator: "; "))
+    }
+
+    private func connect(to url: String) throws(DirectoryFailure) -> DirectoryConnection {
+        let isLocal = ["127.0.0.1", "localhost", "::1"].contains(URL(string: url)?.host) && authorityFile == nil
+        let startsTLS = url.hasPrefix("ldap:") && !isLocal && !allowsPlainText
+        let connection = try DirectoryConnection(url, authorityFile: authorityFile, startsTLS: startsTLS)
+        try logIn(connection)
+        return connection
     }
 
     private func logIn(_ connection: DirectoryConnection) throws(DirectoryFailure) {
-        guard try connection.bind(as: account?.name ?? "", password: Array((account?.password ?? "").utf8)) else {
-            throw DirectoryFailure("the password of --ldap-bind-dn was refused")
+        if let refusal = try connection.bind(as: account?.name ?? "", password: Array((account?.password ?? "").utf8)) {
+            throw DirectoryFailure("the password of --ldap-bind-dn was refused: \(refusal)")
         }
     }
 
-    /// Walks upwards from the user. Groups may contain each other in a circle.
-    private func groups(of user: String, named name: String, _ connection: DirectoryConnection)
-        throws(DirectoryFailure) -> [String: String]
+    // MARK: Users
+
+    private func entries(_ filter: String, more: [String] = [], _ connection: DirectoryConnection)
+        throws(DirectoryFailure) -> [DirectoryConnection.Entry]
     {
-        guard let groupBase else { return [:] }
-        func containing(_ member: String) -> String {
-            ["member", "uniqueMember"].map { "(\($0)=\(DirectoryConnection.escaped(member)))" }.joined()
+        let attributes = nameAttributes + DirectoryConnection.Entry.accountAttributes + more
+        return try connection.search(userBase, filter: filter, attributes: attributes, limit: Self.matchLimit)
+    }
+
+    private func entries(typed: String, _ connection: DirectoryConnection) throws(DirectoryFailure)
+        -> [DirectoryConnection.Entry]
+    {
+        func filter(_ name: String) -> String {
+            userFilter.replacing(Self.placeholder, with: DirectoryConnection.escaped(name))
         }
-        var groups: [String: String] = [:]
-        var open = [containing(user) + "(memberUid=\(DirectoryConnection.escaped(name)))"]
-        while !open.isEmpty {
-            let filter = "(|\(open.prefix(Self.membersInFilter).joined()))"
-            open = Array(open.dropFirst(Self.membersInFilter))
-            for group in try connection.search(groupBase, filter: filter, attributes: ["cn"], limit: Self.groupLimit) {
-                let isNew = groups.updateValue(group["cn"] ?? group.name, forKey: group.name) == nil
-                if isNew { open.append(containing(group.name)) }
-            }
-            guard groups.count <= Self.groupLimit else {
-                throw DirectoryFailure("'\(user)' is in over \(Self.groupLimit) groups. Narrow --ldap-group-base")
-            }
+        let found = try entries(filter(typed), connection)
+        let parts = typed.split(separator: "\\", omittingEmptySubsequences: false)
+        guard found.isEmpty, parts.count == 2, !parts.contains("") else { return found }
+        // Only Active Directory knows its domain's short name. Windows takes the domain's DNS name as well.
+        return try entries(filter(String(parts[1])), more: [Self.qualifiedName], connection).filter { entry in
+            guard let own = entry[Self.qualifiedName], own.contains("\\"), !parts[0].contains(".") else { return true }
+            return own.lowercased().hasPrefix(parts[0].lowercased() + "\\")
         }
-        return groups
+    }
+
+    private func answer(
+        about found: [DirectoryConnection.Entry],
+        password: [UInt8]?,
+        explains: Bool,
+        _ connection: DirectoryConnection
+    ) throws(DirectoryFailure) -> DirectoryAnswer {
+        guard let entry = found.first else { return .refused("no entry below '\(userBase)' passes the user filter") }
+        guard found.count == 1 else {
+            return .refused("\(found.count) entries match, among them '\(entry.name)' and '\(found[1].name)'")
+        }
+        if let closure = entry.closure { return .refused(closure) }
+        if let password {
+            if let refusal = try connection.bind(as: entry.name, password: password) {
+                return .refused("the directory refused the password of '\(entry.name)': \(refusal)")
+            }
+            // Users often may not read groups.
+            try logIn(connection)
+        }
+        guard let name = nameAttributes.compactMap({ entry[$0] }).first else {
+            throw DirectoryFailure("'\(entry.name)' has no name. Check --ldap-name-attribute", kind: .user)
+        }
+        let walk = groupBase.map { GroupWalk(base: $0, connection: connection, explains: explains) }
+        return .user(
+            DirectoryUser(
+                name: name,
+                entry: entry.name,
+                stableID: entry.stableID,
+                displayName: entry["displayName"] ?? entry["cn"],
+                email: entry["mail"],
+                groups: try walk?.groups(of: entry.name, named: name) ?? []
+            )
+        )
     }
 }

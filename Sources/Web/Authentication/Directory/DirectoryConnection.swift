@@ -4,22 +4,41 @@ import Hashing
 
 /// Why the directory gave no answer about a user.
 package struct DirectoryFailure: Error, CustomStringConvertible {
-    package let description: String
+    enum Kind {
+        case outage
+        /// The subtree does not exist, or may not be searched.
+        case base
+        /// It concerns one user, and every server would say the same.
+        case user
+    }
 
-    init(_ description: String) { self.description = description }
+    package let description: String
+    let kind: Kind
+
+    init(_ description: String, kind: Kind = .outage) {
+        self.description = description
+        self.kind = kind
+    }
 }
 
 /// One connection to an LDAP server. Every call blocks.
 final class DirectoryConnection {
     struct Entry {
         let name: String
-        var values: [String: [String]] = [:]
+        var values: [String: [[UInt8]]] = [:]
 
         /// A server may list several values in any order.
-        subscript(attribute: String) -> String? { values[attribute]?.min() }
+        subscript(attribute: String) -> String? {
+            values[attribute]?.map { String(decoding: $0, as: UTF8.self) }.min()
+        }
     }
 
     private static let timeoutSeconds: Int32 = 5
+    /// The codes in Active Directory's diagnostic message.
+    private static let refusals = [
+        "530": "not allowed at this time", "531": "not allowed from this machine", "532": "the password has expired",
+        "773": "the password must be changed", "775": "the account is locked",
+    ]
 
     private var handle: OpaquePointer?
 
@@ -32,20 +51,24 @@ final class DirectoryConnection {
         try check(code, "cannot set up TLS")
         try check(
             cldap_connect(handle, isSecure ? CLDAP_TLS : startsTLS ? CLDAP_START_TLS : CLDAP_PLAIN),
-            "cannot connect"
+            "cannot connect",
+            advice: "Check the server, and that --ldap-ca-file trusts a certificate with this host name"
         )
     }
 
     deinit { cldap_close(handle) }
 
-    /// - Returns: false if the credentials are wrong.
-    func bind(as name: String, password: [UInt8]) throws(DirectoryFailure) -> Bool {
+    /// - Returns: why the credentials were refused; nil if they are right.
+    func bind(as name: String, password: [UInt8]) throws(DirectoryFailure) -> String? {
         // Servers accept an empty password as an anonymous login (RFC 4513, section 5.1.2).
-        guard password.isEmpty == name.isEmpty else { return false }
+        guard password.isEmpty == name.isEmpty else { return "it is empty" }
         let code = cldap_bind(handle, name, password, password.count)
-        if code == CLDAP_INVALID_CREDENTIALS { return false }
+        if code == CLDAP_INVALID_CREDENTIALS {
+            let reason = describe(code)
+            return reason.firstMatch(of: /data ([0-9a-f]+)/).flatMap { Self.refusals[String($0.1)] } ?? reason
+        }
         try check(code, "cannot log in")
-        return true
+        return nil
     }
 
     /// - Throws: also if there are more than `limit` entries.
@@ -56,19 +79,25 @@ final class DirectoryConnection {
         let code = withUnsafeMutablePointer(to: &entries) {
             cldap_search(handle, base, filter, &names, Int32(limit), receive, $0)
         }
-        try check(code, "cannot search '\(base)'")
+        let advice = code == CLDAP_BAD_FILTER ? "Correct --ldap-user-filter" : nil
+        try check(code, "cannot search '\(base)'", advice: advice)
         return entries
     }
 
     /// A value that stays text in a filter (RFC 4515, section 3).
     static func escaped(_ value: String) -> String { value.utf8.map { "\\" + Digest.hexadecimal([$0]) }.joined() }
 
-    private func check(_ code: Int32, _ action: String) throws(DirectoryFailure) {
+    private func check(_ code: Int32, _ action: String, advice: String? = nil) throws(DirectoryFailure) {
         guard code != CLDAP_SUCCESS else { return }
+        let isOfBase = code == CLDAP_NO_SUCH_OBJECT || code == CLDAP_NO_ACCESS || code == CLDAP_REFERRAL
+        let text = "\(action): \(describe(code))" + (advice.map { ". \($0)" } ?? "")
+        throw DirectoryFailure(text, kind: isOfBase ? .base : .outage)
+    }
+
+    private func describe(_ code: Int32) -> String {
         var text = [CChar](repeating: 0, count: 400)
         cldap_describe(handle, code, &text, 400)
-        let reason = String(decoding: text.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
-        throw DirectoryFailure("\(action): \(reason)")
+        return String(decoding: text.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
     }
 }
 
@@ -81,9 +110,9 @@ private func receive(
     guard let entries = context?.assumingMemoryBound(to: [DirectoryConnection.Entry].self), let attribute else {
         return
     }
-    let text = String(decoding: UnsafeRawBufferPointer(start: value, count: length), as: UTF8.self)
+    let bytes = Array(UnsafeRawBufferPointer(start: value, count: length))
     let name = String(cString: attribute)
-    guard name != "dn" else { return entries.pointee.append(.init(name: text)) }
+    guard name != "dn" else { return entries.pointee.append(.init(name: String(decoding: bytes, as: UTF8.self))) }
     let last = entries.pointee.count - 1
-    entries.pointee[last].values[name, default: []].append(text)
+    entries.pointee[last].values[name, default: []].append(bytes)
 }

@@ -97,6 +97,8 @@ extension Call {
     /// One page of a search, as far as the caller may see it.
     package func page(_ request: SearchRequest) async throws -> SearchPage {
         try await self.checkLevel(of: request.filter)
+        var request = request
+        if let access { request.filter = request.filter.withAllNames(of: access, in: request.view) }
         return try await self.queries { try await $0.search(request, consistency: $1) }
     }
 

@@ -65,7 +65,7 @@ struct FilterCondition {
                 throw self.mismatch("a boolean", value, operatorName)
             }
             return [.integer(flag ? 1 : 0)]
-        case .in, .notIn:
+        case .in, .notIn, .sameName:
             guard let elements = value.arrayValue else { throw self.mismatch("an array", value, operatorName) }
             guard elements.count <= Self.listLimit else {
                 throw .invalid(

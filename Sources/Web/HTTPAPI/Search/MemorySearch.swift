@@ -25,7 +25,7 @@ extension SearchRequest {
 }
 
 extension SearchFilter {
-    /// False for filters that need other rows.
+    /// False for filters that need other rows, or the database.
     func passes(_ row: ViewRow) -> Bool {
         switch self {
         case .all(let filters): return filters.allSatisfy { $0.passes(row) }
@@ -37,6 +37,7 @@ extension SearchFilter {
             case .equal, .in: return values.contains(where: value.isSame)
             case .notEqual, .notIn: return !values.contains(where: value.isSame)
             case .exists: return values == [.integer(value == .null ? 0 : 1)]
+            case .sameName: return false
             case .like:
                 guard case .text(let text) = value, case .text(let pattern)? = values.first else { return false }
                 return Self.matches(Array(text.unicodeScalars), pattern)

@@ -129,6 +129,7 @@ def fill():
         if name.startswith("PUT") and name.endswith("{member}"):
             step(name)
     step("PUT /v2/users/{id}", {"email": "a"})
+    assert step("GET /thalweg/v1/people/{name}")["memberships"]
     step("PUT /v2/mapping-rules/{id}", {"name": "b", "claimName": "a", "claimValue": "a"})
     for path in ["/v2/cluster-variables/global", "/v2/cluster-variables/tenants/{tenantId}"]:
         step(f"POST {path}", {"name": "a", "value": [1]})

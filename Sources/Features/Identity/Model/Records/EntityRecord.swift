@@ -72,6 +72,8 @@ package struct EntityRecord: Hashable, Sendable {
     package var quota: TenantQuota?
     /// Distinguishes a user from earlier ones of the same name. Nil for one who was created before feature level 3.
     package var accountKey: Key?
+    /// A user's `Access.personID`. Nil for one who was created before feature level 4, whose data is under their name.
+    package var personID: String?
 
     package init(_ entity: EntityID, title: String? = nil, details: String? = nil) {
         self.entity = entity
@@ -96,5 +98,6 @@ extension EntityRecord: Record {
         try visitor.field("claimValue", &claimValue)
         try visitor.field("quota", &quota)
         try visitor.field("accountKey", &accountKey, since: 3)
+        try visitor.field("personId", &personID, since: 4)
     }
 }

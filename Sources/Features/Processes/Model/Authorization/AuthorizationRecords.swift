@@ -71,9 +71,17 @@ package struct BatchAuthorRecord: Hashable, Sendable {
     var userName: String?
     var groups: [String] = []
     var roles: [String] = []
+    /// `Person.entries`, one in each line.
+    var person: String?
 
     var access: Access {
-        Access(subject: subject, grants: [.roleMembership: roles], userName: userName, groups: groups)
+        let entries = (person ?? "").split(separator: "\n").map(String.init)
+        return Access(
+            subject: subject,
+            grants: [.roleMembership: roles, .person: entries],
+            userName: userName,
+            groups: groups
+        )
     }
 }
 
@@ -88,6 +96,7 @@ extension BatchAuthorRecord: Record {
         try visitor.field("userName", &userName)
         try visitor.list("groupIds", &groups)
         try visitor.list("roleIds", &roles)
+        try visitor.field("person", &person, since: 4)
     }
 }
 
@@ -112,12 +121,14 @@ extension InstanceAuthorization {
         guard let access = transaction.access, !access.isAdministrator, transaction.featureLevel >= 2,
             [.cancel, .modify, .migrate].contains(kind)
         else { return }
+        let entries = access.person.entries.filter { !$0.contains(where: \.isNewline) }
         let author = BatchAuthorRecord(
             operationKey: key,
             subject: access.subject,
             userName: access.userName,
             groups: access.groups,
-            roles: access.roles
+            roles: access.roles,
+            person: transaction.featureLevel >= 4 && access.hasOtherNames ? entries.joined(separator: "\n") : nil
         )
         try emit(BatchAuthorNoted(author))
     }

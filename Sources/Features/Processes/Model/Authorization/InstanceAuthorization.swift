@@ -75,9 +75,9 @@ private struct PermissionRule {
         element.names("who").contains { who in
             let name = String(who.drop { $0 != ":" }.dropFirst())
             return switch who.prefix(while: { $0 != ":" }) {
-            case "user": access.userName != nil && access.subject.hasSameBytes(as: name)
+            case "user": access.isUser(name)
             case "client": access.subject.hasSameBytes(as: who)
-            case "group": access.groups.contains { $0.hasSameBytes(as: name) }
+            case "group": access.isInGroup(name)
             case "role": access.roles.contains { $0.hasSameBytes(as: name) }
             default: who == "*"
             }

@@ -91,7 +91,10 @@ final class InstanceFacts: FEELScope {
     func evaluate(_ source: String) throws -> (value: FEELValue, warning: String?) {
         let condition = try authorization.changeCache.condition(source)
         (self.condition, hiddenName) = (condition, nil)
-        let environment = authorization.expressions.expressionEnvironment(condition.expression.usesRandomness)
+        var environment = authorization.expressions.expressionEnvironment(condition.expression.usesRandomness)
+        if condition.functions.contains("actor"), let access = authorization.transaction.access, access.hasOtherNames {
+            environment.alias = FEELAlias(access.subject) { access.isNamed($0) }
+        }
         let result: FEELResult
         do {
             result = try condition.expression.evaluate(self, environment: environment)

@@ -321,7 +321,8 @@ extension Command.AddBatchItems {
 extension Command.ControlBatchOperation {
     /// An operation has no tenant, so where tenants are isolated, only its creator may control it.
     func authorize(_ access: Access, in state: any GroupState) throws {
-        guard let operation = try state.batchOperation(key), operation.actorID == access.subject || !access.isConfined
+        guard let operation = try state.batchOperation(key),
+            operation.actorID.map(access.subjects.contains) == true || !access.isConfined
         else { throw unknown("a batch operation", key) }
         if operation.state == .created, operation.actorID == access.subject { return }
         try access.require(.updateBatch)
@@ -345,8 +346,6 @@ private func unknown(_ noun: String, _ key: Key) -> Rejection {
 }
 
 extension Access {
-    fileprivate func isNamed(_ name: String) -> Bool { userName?.hasSameBytes(as: name) ?? false }
-
     fileprivate func process(ofDefinition key: Key, _ state: any GroupState) throws -> String {
         guard let definition = try state.definition(key), belongs(to: definition.tenantID) else {
             throw unknown("a process definition", key)
@@ -404,8 +403,7 @@ extension Access {
         var properties = [Access.everything]
         if task.assignee.map(isNamed) ?? false { properties.append("assignee") }
         if task.candidateUsers.contains(where: isNamed) { properties.append("candidateUsers") }
-        if task.candidateGroups.contains(where: groups.contains) || task.candidateRoles.contains(where: roles.contains)
-        {
+        if task.candidateGroups.contains(where: isInGroup) || task.candidateRoles.contains(where: roles.contains) {
             properties.append("candidateGroups")
         }
         return [action, "UPDATE"].contains { word in

@@ -106,7 +106,9 @@ export function taskActions(console, task, allowed, isDelegated) {
     const claim = asSomebody(console, () => console.act(assign, t('tasks.claimed')));
     const release = () => console.act(() => command('DELETE', `${path}/assignee`), t('tasks.released'));
     const delegate = asSomebody(console, () => askToDelegate(console, task));
-    const mayRelease = task.assignee === person(console) ? allowed.claim : allowed.update;
+    // The task may spell the person's name otherwise. Then only the server knows that it is theirs.
+    const isOwn = task.assignee === person(console) || (allowed.complete && !allowed.update);
+    const mayRelease = isOwn ? allowed.claim : allowed.update;
     return h(
         'div',
         { class: 'actions' },

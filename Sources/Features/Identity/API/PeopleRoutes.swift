@@ -1,0 +1,143 @@
+import Authentication
+import HTTPAPI
+import HTTPMessages
+import Identifiers
+import Identity
+import JSON
+import StateMachine
+
+/// What the cluster knows of one person, however they log in.
+enum PeopleRoutes {
+    private static let path = "/thalweg/v1/people/{name}"
+
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            path,
+            "Get a person's groups, roles and tenants, and where each comes from",
+            needs: .administrator,
+            audit: .user,
+            gives: [
+                "username actorId": .text, "source": .words(["LOCAL", "DIRECTORY", "PROVIDER"]),
+                "stableId entry displayName email note": .text.orNull, "formerNames": [.text],
+                "memberships": [["kind id": .text, "from": [.text]]],
+            ],
+            note: "The name is as at a login, or begins with `ldap:` or `oidc:`. The directory is asked now",
+            handler: explain
+        ),
+        Route(
+            .DELETE,
+            path,
+            "Forget a user of the directory or the identity provider",
+            needs: .administrator,
+            audit: .user,
+            note: "The name begins with `ldap:` or `oidc:`. Of several people with it, the earliest is forgotten"
+        ) { call in
+            let subject = call.segments.last ?? ""
+            let people = try await call.identityRegistry().people
+            guard let row = people.first(where: { $0.subject == subject && !$0.stableID.isEmpty }) else {
+                throw Problem.notFound("Nobody has logged in as \(Problem.quoted(subject)). Write it like 'ldap:mia'")
+            }
+            return try await call.change(identities: Command(ForgetPerson(row.key)))
+        },
+    ]
+
+    @Sendable
+    private static func explain(_ call: Call) async throws -> Response {
+        let (typed, registry) = (call.segments.last ?? "", try await call.identityRegistry())
+        let (local, directory) = (registry[EntityID(.user, typed)], call.gatekeeper?.settings.directory)
+        var refusal: String?
+        if let directory, local?.passwordHash.isEmpty != false, !typed.hasPrefix("oidc:") {
+            let (outcome, user) = await directory.explain(String(typed.trimmingPrefix(DirectoryLogin.realm + ":")))
+            switch outcome {
+            case .right(let claims): return .json(Explanation(claims, user, registry).json)
+            case .wrong(let reason): refusal = reason
+            case .unavailable(let reason) where local == nil:
+                throw Problem(status: 503, title: "UNAVAILABLE", detail: "The directory cannot be used: \(reason)")
+            case .unavailable, .throttled: break
+            }
+        }
+        if let local { return .json(Explanation(local, registry).json) }
+        let known = registry.present.last { $0.realm != DirectoryLogin.realm && [$0.name, $0.subject].contains(typed) }
+        guard let known else {
+            let more = refusal.map { ". The directory refuses the name: \($0)" } ?? ""
+            throw Problem.notFound("No local user is named \(Problem.quoted(typed)), and no provider's user\(more)")
+        }
+        let sessions = registry.tokens.filter { $0.username == known.subject }.compactMap(\.claims)
+        let claims = sessions.compactMap { call.gatekeeper?.settings.signOn?.claims(ofSession: $0) }
+        return .json(Explanation(known, claims.last { $0.stableID == known.stableID }, registry).json)
+    }
+}
+
+/// A person's memberships, each with its causes.
+private struct Explanation {
+    private let registry: IdentityRegistry
+    private var fields: [String: String] = [:]
+    private var formerNames: [String] = []
+    private var roots: [EntityID] = []
+    private var causes: [EntityID: [String]] = [:]
+
+    init(_ user: EntityRecord, _ registry: IdentityRegistry) {
+        self.registry = registry
+        self.fields = ["source": "LOCAL", "username": user.entity.name, "actorId": user.entity.name]
+        (self.fields["displayName"], self.fields["email"]) = (user.title, user.email)
+        if user.passwordHash.isEmpty { self.fields["note"] = "This user has no password, and logs in with tokens." }
+        self.roots = [user.entity]
+    }
+
+    init(_ claims: ProviderClaims, _ user: DirectoryUser?, _ registry: IdentityRegistry) {
+        self.registry = registry
+        self.fields = ["source": "DIRECTORY", "username": claims.name, "actorId": claims.subject]
+        (self.fields["displayName"], self.fields["email"]) = (claims.displayName, claims.email)
+        (self.fields["stableId"], self.fields["entry"]) = (claims.stableID, user?.entry)
+        if registry.hides(claims) { self.fields["note"] = "A local user has this name, so this one cannot log in." }
+        self.formerNames = claims.stableID.flatMap(registry.person)?.formerNames ?? []
+        self.roots = registry.roots(of: claims)
+        for root in self.roots where root.kind == .group {
+            self.causes[root] = (user?.groups ?? []).filter { $0.name.lowercased() == root.name.lowercased() }
+                .map { group in group.entry + (group.through.map { " (through \($0))" } ?? "") }
+        }
+    }
+
+    /// - Parameter claims: of their newest session.
+    init(_ row: PersonRecord, _ claims: ProviderClaims?, _ registry: IdentityRegistry) {
+        self.registry = registry
+        self.fields = ["source": "PROVIDER", "username": row.name, "actorId": row.subject, "stableId": row.stableID]
+        (self.fields["displayName"], self.fields["email"]) = (row.displayName, row.email)
+        self.fields["note"] =
+            claims == nil
+            ? "These are the groups of the last token. Mapping rules are shown only during a console session."
+            : "These are the claims of the newest console session."
+        self.formerNames = row.formerNames
+        self.roots = claims.map(registry.roots) ?? row.groups.map { EntityID(.group, $0) }
+        for root in self.roots where root.kind == .group { self.causes[root] = ["the provider's claim of groups"] }
+    }
+
+    var json: JSONValue {
+        var object = JSONObject()
+        for name in ["username", "actorId", "source", "stableId", "entry", "displayName", "email", "note"] {
+            object.set(name, self.fields[name].map { .string($0) } ?? .null)
+        }
+        object.set("formerNames", .array(self.formerNames.map { .string($0) }))
+        object.set("memberships", .array(self.memberships))
+        return .object(object)
+    }
+
+    private var memberships: [JSONValue] {
+        let all = self.registry.closure(of: self.roots)
+        var causes = self.causes
+        for id in all {
+            if let rule = self.registry[id], let name = rule.claimName, let value = rule.claimValue {
+                causes[id, default: []].append("the claim '\(name)' has '\(value)'")
+            }
+            for row in self.registry.memberships(of: id) { causes[row.container, default: []].append("\(id)") }
+        }
+        let sorted = all.filter { $0.kind != .user }.sorted {
+            ($0.kind.rawValue, $0.name) < ($1.kind.rawValue, $1.name)
+        }
+        return sorted.map { id in
+            let from = JSONValue.array((causes[id] ?? []).map { .string($0) })
+            return JSONValue(members: ["kind": .string(id.kind.word), "id": .string(id.name), "from": from])
+        }
+    }
+}
