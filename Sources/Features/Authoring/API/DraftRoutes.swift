@@ -68,7 +68,7 @@ enum DraftRoutes {
         },
     ]
 
-    private static func owner(_ call: Call) -> String { call.access.map { $0.userName ?? $0.subject } ?? "" }
+    private static func owner(_ call: Call) -> String { call.access?.personID ?? "" }
 
     private static func name(_ call: Call) throws -> String {
         let name = Call.unescaped(call.parameter.utf8)
