@@ -182,7 +182,7 @@ let targets: [Target] = [
     .tests("Base/CommandParsingTests", uses: ["CommandParsing", "JSON", "Randomness"]),
     .tests("Base/DMNTests", uses: ["DMN", "FEEL", "JSON", "Randomness", "TimeZones", "XMLReading"]),
     .tests("Base/FEELCheckingTests", uses: ["FEEL", "FEELChecking", "JSON"]),
-    .tests("Base/FEELTests", uses: ["FEEL", "Randomness", "Tiers"]),
+    .tests("Base/FEELTests", uses: ["FEEL", "Randomness", "Tiers", "TimeZones"]),
     .tests("Base/FormsTests", uses: ["FEEL", "Forms", "JSON", "Randomness"]),
     .tests("Base/HTTPFramingTests", uses: ["HTTPFraming", "HTTPMessages"], exclude: ["judge.py"]),
     .tests("Base/JSONTests", uses: ["JSON", "Randomness"]),

@@ -44,6 +44,8 @@ package final class DecisionModel: Sendable {
     package let importedResourceNames: [String]
     /// True when a result may depend on `FEELEnvironment.randomSeed`.
     package let usesRandomness: Bool
+    /// The highest that one of its expressions needs.
+    package let featureLevel: UInt32
     let graph: Graph
     /// The file's decisions and decision services by id.
     let entryPoints: [String: Int]
@@ -62,8 +64,11 @@ package final class DecisionModel: Sendable {
     ) throws(DMNError) -> DecisionModel {
         let builder = GraphBuilder(others: others, dialect: dialect, isIndexed: indexed)
         let source = builder.build(try Source(file))
-        guard builder.errors.isEmpty else { throw DMNError(findings: builder.errors) }
-        return DecisionModel(source, builder)
+        if builder.errors.isEmpty { return DecisionModel(source, builder) }
+        guard source.platform == "Camunda Platform" else { throw DMNError(findings: builder.errors) }
+        let message =
+            "This file is for Camunda 7. Convert it with Camunda's Diagram Converter, or correct what follows."
+        throw DMNError(findings: [source.finding(at: 0, message)] + builder.errors)
     }
 
     private init(_ source: Source, _ builder: GraphBuilder) {
@@ -81,6 +86,7 @@ package final class DecisionModel: Sendable {
         self.decisions = decisions
         self.importedResourceNames = builder.importedNames
         self.usesRandomness = builder.usesRandomness
+        self.featureLevel = builder.featureLevel
         self.graph = graph
         self.entryPoints = entryPoints
         self.types = builder.feelTypes(source)

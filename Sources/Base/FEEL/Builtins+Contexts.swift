@@ -73,7 +73,9 @@ extension BuiltinFunction {
         switch context[key] {
         case .context(let entry): inner = entry
         case nil: inner = FEELContext()
-        default: return nil
+        default:
+            if evaluator.follows(.standard) { return nil }
+            inner = FEELContext()
         }
         guard let part = try BuiltinFunction.putting(&evaluator, value, into: inner, keys.dropFirst()) else {
             return nil

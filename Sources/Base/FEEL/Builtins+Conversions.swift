@@ -42,11 +42,9 @@ extension BuiltinFunction {
         guard let grouping = BuiltinFunction.separator(arguments[1]), arguments.signature != 1 || grouping != nil,
             let decimal = BuiltinFunction.separator(arguments[2]), grouping == nil || grouping != decimal
         else { return nil }
-        // A lone grouping separator may not be the point that stands for the decimals by default.
-        guard decimal != nil || grouping != 0x2E else { return nil }
-        if arguments.signature == 1 && (grouping == 0x2E || grouping == 0x2C && text.contains(0x2E) == false) {
-            return nil
-        }
+        // The standard refuses a lone grouping separator that may just as well stand for the decimals.
+        let isAmbiguous = grouping == 0x2E || arguments.signature == 1 && grouping == 0x2C && !text.contains(0x2E)
+        if decimal == nil, isAmbiguous, evaluator.follows(.standard) { return nil }
         if let grouping { text.removeAll { $0 == grouping } }
         if let decimal, decimal == 0x2C {
             guard !text.contains(0x2E) else { return nil }
@@ -74,7 +72,7 @@ extension Evaluator {
         switch value {
         case .null: text += "null"
         case .boolean(let boolean): text += boolean ? "true" : "false"
-        case .number(let number): text += number.description
+        case .number(let number): text += number.textWithPlaces
         case .string(let string): text += depth == 0 ? string : "\"\(string)\""
         case .date(let date): text += date.description
         case .time(let time): text += time.description
@@ -128,7 +126,8 @@ extension Evaluator {
         try self.enterText(text, depth)
         switch value {
         case .null, .function: text += "null"
-        case .boolean, .number: try self.write(value, to: &text, depth: depth)
+        case .boolean: try self.write(value, to: &text, depth: depth)
+        case .number(let number): text += number.description
         case .string(let string): JSONReader.quote(string, to: &text)
         case .list(let elements):
             text += "["

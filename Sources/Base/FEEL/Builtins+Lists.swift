@@ -37,7 +37,7 @@ extension BuiltinFunction {
             guard let list = arguments.list(0) else { return nil }
             var result: [FEELValue] = []
             for (index, element) in list.enumerated() {
-                try evaluator.step()
+                if try evaluator.skips(element, at: index, seeking: arguments[1]) { continue }
                 if try evaluator.equal(element, arguments[1]) == true { result.append(.integer(index + 1)) }
             }
             return try evaluator.produce(result)
@@ -46,7 +46,7 @@ extension BuiltinFunction {
         BuiltinFunction("insert before", "list, position: number, newItem -> list") {
             evaluator,
             arguments throws(FEELEvaluationError) in
-            guard var list = arguments.list(0), let index = arguments.index(1, count: list.count) else { return nil }
+            guard var list = arguments.list(0), let index = arguments.gap(1, count: list.count) else { return nil }
             list.insert(arguments[2], at: index)
             return try evaluator.produce(list)
         },
@@ -94,8 +94,8 @@ extension BuiltinFunction {
         var result: [FEELValue] = []
         for value in try evaluator.distinct(list) {
             var count = 0
-            for element in list where count < 2 {
-                try evaluator.step()
+            for (index, element) in list.enumerated() where count < 2 {
+                if try evaluator.skips(element, at: index, seeking: value) { continue }
                 if try evaluator.equal(element, value) == true { count += 1 }
             }
             if count > 1 { result.append(value) }
@@ -107,7 +107,7 @@ extension BuiltinFunction {
         _ evaluator: inout Evaluator,
         _ arguments: BuiltinArguments
     ) throws(FEELEvaluationError) -> FEELValue? {
-        guard let list = arguments.list(0), let start = arguments.index(1, count: list.count) else { return nil }
+        guard let list = arguments.list(0), let start = arguments.gap(1, count: list.count) else { return nil }
         var end = list.count
         if !arguments[2].isNull {
             guard let length = arguments.integer(2), length >= 0 else { return nil }
@@ -143,13 +143,17 @@ extension BuiltinArguments {
         guard let position = self.integer(argument), position != 0, position.magnitude <= count else { return nil }
         return position > 0 ? position - 1 : count + position
     }
+
+    /// The same for the place before an element, which may also be the end of the list.
+    func gap(_ argument: Int, count: Int) -> Int? {
+        self.integer(argument) == count + 1 ? count : self.index(argument, count: count)
+    }
 }
 
 extension Evaluator {
     /// Where a value first occurs.
     mutating func position(of value: FEELValue, in list: [FEELValue]) throws(FEELEvaluationError) -> Int? {
-        for index in list.indices {
-            try self.step()
+        for index in list.indices where try !self.skips(list[index], at: index, seeking: value) {
             if try self.equal(list[index], value) == true { return index }
         }
         return nil

@@ -71,11 +71,10 @@ extension BuiltinFunction {
 
     private static func rounded(_ arguments: BuiltinArguments, _ mode: Decimal.RoundingMode) -> FEELValue? {
         guard let number = arguments.number(0) else { return nil }
-        if arguments.count == 1 { return number.rounded(toScale: 0, mode).map(FEELValue.number) }
-        guard let scale = arguments.integer(1), (-Decimal.maximalExponent)...(-Decimal.minimalExponent) ~= scale else {
-            return nil
-        }
-        return number.rounded(toScale: scale, mode).map(FEELValue.number)
+        guard let scale = arguments.count == 1 ? 0 : arguments.integer(1),
+            (-Decimal.maximalExponent)...(-Decimal.minimalExponent) ~= scale
+        else { return nil }
+        return number.rounded(toScale: scale, mode).map { .number($0.showing(places: max(scale, 0))) }
     }
 
     private static func absolute(

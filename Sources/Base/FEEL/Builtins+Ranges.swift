@@ -121,7 +121,7 @@ private struct Interval {
         switch value {
         case .null, .list, .context, .function, .boolean: return nil
         case .range(let range):
-            if range.comparison == .notEqual { return nil }
+            if range.comparison == .notEqual || range.lacksEnds { return nil }
             self.range = range
         default: self.range = FEELRange(start: value, end: value, isStartIncluded: true, isEndIncluded: true)
         }

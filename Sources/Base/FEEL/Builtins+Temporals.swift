@@ -79,7 +79,10 @@ extension BuiltinFunction {
     ) throws(FEELEvaluationError) -> FEELValue? {
         if arguments.signature == 1 { return BuiltinFunction.clock(arguments).map(FEELValue.time) }
         switch arguments[0] {
-        case .string(let text): return FEELTime(text).map { evaluator.validated(.time($0)) }
+        case .string(let text):
+            return FEELTime(text.hasPrefix("T") ? String(text.dropFirst()) : text).map {
+                evaluator.validated(.time($0))
+            }
         case .time(let time): return .time(time)
         case .dateTime(let dateTime): return .time(dateTime.time)
         case .date: return .time(FEELTime.midnight.inZone(.utc))
@@ -118,7 +121,11 @@ extension BuiltinFunction {
             }
         }
         if case .dateTime(let dateTime) = arguments[0], case .string(let zone) = arguments[1] {
-            return dateTime.moved(to: zone, evaluator.environment.timeZoneRules).map(FEELValue.dateTime)
+            let rules = evaluator.environment.timeZoneRules
+            if dateTime.time.zone != nil { return dateTime.moved(to: zone, rules).map(FEELValue.dateTime) }
+            // A local time is no moment yet, so it keeps its clock time.
+            let placed = FEELZone(id: zone).map { FEELDateTime(date: dateTime.date, time: dateTime.time.inZone($0)) }
+            return placed?.resolved(rules).map(FEELValue.dateTime)
         }
         guard let date = BuiltinFunction.day(arguments), case .time(let time) = arguments[1] else { return nil }
         return evaluator.validated(.dateTime(FEELDateTime(date: date, time: time)))

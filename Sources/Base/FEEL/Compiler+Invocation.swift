@@ -6,12 +6,16 @@ extension Compiler {
         let names: [String]
     }
 
-    mutating func arguments(_ arguments: CallArguments) -> Arguments {
-        Arguments(values: self.compile(arguments.values), names: arguments.names)
+    mutating func arguments(_ arguments: CallArguments, of builtin: BuiltinFunction? = nil) -> Arguments {
+        let parameters = builtin?.parameters(of: arguments)
+        let values = arguments.values.enumerated().map { index, node in
+            parameters?[index].types == "function" ? self.compile(function: node) : self.compile(node)
+        }
+        return Arguments(values: values, names: arguments.names)
     }
 
     mutating func call(_ name: String, _ builtin: BuiltinFunction?, _ arguments: CallArguments) -> Operation {
-        let arguments = self.arguments(arguments)
+        let arguments = self.arguments(arguments, of: builtin)
         if let builtin { self.note(builtin) }
         let places = self.places(of: name)
         let isDeclared = self.known?.contains(name) == true

@@ -5,14 +5,24 @@ extension Compiler {
         let source: Operation
         /// The other end of `first .. last`; nil when `source` is a list.
         let last: Operation?
+        var scans: [KeyScan] = []
     }
 
     /// Compiles iterators and, with their names in scope, what is done for each combination.
-    private mutating func loop(_ nodes: [IteratorNode], _ body: Node) -> (iterators: [Iterator], body: Operation) {
+    ///
+    /// - Parameter deciding: the comparison by which the body, a condition, passes over elements with another key.
+    private mutating func loop(
+        _ nodes: [IteratorNode],
+        _ body: Node,
+        deciding: ComparisonOperator? = nil
+    ) -> (iterators: [Iterator], body: Operation) {
         var iterators: [Iterator] = []
         for node in nodes {
             let source = self.compile(node.source)
             iterators.append(Iterator(source: source, last: node.last.map { self.compile($0) }))
+            if let deciding, iterators.count == nodes.count {
+                iterators[nodes.count - 1].scans = self.scans(in: body, for: deciding, element: node.name)
+            }
             self.push(.variable(node.name))
         }
         let body = self.compile(body)
@@ -66,7 +76,7 @@ extension Compiler {
     }
 
     mutating func quantified(_ isEvery: Bool, _ iterators: [IteratorNode], _ condition: Node) -> Operation {
-        let (iterators, condition) = self.loop(iterators, condition)
+        let (iterators, condition) = self.loop(iterators, condition, deciding: isEvery ? .notEqual : .equal)
         return Operation { evaluator throws(FEELEvaluationError) in
             try evaluator.begin()
             let mark = evaluator.trail.count
@@ -128,6 +138,7 @@ extension Evaluator {
     }
 
     private mutating func elements(_ iterator: Compiler.Iterator) throws(FEELEvaluationError) -> ElementSequence? {
+        let mark = self.trail.count
         let source = try iterator.source.evaluate(&self)
         if let last = iterator.last {
             let end = try last.evaluate(&self)
@@ -144,7 +155,9 @@ extension Evaluator {
                 // `[1..3]` in brackets of its own, as the grammar reads `[[1..3]]`, stays a list of a range.
                 return ElementSequence(elements: [.range(range)])
             }
-            return ElementSequence(elements: elements)
+            // Failures are found by the positions of their elements.
+            let scans = self.trail.count == mark ? iterator.scans : []
+            return ElementSequence(elements: try self.candidates(among: elements, by: scans))
         case .range(let range):
             if let sequence = ElementSequence(range) { return sequence }
             _ = self.null(

@@ -41,6 +41,8 @@ extension Compiler {
         for entry in entries {
             if case .function(let parameters, let body) = entry.value {
                 values.append(self.function(parameters, body, name: entry.key))
+            } else if self.invoked.contains(entry.key), BuiltinFunction.all[entry.key] == nil {
+                values.append(self.compile(function: entry.value))
             } else {
                 values.append(self.compile(entry.value))
             }
@@ -130,7 +132,7 @@ extension Compiler {
     private enum Step: Sendable {
         case property(String)
         case element(Int)
-        case filter(Operation)
+        case filter(Operation, [KeyScan])
         case invoke(Arguments)
     }
 
@@ -142,7 +144,8 @@ extension Compiler {
             case .property(let name): compiled.append(.property(name))
             case .element(let index): compiled.append(.element(index))
             case .filter(let condition):
-                compiled.append(.filter(self.bind(.item) { $0.compile(condition) }))
+                let scans = self.scans(in: condition, for: .equal, element: nil)
+                compiled.append(.filter(self.bind(.item) { $0.compile(condition) }, scans))
             case .invoke(let arguments): compiled.append(.invoke(self.arguments(arguments)))
             }
         }
@@ -154,7 +157,8 @@ extension Compiler {
                 switch step {
                 case .property(let name): value = try evaluator.property(name, of: value, since: mark)
                 case .element(let index): value = evaluator.element(index, of: value, since: mark)
-                case .filter(let condition): value = try evaluator.filter(value, condition, since: mark)
+                case .filter(let condition, let scans):
+                    value = try evaluator.filter(value, condition, scans, since: mark)
                 case .invoke(let arguments): value = try evaluator.invoke(value, arguments)
                 }
             }

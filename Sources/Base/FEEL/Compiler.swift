@@ -11,10 +11,13 @@ struct Compiler {
     let known: FEELNames?
     /// The names that may be looked up in the scope, once for each use.
     var globals: [String] = []
+    /// The names that the expression invokes.
+    let invoked: Set<String>
 
     /// - Parameter bound: names whose values are in the first slots when the evaluation starts.
-    init(bound: [String] = [], known: FEELNames? = nil) {
+    init(bound: [String] = [], known: FEELNames? = nil, invoked: Set<String> = []) {
         self.known = known
+        self.invoked = invoked
         self.frames = [NameFrame(holders: bound.map { .variable($0) })]
     }
 
@@ -78,6 +81,17 @@ struct Compiler {
         for place in outer.places { places.append(place.captured(by: &self.frames[index])) }
         isFound = outer.isFound
         return (places, isFound)
+    }
+
+    /// Compiles what stands where only a function makes sense, so that it may be the name of a built-in one.
+    mutating func compile(function node: Node) -> Operation {
+        guard case .variable(let name) = node, let builtin = self.builtin(name) else { return self.compile(node) }
+        let places = self.places(of: name)
+        self.globals.append(name)
+        return Operation { evaluator throws(FEELEvaluationError) in
+            try evaluator.step()
+            return evaluator.find(name, in: places) ?? evaluator.scope.value(of: name) ?? builtin
+        }
     }
 
     private mutating func variable(_ name: String) -> Operation {

@@ -10,8 +10,8 @@ extension Decimal {
                 exponent: self.exponent
             )
         }
-        if self.isZero { return other }
-        if other.isZero { return self }
+        if self.isZero { return other.showing(places: 0) }
+        if other.isZero { return self.showing(places: 0) }
         return self.exponent > other.exponent ? Decimal.alignedSum(self, other) : Decimal.alignedSum(other, self)
     }
 
@@ -36,7 +36,7 @@ extension Decimal {
     package func divided(by other: Decimal) -> Decimal? {
         let divisor = other.coefficient
         if divisor == 0 { return nil }
-        if self.isZero { return self }
+        if self.isZero { return .zero }
         let isNegative = self.isNegative != other.isNegative
         // One digit more than the precision and a sticky flag decide the rounding.
         let scale =
@@ -50,7 +50,7 @@ extension Decimal {
     /// `self − other × ⌊self / other⌋`, FEEL's modulo with the sign of the divisor; nil for a zero divisor.
     package func modulo(_ other: Decimal) -> Decimal? {
         if other.isZero { return nil }
-        if self.isNegative == other.isNegative && self.magnitude < other.magnitude { return self }
+        if self.isNegative == other.isNegative && self.magnitude < other.magnitude { return self.showing(places: 0) }
         guard let quotient = self.divided(by: other)?.rounded(toScale: 0, .floor) else { return nil }
         guard let rest = quotient.multiplied(by: other).flatMap({ self.subtracting($0) }) else { return nil }
         // A quotient that was rounded up to a whole number is one too large.

@@ -65,6 +65,15 @@ extension Decimal: CustomStringConvertible, LosslessStringConvertible {
         return String(decoding: text, as: UTF8.self)
     }
 
+    /// The same, with all the places that it was rounded to.
+    var textWithPlaces: String {
+        let places = Int(self.places)
+        guard places > 0 else { return self.description }
+        let digits = String(self.coefficient) + String(repeating: "0", count: max(self.exponent + places, 0))
+        let padded = String(repeating: "0", count: max(places + 1 - digits.count, 0)) + digits
+        return "\(self.isNegative ? "-" : "")\(padded.dropLast(places)).\(padded.suffix(places))"
+    }
+
     /// The text of a number with a few decimal places, such as an amount of money, written from its last digit.
     private func shortFraction(_ coefficient: UInt64) -> String {
         // Twenty digits, a point and a sign.

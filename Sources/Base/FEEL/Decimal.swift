@@ -7,6 +7,9 @@ package struct Decimal: Sendable, Hashable {
     // Sign (1 bit), exponent + 8192 (14 bits), upper 49 bits of the coefficient.
     private let high: UInt64
     private let low: UInt64
+    /// The places that it was rounded to, which `string()` shows. They are no part of the value, and arithmetic forgets
+    /// them.
+    private(set) var places: UInt16 = 0
 
     /// The largest number of significant digits.
     package static let precision = 34
@@ -115,6 +118,21 @@ package struct Decimal: Sendable, Hashable {
 
     func withSign(isNegative: Bool) -> Decimal {
         Decimal(isNegative: isNegative, canonicalCoefficient: self.coefficient, exponent: self.exponent)
+            .showing(places: Int(self.places))
+    }
+
+    /// - Parameter places: 0, or at least as many as it has.
+    func showing(places: Int) -> Decimal {
+        var number = self
+        number.places = UInt16(places)
+        return number
+    }
+
+    package static func == (left: Decimal, right: Decimal) -> Bool { left.high == right.high && left.low == right.low }
+
+    package func hash(into hasher: inout Hasher) {
+        hasher.combine(self.high)
+        hasher.combine(self.low)
     }
 }
 

@@ -155,7 +155,7 @@ extension Evaluator {
     /// Whether a range holds a value; nil if they cannot be compared.
     func includes(_ range: FEELRange, _ value: FEELValue) -> Bool? {
         // Only a comparison may leave an end open; a null that was computed leaves the answer unknown.
-        if range.comparison == nil, range.start.isNull || range.end.isNull { return nil }
+        if range.start.isNull || range.end.isNull, range.comparison == nil || range.lacksEnds { return nil }
         if !range.start.isNull {
             guard let order = self.order(range.start, value) else { return nil }
             if order > 0 || (order == 0 && !range.isStartIncluded) { return false }

@@ -97,8 +97,7 @@ extension Evaluator {
             return self.includes(range, value)
         case .list(let elements):
             if case .list = value, try self.equal(value, test) == true { return true }
-            for element in elements {
-                try self.step()
+            for (index, element) in elements.enumerated() where try !self.skips(element, at: index, seeking: value) {
                 if case .list = element {
                     if try self.equal(value, element) == true { return true }
                 } else if try self.passes(value, against: element) == true {

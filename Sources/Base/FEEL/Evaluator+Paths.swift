@@ -20,14 +20,16 @@ extension Evaluator {
             if let entry = context[name] { return entry }
             return self.null("No context entry found with key '\(name)'", as: .missing)
         case .list(let elements):
-            try self.step(count: elements.count)
+            try self.glance(count: elements.count)
             var values: [FEELValue] = []
             values.reserveCapacity(elements.count)
             let start = self.trail.count
             for element in elements {
                 let mark = self.trail.count
                 if case .list = element {
-                    values.append(self.null("Expected a context, but got list"))
+                    try self.enter()
+                    values.append(try self.property(name, of: element))
+                    self.leave()
                 } else {
                     values.append(try self.property(name, of: element))
                 }
@@ -68,6 +70,7 @@ extension Evaluator {
     mutating func filter(
         _ value: FEELValue,
         _ condition: Operation,
+        _ scans: [KeyScan],
         since mark: Int
     ) throws(FEELEvaluationError) -> FEELValue {
         let elements: [FEELValue]
@@ -76,6 +79,7 @@ extension Evaluator {
         case .null: return .null
         default: elements = [value]
         }
+        let candidates = try self.candidates(among: elements, by: scans)
         let slot = self.slots.count
         self.slots.append(elements.first ?? .null)
         defer { self.slots.removeLast(self.slots.count - slot) }
@@ -87,11 +91,11 @@ extension Evaluator {
             if case .number = outcome { return .null }
             return .list([])
         }
-        for index in elements.indices {
+        for index in candidates.indices {
             try self.step()
-            self.slots[slot] = elements[index]
+            self.slots[slot] = candidates[index]
             switch try condition.evaluate(&self) {
-            case .boolean(true): results.append(elements[index])
+            case .boolean(true): results.append(candidates[index])
             case .number(let number) where index == 0:
                 return number.truncatedInt.map { self.element($0, of: value, since: mark) } ?? .null
             default: self.trail.thin(since: start)

@@ -18,9 +18,12 @@ struct Evaluator {
     var randomCount: UInt64 = 0
     private(set) var stepCount = 0
     private(set) var producedBytes = 0
+    /// Whether the other dialect might have given another result.
+    private(set) var dependsOnDialect = false
     private var depth = 0
 
     private static let warningLimit = 64
+    static let glancesPerStep = 8
 
     init(scope: any FEELScope, environment: FEELEnvironment) {
         self.scope = scope
@@ -92,6 +95,11 @@ struct Evaluator {
         let (sum, overflow) = self.stepCount.addingReportingOverflow(max(count, 0))
         self.stepCount = overflow ? .max - 1 : sum
         try self.step()
+    }
+
+    /// Counts looking at some elements without evaluating anything, which takes a fraction of a step each.
+    mutating func glance(count: Int) throws(FEELEvaluationError) {
+        try self.step(count: count / Evaluator.glancesPerStep)
     }
 
     /// Charges the cost that a constant would have had; false if that would exceed a limit.
@@ -190,9 +198,19 @@ struct Evaluator {
         return nil
     }
 
-    /// A variable given from outside, or the built-in function of that name.
+    /// A variable given from outside. One that is missing is null, even if it is called `count` or `date`.
+    ///
+    /// - Parameter builtin: the function of that name, which the standard takes instead.
     mutating func global(_ name: String, _ builtin: FEELValue?) -> FEELValue {
-        self.scope.value(of: name) ?? builtin ?? self.null("No variable found with name '\(name)'", as: .missing)
+        if let value = self.scope.value(of: name) { return value }
+        if let builtin, self.follows(.standard) { return builtin }
+        return self.null("No variable found with name '\(name)'", as: .missing)
+    }
+
+    /// Asks for the dialect where it decides a result, which is then no constant.
+    mutating func follows(_ dialect: FEELDialect) -> Bool {
+        self.dependsOnDialect = true
+        return self.environment.dialect == dialect
     }
 
     /// A temporal value if the rules know its zone, else null. A date and time gets its offset.

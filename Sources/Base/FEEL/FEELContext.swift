@@ -6,10 +6,19 @@ package struct FEELContext: Sendable, Equatable {
         package var value: FEELValue
     }
 
+    /// Equal only if the bytes are.
+    private struct Key: Hashable {
+        let text: String
+
+        static func == (left: Key, right: Key) -> Bool { Evaluator.areEqual(left.text, right.text) }
+
+        func hash(into hasher: inout Hasher) { hasher.combine(self.text) }
+    }
+
     /// All entries in the order in which their keys were first set.
     package private(set) var entries: [Entry] = []
-    /// Positions by the bytes of the key, kept only once a scan would be slower.
-    private var index: [[UInt8]: Int] = [:]
+    /// Positions by key, kept only once a scan would be slower.
+    private var index: [Key: Int] = [:]
     private static let scanLimit = 8
 
     package init() {}
@@ -35,7 +44,7 @@ package struct FEELContext: Sendable, Equatable {
             }
             self.entries.append(Entry(key: key, value: newValue))
             if !self.index.isEmpty {
-                self.index[Array(key.utf8)] = self.entries.count - 1
+                self.index[Key(text: key)] = self.entries.count - 1
             } else if self.entries.count > FEELContext.scanLimit {
                 self.rebuildIndex()
             }
@@ -48,7 +57,7 @@ package struct FEELContext: Sendable, Equatable {
     }
 
     private func position(of key: String) -> Int? {
-        if !self.index.isEmpty { return self.index[Array(key.utf8)] }
+        if !self.index.isEmpty { return self.index[Key(text: key)] }
         for position in self.entries.indices
         where Evaluator.areEqual(self.entries[position].key, key) { return position }
         return nil
@@ -63,7 +72,7 @@ package struct FEELContext: Sendable, Equatable {
     private mutating func rebuildIndex() {
         self.index.removeAll()
         guard self.entries.count > FEELContext.scanLimit else { return }
-        for position in self.entries.indices { self.index[Array(self.entries[position].key.utf8)] = position }
+        for position in self.entries.indices { self.index[Key(text: self.entries[position].key)] = position }
     }
 
     package static func == (left: FEELContext, right: FEELContext) -> Bool {

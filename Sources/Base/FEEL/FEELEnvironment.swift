@@ -2,7 +2,8 @@
 package enum FEELDialect: Sendable {
     case camunda
     /// Regular expressions are XPath's rather than Java's, times are compared in whole seconds, a date is accepted for
-    /// a parameter that is a date and time, and a named argument that is left out is null.
+    /// a parameter that is a date and time, a named argument that is left out is null, the name of a built-in function
+    /// is a value, and `number` and `context put` refuse more.
     case standard
 }
 

@@ -8,6 +8,8 @@ package struct FEELExpression: Sendable {
     package let variableNames: [String]
     /// True when its value may depend on `FEELEnvironment.randomSeed`.
     package let usesRandomness: Bool
+    /// The feature level that a cluster needs to store it: to nodes of an earlier one it is a syntax error.
+    package let featureLevel: UInt32
     let root: Operation
 
     /// Parses an expression. Variables whose names contain blanks or operators must be given as `knownNames`.
@@ -24,8 +26,10 @@ package struct FEELExpression: Sendable {
     private init(_ source: String, limits: FEELLimits, known: FEELNames?) throws(FEELSyntaxError) {
         var parser = try Parser(source, limits, known: known)
         self.source = source
-        var compiler = Compiler(known: known)
-        self.root = compiler.compile(try parser.parseAll())
+        let node = try parser.parseAll()
+        var compiler = Compiler(known: known, invoked: parser.invoked)
+        self.root = compiler.compile(node)
+        self.featureLevel = parser.featureLevel
         self.usesRandomness = compiler.usesRandomness
         self.variableNames = parser.free
     }

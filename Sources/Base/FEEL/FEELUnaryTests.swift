@@ -16,6 +16,8 @@ package struct FEELUnaryTests: Sendable {
     package let variableNames: [String]
     /// True when its answer may depend on `FEELEnvironment.randomSeed`.
     package let usesRandomness: Bool
+    /// See `FEELExpression.featureLevel`.
+    package let featureLevel: UInt32
     /// Empty when every value passes.
     fileprivate let tests: [UnaryTest]
     fileprivate let isNegated: Bool
@@ -24,8 +26,9 @@ package struct FEELUnaryTests: Sendable {
     package init(_ source: String, limits: FEELLimits = .default, names: FEELNames? = nil) throws(FEELSyntaxError) {
         var parser = try Parser(source, limits, known: names)
         let (nodes, isNegated) = try parser.parseUnaryTests()
-        var compiler = Compiler(bound: ["?"], known: names)
+        var compiler = Compiler(bound: ["?"], known: names, invoked: parser.invoked)
         self.source = source
+        self.featureLevel = parser.featureLevel
         self.isNegated = isNegated
         self.tests = nodes.map { test in
             var truth: UnaryTest.Truth = test.readsInput ? .answer : .either

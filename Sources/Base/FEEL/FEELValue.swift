@@ -75,6 +75,9 @@ package struct FEELRange: Sendable, Equatable {
         self.comparison = comparison
     }
 
+    /// True for a comparison with null, such as `<= limit` without a limit.
+    var lacksEnds: Bool { self.start.isNull && self.end.isNull }
+
     /// The range that a unary comparison stands for.
     init(_ comparison: ComparisonOperator, _ operand: FEELValue) {
         let hasStart = comparison != .less && comparison != .lessOrEqual

@@ -94,7 +94,7 @@ struct FailureTrail {
     mutating func select(_ step: Step, giving part: FEELValue, since mark: Int) {
         self.revise(since: mark) { entry in
             var position = 0
-            if case .key = step, case .index? = entry.path.first { position = 1 }
+            while case .key = step, position < entry.path.count, case .index = entry.path[position] { position += 1 }
             guard position < entry.path.count else {
                 guard entry.isLoose, part.isNull else { return part.mayHoldNull }
                 return entry.name.map { step == .key($0) } ?? true

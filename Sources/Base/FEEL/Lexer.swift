@@ -84,6 +84,8 @@ struct Lexer {
         if byte == 0x2E, let next = self.byte(1), 0x30...0x39 ~= next, !self.isAfterOperand { return self.number() }
         if byte == 0x22 { return try self.quoted(0x22, .string) }
         if byte == 0x60 { return try self.quoted(0x60, .quotedName) }
+        // `$100` is more likely an amount than a name.
+        if byte == 0x24, let next = self.byte(1), 0x30...0x39 ~= next { return self.symbol(byte) }
         if self.isNameStart(byte) { return self.name() }
         return self.symbol(byte)
     }
@@ -99,7 +101,9 @@ struct Lexer {
     }
 
     private func isNameStart(_ byte: UInt8) -> Bool {
-        if byte < 0x80 { return 0x61...0x7A ~= byte | 0x20 && byte >= 0x41 || byte == 0x5F || byte == 0x3F }
+        if byte < 0x80 {
+            return 0x61...0x7A ~= byte | 0x20 && byte >= 0x41 || byte == 0x5F || byte == 0x3F || byte == 0x24
+        }
         return self.blankLength() == 0
     }
 

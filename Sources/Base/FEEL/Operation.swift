@@ -56,7 +56,8 @@ extension Operation {
     func folded(_ operands: [Operation]) -> Operation {
         guard operands.allSatisfy(\.isConstant) else { return self }
         var trial = Operation.trial()
-        guard let value = try? self.evaluate(&trial), trial.warnings.isEmpty, trial.trail.count == 0, value.isFixed
+        guard let value = try? self.evaluate(&trial), trial.warnings.isEmpty, trial.trail.count == 0, value.isFixed,
+            !trial.dependsOnDialect
         else { return self }
         let (steps, bytes) = (trial.stepCount, trial.producedBytes)
         let original = self.evaluate

@@ -26,6 +26,11 @@ extension Parser {
         case .for: return try self.iteration()
         case .some, .every: return try self.quantified(isEvery: keyword == .every)
         case .function: return try self.functionDefinition()
+        case .and where self.token(after: 1).kind == .symbol(.openParenthesis),
+            .or where self.token(after: 1).kind == .symbol(.openParenthesis):
+            self.advance()
+            self.featureLevel = 4
+            return .call(keyword.rawValue, BuiltinFunction.all[keyword.rawValue], try self.arguments())
         case .then, .else, .in, .return, .satisfies, .and, .or, .between, .instance:
             throw self.error("an expression")
         }
@@ -62,6 +67,7 @@ extension Parser {
             return .variable(name)
         }
         if builtin == nil || self.known?.contains(name) == true { self.use(name) }
+        self.invoked.insert(name)
         return .call(name, builtin, try self.arguments())
     }
 
@@ -114,6 +120,9 @@ extension Parser {
                 key = try self.stringLiteral()
             } else if case .keyword = self.token.kind, self.token(after: 1).kind == .symbol(.colon) {
                 key = self.take(1)
+            } else if let count = self.freeKeyLength() {
+                key = self.take(count)
+                self.featureLevel = 4
             } else {
                 key = try self.declaredName(until: [.symbol(.colon)], "a key")
             }

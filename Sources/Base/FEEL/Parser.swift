@@ -23,6 +23,10 @@ struct Parser {
     var isInRangeEnd = false
     /// Whether operands become `Node.located`.
     var locates = false
+    /// The names that are invoked.
+    var invoked: Set<String> = []
+    /// See `FEELExpression.featureLevel`.
+    var featureLevel: UInt32 = 1
 
     init(_ source: String, _ limits: FEELLimits, known: FEELNames? = nil) throws(FEELSyntaxError) {
         self.bytes = Array(source.utf8)
@@ -38,6 +42,9 @@ struct Parser {
         }
         var lexer = Lexer(self.bytes, limits)
         self.tokens = try lexer.scan()
+        for token in self.tokens where token.kind == .name && self.bytes[token.start..<token.end].contains(0x24) {
+            self.featureLevel = 4
+        }
     }
 
     /// Parses the whole source as one expression.
@@ -129,6 +136,7 @@ struct Parser {
         }
         guard let longest else { return nil }
         let written = self.take(longest.words.count)
+        if longest.spelling == nil, written == "format number" || written == "format date" { self.featureLevel = 4 }
         return longest.spelling ?? written
     }
 
@@ -171,6 +179,20 @@ struct Parser {
         let words = (0..<count).map { self.text(self.token(after: $0)) }
         self.names.insert(words: words)
         return self.take(count)
+    }
+
+    /// How many tokens a key has that is no name, such as `@odata.type` or `1st`; nil if there is none.
+    func freeKeyLength() -> Int? {
+        guard self.match(in: self.known?.table) == nil else { return nil }
+        var isName = self.token.kind == .name
+        for count in 0...64 {
+            let kind = self.token(after: count).kind
+            if kind == .symbol(.colon) { return count == 0 || isName ? nil : count }
+            if self.isNamePart(kind) { continue }
+            guard kind == .symbol(.at) || kind == .symbol(.other) else { return nil }
+            isName = false
+        }
+        return nil
     }
 
     private func isNamePart(_ kind: Token.Kind) -> Bool {

@@ -15,8 +15,11 @@ package struct FEELChecker {
     /// The names that a decision model declares.
     package var declared: FEELNames?
     package var limits = FEELLimits.default
+    /// Whether it also reports what is right, but has another result in Camunda 8.
+    private let findsDifferences: Bool
 
-    package init(_ scope: NameScope = NameScope(), declared: FEELNames? = nil) {
+    package init(_ scope: NameScope = NameScope(), declared: FEELNames? = nil, findsDifferences: Bool = false) {
+        self.findsDifferences = findsDifferences
         self.scope = scope
         self.declared = declared
     }
@@ -27,7 +30,7 @@ package struct FEELChecker {
     package func check(_ source: String, expecting expected: StaticType.Kinds = .all) -> Report {
         do {
             let node = try FEELSyntax.expression(source, limits: self.limits, names: self.declared)
-            var walk = Walk(source, scope: self.scope)
+            var walk = Walk(source, scope: self.scope, findsDifferences: self.findsDifferences)
             let type = walk.require(expected, of: node)
             return walk.report(type)
         } catch {
@@ -39,7 +42,7 @@ package struct FEELChecker {
     package func check(tests source: String, of tested: StaticType = .any) -> Report {
         do {
             let tests = try FEELSyntax.unaryTests(source, limits: self.limits, names: self.declared)
-            var walk = Walk(source, scope: self.scope)
+            var walk = Walk(source, scope: self.scope, findsDifferences: self.findsDifferences)
             walk.test(Walk.Operand(type: tested, range: nil), against: tests)
             return walk.report(StaticType(.boolean))
         } catch {

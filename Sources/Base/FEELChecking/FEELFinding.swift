@@ -18,6 +18,7 @@ package struct FEELFinding: Sendable, Hashable {
         case duplicateField = "duplicate-field"
         case missingArgument = "missing-argument"
         case unknownArgument = "unknown-argument"
+        case differsFromCamunda = "differs-from-camunda"
     }
 
     package var code: Code

@@ -49,6 +49,7 @@ extension Walk {
             self.mismatch(message, operand, wanted: wanted, code: .wrongArguments)
         }
         if self.findings.count == before { self.tryLiterals(of: name, arguments, at: place) }
+        self.noteDifferences(of: builtin, arguments, operands, at: place)
         return StaticType(.init(signature: builtin.result))
     }
 

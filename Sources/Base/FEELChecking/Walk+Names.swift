@@ -88,10 +88,10 @@ extension Walk {
             type = self.type(of: base, at: places[0])
         }
         for (index, step) in steps.enumerated() {
+            let owner = Operand(type: type, range: places[0].lowerBound..<places[index].upperBound)
+            self.noteDifferences(of: step, on: owner)
             switch step {
-            case .property(let name):
-                let owner = Operand(type: type, range: places[0].lowerBound..<places[index].upperBound)
-                type = self.property(name, of: owner, at: places[index + 1])
+            case .property(let name): type = self.property(name, of: owner, at: places[index + 1])
             case .element: type = type.kinds == .list ? type.element : .any
             case .filter(let condition): type = self.filter(type, condition)
             case .invoke(let arguments):

@@ -71,7 +71,11 @@ extension Walk {
         let range = start..<max(start, right.range?.upperBound ?? start)
         guard !left.type.kinds.isEmpty, !right.type.kinds.isEmpty else { return Operand(type: .any, range: range) }
         let result = Samples.result(of: sign, left.type.kinds, right.type.kinds)
-        if result.isEmpty { self.mismatch("'\(sign)' gives null", sign: sign, left, right) }
+        if result.isEmpty {
+            self.mismatch("'\(sign)' gives null", sign: sign, left, right)
+        } else {
+            self.noteDifferences(of: sign, left, right, at: range)
+        }
         return Operand(type: result.isEmpty ? .any : StaticType(result), range: range)
     }
 

@@ -17,7 +17,7 @@ struct Walk {
         case item(StaticType)
     }
 
-    private static let findingLimit = 10
+    static let findingLimit = 10
     /// Keeps the recursion within a thread's stack. Deeper parts are not checked.
     private static let depthLimit = 64
 
@@ -28,9 +28,12 @@ struct Walk {
     /// The names and paths that `instance of` has asked about. The author then provides for several types.
     var tested: Set<String> = []
     private(set) var findings: [FEELFinding] = []
+    /// From Camunda 8; nil unless they are wanted.
+    var differences: [FEELFinding]?
     private var depth = 0
 
-    init(_ source: String, scope: NameScope) {
+    init(_ source: String, scope: NameScope, findsDifferences: Bool) {
+        self.differences = findsDifferences ? [] : nil
         self.bytes = Array(source.utf8)
         self.scope = scope
     }
@@ -40,7 +43,7 @@ struct Walk {
     func report(_ type: StaticType) -> FEELChecker.Report {
         var seen: Set<String> = []
         return FEELChecker.Report(
-            findings: self.findings.sorted { $0.range.lowerBound < $1.range.lowerBound },
+            findings: (self.findings + (self.differences ?? [])).sorted { $0.range.lowerBound < $1.range.lowerBound },
             type: type,
             names: self.names.filter { seen.insert($0).inserted }
         )
@@ -133,7 +136,7 @@ struct Walk {
                 self.frames.append(.variable(entry.key, .function(parameters.map(\.name))))
             }
             let type = self.type(of: entry.value)
-            own.types[entry.key] = type
+            if own.types.updateValue(type, forKey: entry.key) != nil { self.noteRepeated(entry) }
             self.frames.append(.variable(entry.key, type))
         }
         return .context(own)
@@ -142,7 +145,11 @@ struct Walk {
     private mutating func bind(_ iterators: [IteratorNode]) {
         for iterator in iterators {
             let source = self.type(of: iterator.source)
-            if let last = iterator.last { _ = self.type(of: last) }
+            if let last = iterator.last {
+                _ = self.type(of: last)
+            } else {
+                self.noteSingle(Operand(type: source, range: self.range(of: iterator.source)))
+            }
             self.frames.append(.variable(iterator.name, source.kinds == .list ? source.element : .any))
         }
     }
@@ -151,6 +158,7 @@ struct Walk {
 
     private mutating func literal(_ value: FEELValue, at place: Range<Int>) -> StaticType {
         if case .number = value { self.checkCommas(after: place, isBound: false) }
+        if case .string = value { self.noteEscapes(at: place) }
         if value == .null, self.bytes[place].first == UInt8(ascii: "@") {
             let message = "\(excerpt(self.text(place))) is no date, time or duration, so it is null."
             let advice = #"Write it like @"2027-01-31", @"12:00:00" or @"PT30M"."#

@@ -71,6 +71,49 @@ struct TableTests {
         #expect(model.warnings().count(where: { $0.message.contains("The type is ignored") }) == 2)
     }
 
+    @Test func `a column that was left at the type string takes any value`() throws {
+        let rules = [["> budget", "{over: x - budget}"], ["-", "x * 2"]]
+        let columns = #"<output typeRef="string"/>"#
+        let model = try model(table(#"hitPolicy="FIRST""#, inputs: ["x:string"], outputs: columns, rules))
+
+        #expect(try model.run("{x: 5, budget: 3}").output == feel("{over: 2}"))
+        #expect(try model.run("{x: 5, budget: 9}").output == feel("10"))
+    }
+
+    @Test func `no value passes a comparison with a limit that is missing`() throws {
+        let model = try model(table(#"hitPolicy="FIRST""#, [["<= limit", "1"], ["> limit * 3", "2"], ["-", "3"]]))
+
+        #expect(try model.run("{x: 900}").output == feel("3"))
+        #expect(try model.run("{x: 900, limit: 1000}").output == feel("1"))
+    }
+
+    @Test func `a file needs the feature level of its expressions`() throws {
+        #expect(try model(table([["1", "2"]])).featureLevel == 1)
+        #expect(try model(table([["and(?)", "2"]])).featureLevel == 4)
+        #expect(try model(literal(#"format number(x, "0")"#)).featureLevel == 4)
+    }
+
+    @Test func `a refused file for Camunda 7 is called that`() {
+        let platform = #"xmlns:m="http://camunda.org/schema/modeler/1.0" m:executionPlatform="Camunda Platform""#
+        let error = #expect(throws: DMNError.self) {
+            try DecisionModel.parse(file(decision("d", literal("${a}")), attributes: platform))
+        }
+
+        #expect(error?.findings.map { $0.message.contains("for Camunda 7") } == [true, false])
+    }
+
+    @Test func `differences from Camunda are found only on request`() {
+        let counted = table(
+            #"hitPolicy="COLLECT" aggregation="COUNT""#,
+            inputs: ["x:date"],
+            [["today()", "string(1.0)"]]
+        )
+        let file = file(decision("d", counted))
+
+        #expect(DecisionModel.review(file).isEmpty)
+        #expect(DecisionModel.review(file, findsDifferences: true).count == 3)
+    }
+
     @Test func `a table describes itself`() throws {
         let json = try model(table([["> 1", #""a""#]])).decisions[0].json
 

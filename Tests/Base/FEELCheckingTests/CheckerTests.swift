@@ -91,6 +91,24 @@ struct CheckerTests {
         #expect(self.corrected(source, FEELChecker().check(tests: source, of: StaticType(.number))) == expected)
     }
 
+    @Test(arguments: [
+        (#"(now() - x) / @"PT1S""#, 1), (#"round down((now() - x) / @"PT1S", 0)"#, 0), (#"@"P1D" / 2"#, 0),
+        (#"@"P1D" * 1.5"#, 1), (#"@"P1D" * 2"#, 0), ("string(price * x)", 1), ("string(1.50)", 1), ("string(1.5)", 0),
+        ("string(x + 1)", 0), ("string(decimal(price * x, 2))", 0), ("string(decimal(x, 2) + 1)", 1),
+        ("to json(decimal(x, 2))", 1), (#"to json(@"P1D")"#, 1), ("price[1]", 1), ("x[1]", 0), ("count(day)", 1),
+        ("for p in price return p", 1), ("for i in 1..price return i", 0), ("upper case(x[id = 1].name)", 1),
+        ("sum(customer.orders.amount)", 0), (#"context([{key: "a", value: 1}])"#, 0), ("{a: 1, a: 2}", 1),
+        ("now().timezone", 1), (#"matches(x, "\bon\b")"#, 1), (#"matches(x, "\\bon\d")"#, 0), (#""\u00e4""#, 1),
+        (#"matches(x, "a", "g")"#, 1), (#"split(x, "")"#, 1), (#"split(x, ",")"#, 0), ("substring(x, 0, 2)", 1),
+    ])
+    func `what has another result in Camunda is found on request`(source: String, count: Int) throws {
+        let plain = try self.checker()
+        let codes = FEELChecker(plain.scope, findsDifferences: true).check(source).findings.map(\.code)
+
+        #expect(codes == Array(repeating: .differsFromCamunda, count: count))
+        #expect(plain.check(source).findings == [])
+    }
+
     @Test func `where all names are known, any other is a mistake, unless a filter may supply it`() throws {
         let checker = try self.checker(others: nil)
         #expect(self.corrected("prices", checker.check("prices")) == "unknown-name: price")

@@ -6,10 +6,16 @@ extension DecisionModel {
     /// What the checker finds in the expressions of a file; nothing if the file is refused.
     ///
     /// - Parameter supplied: variables that its callers are known to have.
-    package static func review(_ file: DMNFile, others: [DMNFile] = [], supplied: [String] = []) -> [PlacedFinding] {
+    /// - Parameter findsDifferences: see `FEELChecker`.
+    package static func review(
+        _ file: DMNFile,
+        others: [DMNFile] = [],
+        supplied: [String] = [],
+        findsDifferences: Bool = false
+    ) -> [PlacedFinding] {
         let builder = GraphBuilder(others: others, dialect: .camunda, isIndexed: false)
         guard let source = try? builder.build(Source(file)), builder.errors.isEmpty else { return [] }
-        var review = DecisionReview(source, builder)
+        var review = DecisionReview(source, builder, findsDifferences: findsDifferences)
         return review.run(supplied: supplied)
     }
 }
@@ -21,6 +27,7 @@ private struct DecisionReview {
     private let source: Source
     private let graph: GraphBuilder
     private let sharedNames: FEELNames
+    private let findsDifferences: Bool
     /// The input data, and the other variables that the file reads.
     private var variables = NameScope()
     /// The names that are variables for certain: those declared, and those read outside of cells.
@@ -28,7 +35,8 @@ private struct DecisionReview {
     private var definedTypes: [Int: StaticType] = [:]
     private var findings: [PlacedFinding] = []
 
-    init(_ source: Source, _ graph: GraphBuilder) {
+    init(_ source: Source, _ graph: GraphBuilder, findsDifferences: Bool) {
+        self.findsDifferences = findsDifferences
         self.source = source
         self.graph = graph
         self.sharedNames = FEELNames(source.names)
@@ -66,6 +74,7 @@ private struct DecisionReview {
         var unquoted: Set<Int> = []
         for table in parts where self.source.document[table].name == "decisionTable" {
             let rules = self.source.children(of: table, "rule")
+            if self.findsDifferences { self.reportDifferences(of: table, rules) }
             for kind in ["input", "output"] {
                 let rows = rules.map { self.source.children(of: $0, kind + "Entry") }
                 for (position, column) in self.source.children(of: table, kind).enumerated() {
@@ -134,7 +143,8 @@ private struct DecisionReview {
             let isFunction = self.source.child(of: part, "functionDefinition") != nil
             scope.types[name] = isFunction && scope.types[name] == nil ? StaticType(.function) : .any
         }
-        return FEELChecker(scope, declared: GraphBuilder.names(of: node, self.sharedNames))
+        let declared = GraphBuilder.names(of: node, self.sharedNames)
+        return FEELChecker(scope, declared: declared, findsDifferences: self.findsDifferences)
     }
 
     private mutating func type(_ type: DataType?, depth: Int = 0) -> StaticType {
@@ -184,6 +194,30 @@ private struct DecisionReview {
 
     private func typeName(of column: Int) -> String? {
         self.source.attribute("typeRef", of: self.source.child(of: column, "inputExpression") ?? column)
+    }
+
+    private mutating func reportDifferences(of table: Int, _ rules: [Int]) {
+        let source = self.source
+        let hasCatchAll = rules.contains { rule in
+            source.children(of: rule, "inputEntry").allSatisfy { ["", "-"].contains(source.text(of: $0)) }
+        }
+        let fallback = source.child(of: source.child(of: table, "output"), "defaultOutputEntry")
+        if source.attribute("hitPolicy", of: table) == "COLLECT", source.attribute("aggregation", of: table) == "COUNT",
+            !hasCatchAll, source.text(of: fallback).isEmpty
+        {
+            let message = "If no rule matches, COUNT gives 0 here and null in Camunda 8."
+            self.add(FEELFinding(.differsFromCamunda, message, advice: "Check what reads the result."), at: table)
+        }
+        for column in source.children(of: table, "input") {
+            let text = source.text(of: source.child(of: column, "inputExpression"))
+            guard case .builtin(let type)? = self.typeName(of: column).flatMap(DataType.init(builtin:)),
+                Self.kinds(of: type).isSubset(of: .temporal), text.split(separator: ".").allSatisfy(Source.isWord)
+            else { continue }
+            let message =
+                "If \(excerpt(text)) is a text, it is converted to the column's type here, but not in Camunda 8."
+            let advice = "Convert it in the input expression, as in date(day)."
+            self.add(FEELFinding(.differsFromCamunda, message, advice: advice), at: column)
+        }
     }
 
     // MARK: Mistakes of decisions

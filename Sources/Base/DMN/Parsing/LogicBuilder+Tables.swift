@@ -81,7 +81,7 @@ extension LogicBuilder {
             alias: self.source.attribute("http://camunda.org/schema/1.0/dmn\ninputVariable", of: element)
         )
         let subject = "The input \(quoted(input.title))"
-        input.type = self.graph.declaredType(self.source, expression, subject)
+        input.type = self.columnType(expression, subject)
         // Camunda Modeler offers input values as suggestions for cells, and Camunda does not check them.
         if self.graph.dialect == .standard, let values = self.source.child(of: element, "inputValues") {
             let type = self.graph.constrain(input.type?.type ?? .builtin(.any), self.source, values)
@@ -98,7 +98,7 @@ extension LogicBuilder {
             typeName: self.source.attribute("typeRef", of: element) ?? ""
         )
         let subject = output.title.isEmpty ? "The output" : "The output \(quoted(output.title))"
-        output.type = self.graph.declaredType(self.source, element, subject)
+        output.type = self.columnType(element, subject)
         if let values = self.source.child(of: element, "outputValues"),
             case .constants(let list, false) = self.tests(values)?.shape
         {
@@ -107,6 +107,13 @@ extension LogicBuilder {
         let fallback = self.source.child(of: element, "defaultOutputEntry")
         if !self.source.text(of: fallback).isEmpty { output.fallback = self.literal(fallback) }
         return output
+    }
+
+    /// Camunda Modeler gives every new column the type `string`, so that type refuses nothing.
+    private func columnType(_ element: Int?, _ subject: String) -> DeclaredType? {
+        var declared = self.graph.declaredType(self.source, element, subject)
+        if self.graph.dialect == .camunda, case .builtin(.string)? = declared?.type { declared?.isEnforced = false }
+        return declared
     }
 
     private func checkNames(_ outputs: [DecisionTable.Output], _ elements: [Int], _ table: Int) {

@@ -47,9 +47,8 @@ final class Source {
     var namespace: String { self.document[0]["namespace"] ?? "" }
 
     /// Files for Camunda 8 say so; others may rely on what Camunda 7 did.
-    var isForCamunda8: Bool {
-        self.document[0]["http://camunda.org/schema/modeler/1.0\nexecutionPlatform"] == "Camunda Cloud"
-    }
+    var isForCamunda8: Bool { self.platform == "Camunda Cloud" }
+    var platform: String? { self.document[0]["http://camunda.org/schema/modeler/1.0\nexecutionPlatform"] }
 
     /// An attribute without the white space around it; nil if it is empty.
     func attribute(_ name: String, of element: Int?) -> String? {

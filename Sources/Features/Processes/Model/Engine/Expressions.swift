@@ -11,8 +11,9 @@ final class VariableLookup: FEELScope {
     private let chain: [Key]
     private let instance: Key
     private let tenantID: String
-    /// Values that are not stored yet, by name; they hide stored ones.
-    private let overlay: [TextID: FEELValue]
+    /// Values that are not stored yet, which hide stored ones, and those that were read: a loop may ask for a long
+    /// list in every turn.
+    private var known: [TextID: FEELValue]
     private(set) var failure: (any Error)?
 
     init(expressions: Expressions, chain: [Key], instance: Key, tenantID: String, overlay: [TextID: FEELValue]) {
@@ -20,11 +21,11 @@ final class VariableLookup: FEELScope {
         self.chain = chain
         self.instance = instance
         self.tenantID = tenantID
-        self.overlay = overlay
+        self.known = overlay
     }
 
     func value(of name: String) -> FEELValue? {
-        if let value = overlay[TextID(name)] { return value }
+        if let value = known[TextID(name)] { return value }
         guard failure == nil else { return nil }
         do {
             for scope in chain {
@@ -32,7 +33,9 @@ final class VariableLookup: FEELScope {
                     let value = try expressions.outputCollections.currentValue(of: found)
                 {
                     if name == ClusterVariableCache.name, try isInBundle() { break }
-                    return try VariableConversion.value(of: value)
+                    let converted = try VariableConversion.value(of: value)
+                    known[TextID(name)] = converted
+                    return converted
                 }
             }
             return name == ClusterVariableCache.name ? try clusterVariables() : nil
