@@ -24,8 +24,8 @@ def model(name, body, roots=""):
     </definitions>"""
 
 
-def task_model(name, kind, inputs, headers=None, retries=1, loop=""):
-    """A task with a connector. The BPMN error `KNOWN` completes the instance too."""
+def task_model(name, kind, inputs, headers=None, retries=1, loop="", caught="KNOWN"):
+    """A task with a connector. The BPMN error `caught` completes the instance too."""
     mappings = "".join(f'<zeebe:input target="{key}" source={quoteattr(str(text))}/>' for key, text in inputs.items())
     headers = {"resultVariable": "result"} if headers is None else headers
     entries = "".join(f'<zeebe:header key="{key}" value={quoteattr(text)}/>' for key, text in headers.items())
@@ -35,7 +35,7 @@ def task_model(name, kind, inputs, headers=None, retries=1, loop=""):
       </extensionElements>{loop}</serviceTask>
       <boundaryEvent id="caught" attachedToRef="task"><errorEventDefinition errorRef="known"/></boundaryEvent>
       <sequenceFlow id="handled" sourceRef="caught" targetRef="end"/><endEvent id="end"/>"""
-    return model(name, body, '<error id="known" errorCode="KNOWN"/>')
+    return model(name, body, f'<error id="known" errorCode="{caught}"/>')
 
 
 def properties(values):

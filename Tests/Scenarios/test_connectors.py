@@ -112,6 +112,28 @@ class HTTPTests(ConnectorCase):
         self.assertIn("HTTP_404", self.failure(REST, missing, {"retryBackoff": "PT0S", "errorExpression": "={}"}, retries=2))
         self.assertEqual(len(self.shop.requests), 7)
 
+    def test_codes_are_those_of_camunda_unless_the_model_expects_others(self):
+        deaf = self.enterContext(socket.socket())
+        deaf.bind(("127.0.0.1", 0))
+        down = {"url": f"http://127.0.0.1:{deaf.getsockname()[1]}"}
+        login = {"type": "oauth-client-credentials-flow", "oauthTokenEndpoint": f"{self.shop.url}/no?status=401"}
+        login |= {"clientId": "refused", "clientSecret": "{{secrets.TOKEN}}"}
+        refused = {"url": self.shop.url} | {f"authentication.{key}": text for key, text in login.items()}
+        for inputs, condition, thrown, caught, code in [
+            (down, 'error.code = "408"', '"NETWORK"', "NETWORK", "408"),
+            (down, 'error.code in ("TIMEOUT", "NETWORK")', '"KNOWN"', "KNOWN", "NETWORK"),
+            (down, "error != null", "error.code", "NETWORK", "NETWORK"),
+            (refused, "error != null", '"KNOWN"', "KNOWN", "401"),
+        ]:
+            headers = {"errorExpression": f'=if {condition} then bpmnError({thrown}, "", {{code: error.code}}) else null'}
+            self.assertEqual(self.complete(REST, inputs, headers, caught=caught), {"code": code})
+
+    def test_plain_text_stays_text(self):
+        for content, kind, body in [(b"1.10", "text/plain", "1.10"), (b"[1]", "text/plain", [1]), (b"7", "application/json", 7)]:
+            url = self.shop.serve("/text", content, ("Content-Type", kind), ("Set-Cookie", "a=1"))
+            result = self.complete(REST, {"url": url})["result"]
+            self.assertEqual((result["body"], result["headers"]["Set-Cookie"]), (body, ["a=1"]))
+
     def test_failures_say_what_is_wrong(self):
         url = {"url": self.shop.url}
         # It refuses connections, and keeps other tests' servers from its port.

@@ -81,6 +81,17 @@ package struct ConnectorExpressions: Sendable {
         names.contains { (try? expression($0))?.variableNames.contains(variable) == true }
     }
 
+    /// Whether `errorExpression` looks for one spelling of an error's code, or passes it on to an event that does.
+    ///
+    /// - Parameter caught: the codes that the model's events name.
+    package func expects(_ code: String, insteadOf other: String, caught: [String]) -> Bool {
+        let source = FEELSource(settings["errorExpression"] ?? "")
+        if source.strings(notPassedTo: Self.functionNames).contains(where: { $0.firstRange(of: code) != nil }) {
+            return true
+        }
+        return caught.contains(code) && !source.strings.contains { $0 == code || $0 == other }
+    }
+
     /// Nil if there is no such expression.
     package func value(of name: String, in scope: JSONObject) throws(Fault) -> JSONValue? {
         guard let expression = try expression(name) else { return nil }

@@ -25,11 +25,23 @@ struct FEELSource {
     }
 
     /// The values of its string literals.
-    var strings: [String] {
-        pieces.filter(\.isString).compactMap { piece in
-            let value = (try? FEELExpression(String(decoding: piece.bytes, as: UTF8.self)))?.constant
-            return if case .string(let text)? = value { text } else { nil }
+    var strings: [String] { strings(notPassedTo: []) }
+
+    /// The same without those in the arguments of these functions, unless they are compared there.
+    func strings(notPassedTo functions: [String]) -> [String] {
+        var (strings, code, isPassed) = ([String](), [UInt8](), [Bool]())
+        for piece in pieces {
+            for byte in piece.bytes where !piece.isString {
+                if byte == UInt8(ascii: "(") { isPassed.append(functions.contains { Self.ends(code[...], with: $0) }) }
+                if byte == UInt8(ascii: ")") { _ = isPassed.popLast() }
+                code.append(byte)
+            }
+            guard piece.isString, isPassed.last != true || code.last(where: { $0 > 32 }) == UInt8(ascii: "="),
+                case .string(let text)? = (try? FEELExpression(String(decoding: piece.bytes, as: UTF8.self)))?.constant
+            else { continue }
+            strings.append(text)
         }
+        return strings
     }
 
     /// Whether this whole name is the last token.

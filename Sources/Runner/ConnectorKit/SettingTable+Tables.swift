@@ -86,7 +86,7 @@ extension SettingTable {
             .flag(prefix + "ignoreNullValues", "leaves nulls out of the body"),
             .flag(prefix + "followRedirects", "without it, only `GET` and `HEAD` follow", default: nil, is: [.added]),
             .flag(prefix + "storeResponse", "stores the body as a document"),
-            .flag(prefix + "groupSetCookieHeaders", "gives `Set-Cookie` as a list"),
+            .flag(prefix + "groupSetCookieHeaders", "gives `Set-Cookie` as a list", default: true),
             .init(prefix + "connectionTimeoutInSeconds", "the sum of the timeouts limits the request", default: "20"),
             .init(prefix + "readTimeoutInSeconds", "0 lifts that limit", default: "20"),
             .init(prefix + "writeTimeoutInSeconds", default: "0", is: [.added]),
@@ -97,7 +97,7 @@ extension SettingTable {
     private static let responseFormat: [ConnectorSetting] = [
         .init(
             "documentReturnFormat.choice",
-            "without it, the body is JSON if it parses, and otherwise text",
+            "without it, the body is JSON if it is an object, a list or declared as JSON",
             oneOf: ["JSON", "TEXT", "DOCUMENT"],
             is: [.added]
         ),

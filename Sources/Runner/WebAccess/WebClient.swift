@@ -212,7 +212,9 @@ package final class WebClient: JobResource {
                         500
                     )
             }
-            throw response.failure("LOGIN", text + (description ?? ""))
+            var failure = response.failure("LOGIN", text + (description ?? ""))
+            if response.status >= 400 { failure.loginStatus = response.status }
+            throw failure
         }
         let seconds = min(max(answer?["expires_in"]?.scalarText.flatMap { Int64($0) } ?? 300, 0), 86_400)
         tokens.withLock { tokens in

@@ -19,6 +19,7 @@ enum ConnectorJobRoute {
             takes: ["jobLeaseToken": .name],
             gives: [
                 "mappings": [["target source": .text]], "variables secrets": .variables, "hasCurrentDefaults": .boolean,
+                "errorCodes": [.text],
             ],
             note: "Also needs `REVEAL` on `SECRET` for each secret",
             handler: reveal
@@ -72,6 +73,7 @@ enum ConnectorJobRoute {
             JSONValue(members: [
                 "mappings": task.mappings.json, "variables": .object(variables), "secrets": .object(secrets),
                 "hasCurrentDefaults": .bool(task.hasCurrentDefaults),
+                "errorCodes": .array(task.errorCodes.map { .string($0) }),
             ])
         )
     }

@@ -19,6 +19,8 @@ package final class ConnectorModels: Sendable {
         /// The variables that decide where its secrets and the calls of intrinsic functions go.
         let reads: [String]
         let hasCurrentDefaults: Bool
+        /// Those that the events of its process name.
+        let errorCodes: [String]
     }
 
     private struct TaskID: Hashable {
@@ -51,7 +53,8 @@ package final class ConnectorModels: Sendable {
             mappings: mappings,
             secretNames: mappings.secretNames,
             reads: mappings.traced.reads,
-            hasCurrentDefaults: deployed.isCurrent
+            hasCurrentDefaults: deployed.isCurrent,
+            errorCodes: deployed.errorCodes
         )
         tasks.withLock { tasks in
             if tasks.count >= Self.taskLimit { tasks.removeAll() }
@@ -83,6 +86,14 @@ struct DeployedConnectors {
         else { return nil }
         (self.key, self.model, self.xml) = (key, model, xml)
         isCurrent = row.integer("connectorRules", of: view) != nil
+    }
+
+    var errorCodes: [String] {
+        var codes: Set<String> = []
+        for case .error(let error) in model.elements.flatMap(\.eventParts) {
+            if case .literal(let code)? = error.code { codes.insert(code) }
+        }
+        return codes.sorted()
     }
 
     var webhooks: [InboundWebhook] {

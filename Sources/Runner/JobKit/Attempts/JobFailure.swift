@@ -10,6 +10,8 @@ package struct JobFailure: Error, Equatable, Sendable, CustomStringConvertible {
     package let isFinal: Bool
     /// How long the remote service asks to wait before a retry.
     package var backoff = Duration.zero
+    /// The status with which a token endpoint has refused.
+    package var loginStatus: Int?
 
     package init(_ code: String, _ text: String, isFinal: Bool = false) {
         self.code = code

@@ -12,6 +12,8 @@ import JobKit
 struct ConnectorInputs {
     /// See `SettingTable`.
     let isCurrent: Bool
+    /// Those that the events of the model name.
+    let errorCodes: [String]
     private let connector: OutboundConnector
     private let attempt: Attempt
     /// With tokens.
@@ -28,6 +30,7 @@ struct ConnectorInputs {
         let written = InputMappings(json: answer.member("mappings") ?? .null)
         var tokens: [(token: String, placeholder: SecretPlaceholder)] = []
         isCurrent = answer.member("hasCurrentDefaults") == .bool(true)
+        errorCodes = answer.member("errorCodes")?.arrayValue?.compactMap(\.stringValue) ?? []
         mappings = written.markingCalls(with: callToken).replacingSecrets { placeholder in
             if let known = tokens.first(where: { $0.placeholder == placeholder }) { return known.token }
             let token = UUID().uuidString

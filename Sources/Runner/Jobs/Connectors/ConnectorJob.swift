@@ -97,8 +97,17 @@ package struct ConnectorJob {
             let result = try await request.run(context)
             return context.attempt.masked(result)
         } catch let failure as JobFailure {
-            throw ConnectorError(failure: failure, code: failure.code, message: failure.text)
+            throw ConnectorError(failure: failure, code: code(of: failure, inputs), message: failure.text)
         }
+    }
+
+    /// Camunda's code for a request that got no response, or no token. A model that expects the built-in job's code
+    /// gets that one.
+    private func code(of failure: JobFailure, _ inputs: ConnectorInputs) -> String {
+        let status = ["TIMEOUT", "NETWORK"].contains(failure.code) ? 408 : failure.loginStatus
+        guard let status, connector == .rest || connector == .graphQL else { return failure.code }
+        let isExpected = headers.expects(failure.code, insteadOf: String(status), caught: inputs.errorCodes)
+        return isExpected ? failure.code : String(status)
     }
 
     /// The inputs with their secrets, defaults, functions and documents.

@@ -150,9 +150,13 @@ struct RESTRequest: ConnectorRequest {
         return arguments.value
     }
 
-    private func body(_ bytes: [UInt8], format: String?) throws -> JSONValue {
+    private func body(_ bytes: [UInt8], type: String?, format: String?) throws -> JSONValue {
         if bytes.isEmpty { return .null }
-        if format != "TEXT", let parsed = try? JSONParser.parse(bytes) { return parsed }
+        if format != "TEXT", let parsed = try? JSONParser.parse(bytes) {
+            // A plain text such as `1.10` or `null` is JSON only by chance.
+            let isDeclared = format == "JSON" || type?.lowercased().contains("json") == true
+            if isDeclared || parsed.isObject || parsed.arrayValue != nil { return parsed }
+        }
         guard format != "JSON" else {
             throw JobFailure.badContent("The response is not JSON. Set 'documentReturnFormat.choice' to TEXT")
         }
@@ -194,7 +198,8 @@ struct RESTRequest: ConnectorRequest {
             headers.set(name, isList ? .array(values.map { .string($0) }) : .string(values.joined(separator: ", ")))
         }
         let (status, reason) = (response.status, StatusCode.reason(for: response.status))
-        let body = try self.body(bytes, format: status < 300 ? format : nil)
+        let type = response.headers.first(name: "Content-Type")
+        let body = try self.body(bytes, type: type, format: status < 300 ? format : nil)
         let result = JSONValue(members: [
             "status": .count(status), "reason": .string(reason), "headers": .object(headers), "body": body,
             "document": document,
