@@ -38,6 +38,17 @@ struct Component: Sendable {
 
     var hasFilePicker: Bool { self.kind == .filepicker || self.children.contains(where: \.hasFilePicker) }
 
+    /// Its own and those of its children, in no order.
+    var expressions: [FEELExpression] {
+        self.children.flatMap(\.expressions)
+            + self.computed.values.flatMap { computed in
+                switch computed {
+                case .expression(let expression): [expression]
+                case .template(let template): template.parts.flatMap(\.expressions)
+                }
+            }
+    }
+
     /// A property as it is written, such as `validate.required`.
     subscript(name: String) -> JSONValue { self.properties[path: name.segments] ?? .null }
 }

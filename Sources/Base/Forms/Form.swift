@@ -1,3 +1,4 @@
+import FEEL
 import JSON
 
 /// A form as Camunda Modeler writes it to a `.form` file, with all its expressions compiled.
@@ -9,6 +10,8 @@ package struct Form: Sendable {
     let components: [Component]
 
     package var hasFilePicker: Bool { self.components.contains(where: \.hasFilePicker) }
+    /// The highest that one of its expressions needs.
+    package var featureLevel: UInt32 { self.components.flatMap(\.expressions).map(\.featureLevel).max() ?? 1 }
 
     /// - Parameter needsID: false for a form that is embedded in a process.
     package init(_ bytes: [UInt8], needsID: Bool = true) throws(FormError) {

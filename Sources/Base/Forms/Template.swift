@@ -7,6 +7,15 @@ struct Template: Sendable {
         case insert(FEELExpression)
         case condition(FEELExpression, [Part])
         case loop(FEELExpression, [Part])
+
+        var expressions: [FEELExpression] {
+            switch self {
+            case .text: []
+            case .insert(let expression): [expression]
+            case .condition(let expression, let parts), .loop(let expression, let parts):
+                [expression] + parts.flatMap(\.expressions)
+            }
+        }
     }
 
     struct SyntaxError: Error {

@@ -28,6 +28,8 @@ package struct XMLDocument: Sendable {
     }
 
     package internal(set) var elements: [Element] = []
+    /// The first of each name among the elements of other namespaces, without their content. At most 100.
+    package internal(set) var skipped: [Element] = []
 
     package subscript(element: Int) -> Element { self.elements[element] }
 

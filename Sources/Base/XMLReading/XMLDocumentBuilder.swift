@@ -52,7 +52,7 @@ struct XMLDocumentBuilder {
             return
         }
         guard let namespace = own ?? self.format.otherNamespaces.first(where: { $0 == namespace }) else {
-            self.skippedDepth = 1
+            self.skip(name, of: String(namespace), at: position)
             return
         }
         guard let attributes = attributes() else {
@@ -99,6 +99,16 @@ struct XMLDocumentBuilder {
         if self.document.elements[node].textPosition == nil {
             self.document.elements[node].textPosition = position
         }
+    }
+
+    private mutating func skip(_ name: String, of namespace: String, at position: XMLDocument.Position) {
+        self.skippedDepth = 1
+        guard self.document.skipped.count < 100,
+            !self.document.skipped.contains(where: { $0.name == name && $0.namespace == namespace })
+        else { return }
+        self.document.skipped.append(
+            .init(namespace: namespace, name: name, attributes: [], position: position, parent: self.openNodes.last)
+        )
     }
 
     private mutating func append(_ node: XMLDocument.Element) {

@@ -233,7 +233,7 @@ import Testing
         ("scriptTask", Models.job + "<zeebe:script expression=\"=1\" resultVariable=\"r\"/>", .taskImplementation),
         ("serviceTask", "<zeebe:taskDefinition/>", .taskType),
         ("sendTask", "<zeebe:taskDefinition type=\"\"/>", .taskType),
-        ("serviceTask", "<zeebe:taskDefinition type=\"a\" retries=\"\"/>", .taskRetries),
+        ("serviceTask", "<zeebe:taskDefinition type=\"a\" retries=\" \"/>", .taskRetries),
         ("serviceTask", "<zeebe:taskDefinition type=\"a\" retries=\"-1\"/>", .taskRetries),
         ("serviceTask", "<zeebe:taskDefinition type=\"a\" retries=\"99999999999\"/>", .taskRetries),
         ("serviceTask", "<zeebe:taskDefinition type=\"=a(\"/>", .feelSyntax),

@@ -188,6 +188,19 @@ import Testing
         }
     }
 
+    @Test func `decisions and forms with newer syntax are refused until all nodes can read them`() throws {
+        try upgradedScenario { engine in
+            let files: [DeploymentResource] = [
+                try .example("discount.dmn", replacing: [">15<": ">format number(15, pattern)<"]),
+                try .example("check-quote.form", replacing: ["Send this quote": "{{format date(day, pattern)}}"]),
+            ]
+            for file in files {
+                let refusal = try engine.refusal(of: .deploy(resources: [file], tenantID: defaultTenantID))
+                #expect(refusal.reason.contains("needs feature level 4"), "\(file.name)")
+            }
+        }
+    }
+
     @Test func `deleting a file deletes its decisions, and brings back the versions before`() throws {
         try upgradedScenario { engine in
             let (old, new) = (try engine.deploy([table(1)]).files, try engine.deploy([table(2)]).files)

@@ -24,7 +24,8 @@ package struct BPMNParser {
     /// - Parameters:
     ///   - bytes: the file as it was saved, in UTF-8, UTF-16 or a single-byte encoding (`SingleByteEncoding`).
     ///   - resourceName: the file's name, for findings only.
-    ///   - isDeployed: accepts linked forms and secrets, which an earlier release deployed and ignored.
+    ///   - isDeployed: accepts what an earlier release deployed and ignored: linked forms, secrets, settings for
+    ///     Camunda 7, and references to flows that do not exist.
     ///   - hasForms: with `isDeployed`, says that the file was deployed by a release that does not ignore forms.
     /// - Throws: everything that is wrong with the file; malformed XML stops at its first error.
     package static func parse(
@@ -39,7 +40,10 @@ package struct BPMNParser {
         builder.isDeployed = isDeployed
         builder.ignoresLinkedForms = isDeployed && !hasForms
         let processes = builder.build()
-        if let failure = builder.findings.error() { throw failure }
-        return BPMNResource(name: resourceName, processes: processes, warnings: builder.warnings)
+        let failure = builder.findings.error()
+        let camunda7 = isDeployed ? nil : tree.camunda7
+        if let failure = camunda7?.refusal(of: resourceName, hasFindings: failure != nil) ?? failure { throw failure }
+        let warnings = (camunda7.map { [$0.warning(in: resourceName)] } ?? []) + builder.warnings
+        return BPMNResource(name: resourceName, processes: processes, warnings: warnings)
     }
 }

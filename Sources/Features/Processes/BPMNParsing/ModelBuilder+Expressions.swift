@@ -43,13 +43,10 @@ extension ModelBuilder {
     }
 
     private mutating func checkFEEL(_ source: String, named name: String, at node: Int, position: XMLPosition?) {
-        // Release 0.3.0 could not read the model again, because these names are syntax errors to it.
-        let joined = source.filter { !$0.isWhitespace }
-        if ["formatnumber(", "formatdate("].contains(where: { joined.firstRange(of: $0) != nil }) {
-            self.draft.featureLevel = 4
-        }
         do throws(FEELSyntaxError) {
-            guard try FEELExpression(source).variableNames.contains("camunda"), Self.namesSecret(source) else { return }
+            let expression = try FEELExpression(source)
+            self.draft.featureLevel = expression.featureLevel
+            guard expression.variableNames.contains("camunda"), Self.namesSecret(source) else { return }
             if !self.isDeployed { self.reportUnsupported("a secret ('camunda.secrets') in", at: node) }
         } catch {
             // The equals sign belongs to the text, but not to the expression.

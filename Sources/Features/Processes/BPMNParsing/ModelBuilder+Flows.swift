@@ -8,6 +8,7 @@ extension ModelBuilder {
         }
         for index in self.draft.elements.indices {
             self.linkDefaultFlow(of: index)
+            if !self.isDeployed { self.checkListedFlows(of: index) }
         }
         for flow in self.draft.flows.indices {
             self.checkCondition(of: flow)
@@ -54,6 +55,24 @@ extension ModelBuilder {
             self.reportDangling(attribute, reference, kind: "a flow node of the same process", at: node)
         }
         return nil
+    }
+
+    /// The lists themselves have no meaning, but one that names nothing shows that a flow was lost, as in a merge.
+    private mutating func checkListedFlows(of index: Int) {
+        for side in ["incoming", "outgoing"] {
+            for node in self.tree.children(of: self.draft.elementNodes[index], .bpmn, side) {
+                let text = self.trimmedText(of: node).text
+                guard let id = text.split(separator: ":").last.map(String.init), self.linesByID[id] == nil,
+                    self.linesByID[text] == nil
+                else { continue }
+                self.report(
+                    .danglingReference,
+                    at: node,
+                    "The \(side) flow \(quoted(id)) does not exist.",
+                    advice: "Draw the flow again, or remove this '\(side)'."
+                )
+            }
+        }
     }
 
     private mutating func readCondition(of node: Int) -> (expression: ModelExpression, node: Int)? {

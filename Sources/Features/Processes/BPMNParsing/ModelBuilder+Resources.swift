@@ -68,7 +68,7 @@ extension ModelBuilder {
         guard !schema.isEmpty else { return nil }
         if !self.isDeployed, self.draft.checkedForms.insert(holder).inserted {
             do throws(FormError) {
-                _ = try Form(Array(schema.utf8), needsID: false)
+                self.draft.featureLevel = try Form(Array(schema.utf8), needsID: false).featureLevel
             } catch {
                 let position = XMLPosition(line: start.line + max(0, error.line - 1), column: 1)
                 let message = "The embedded form is not valid: \(error)"

@@ -18,7 +18,6 @@ extension ModelBuilder {
             self.checkQuantity(index)
             self.checkBoundaryEvents(of: index)
         }
-        self.checkStraightThroughLoops()
     }
 
     private mutating func checkFlowEnds(of index: Int) {

@@ -37,7 +37,7 @@ extension ModelBuilder {
     }
 
     private mutating func readRetries(_ node: Int) -> ModelExpression? {
-        guard let text = self.tree.attribute("retries", of: node) else { return .literal("3") }
+        guard let text = self.optional("retries", of: node) else { return .literal("3") }
         let retries = self.expression(text, named: "retries", at: node)
         if case .literal = retries, Int32(text).map({ $0 >= 0 }) != true {
             self.report(
@@ -54,7 +54,11 @@ extension ModelBuilder {
     /// `zeebe:jobPriorityDefinition`.
     mutating func readJobPriority(_ context: ElementContext) -> ModelExpression? {
         guard let node = context.extensions[.jobPriorityDefinition] else { return nil }
-        let text = self.tree.attribute("priority", of: node) ?? ""
+        guard let text = self.optional("priority", of: node) else {
+            // Release 0.3.0 refuses an absent one too.
+            self.draft.featureLevel = 4
+            return nil
+        }
         let priority = self.expression(text, named: "priority", at: node)
         guard case .literal = priority, Int32(text) == nil else { return priority }
         self.report(
@@ -187,7 +191,7 @@ extension ModelBuilder {
     }
 
     mutating func readBinding(of node: Int, hasTag: Bool, _ rule: ValidationRule) -> BindingType {
-        let binding = self.tree.attribute("bindingType", of: node) ?? BindingType.latest.rawValue
+        let binding = self.optional("bindingType", of: node) ?? BindingType.latest.rawValue
         guard let type = BindingType(rawValue: binding) else {
             self.report(
                 rule,

@@ -15,6 +15,8 @@ struct ModelBuilder {
     var sites: [ExpressionSite]?
     /// The XML nodes of the root elements (`message`, `error`, …), by name and id.
     private(set) var roots: [String: [String: Int]] = [:]
+    /// The line in which each id of the file is first used.
+    private(set) var linesByID: [String: Int] = [:]
     /// Caches messages and error codes, so that their faults are reported once.
     var readMessages: [Int: MessageDefinition?] = [:]
     var readCodes: [Int: ModelExpression?] = [:]
@@ -30,7 +32,7 @@ struct ModelBuilder {
     }
 
     mutating func build() -> [ProcessModel] {
-        self.checkDuplicateIDs()
+        self.readIDs()
         var processNodes: [Int] = []
         for node in self.tree[0].children where self.tree[node].namespace == .bpmn {
             let name = self.tree[node].name
@@ -48,7 +50,7 @@ struct ModelBuilder {
                 advice: "Set isExecutable=\"true\" on the process."
             )
         }
-        var models: [ProcessModel] = []
+        var drafts: [ProcessDraft] = []
         for node in processNodes {
             self.draft = ProcessDraft()
             self.readProcess(node)
@@ -58,17 +60,20 @@ struct ModelBuilder {
             self.attachBoundaryEvents()
             self.linkCompensations()
             self.checkStructure()
-            models.append(
-                ProcessModel(
-                    elements: self.draft.elements,
-                    flows: self.draft.flows,
-                    versionTag: self.draft.versionTag,
-                    featureLevel: self.draft.featureLevel,
-                    hasConnectors: self.hasConnectors
-                )
+            drafts.append(self.draft)
+        }
+        let instant = Self.processesThatNeverWait(among: drafts)
+        return drafts.map { draft in
+            self.draft = draft
+            self.checkStraightThroughLoops(instant: instant)
+            return ProcessModel(
+                elements: self.draft.elements,
+                flows: self.draft.flows,
+                versionTag: self.draft.versionTag,
+                featureLevel: self.draft.featureLevel,
+                hasConnectors: self.hasConnectors
             )
         }
-        return models
     }
 
     /// Reports something at an XML node.
@@ -104,9 +109,17 @@ struct ModelBuilder {
         )
     }
 
+    /// An attribute that has a default. On a `zeebe` element an empty one is absent, which release 0.3.0 refuses.
+    mutating func optional(_ name: String, of node: Int) -> String? {
+        let text = self.tree.attribute(name, of: node)
+        guard text == "", self.tree[node].namespace == .zeebe else { return text }
+        self.draft.featureLevel = 4
+        return nil
+    }
+
     /// An `xsd:boolean` attribute.
     mutating func flag(_ name: String, of node: Int, default fallback: Bool) -> Bool {
-        switch self.tree.attribute(name, of: node) {
+        switch self.optional(name, of: node) {
         case nil: return fallback
         case "true", "1": return true
         case "false", "0": return false
@@ -149,11 +162,10 @@ struct ModelBuilder {
         return self.flowCount <= self.limits.flowCount
     }
 
-    private mutating func checkDuplicateIDs() {
-        var firstLines: [String: Int] = [:]
+    private mutating func readIDs() {
         for (node, content) in self.tree.nodes.enumerated() where content.namespace == .bpmn {
             guard let id = self.tree.attribute("id", of: node) else { continue }
-            if let line = firstLines[id] {
+            if let line = self.linesByID[id] {
                 self.report(
                     .duplicateID,
                     at: node,
@@ -161,7 +173,7 @@ struct ModelBuilder {
                     advice: "Give one of the two elements another id."
                 )
             } else {
-                firstLines[id] = content.position.line
+                self.linesByID[id] = content.position.line
             }
         }
     }

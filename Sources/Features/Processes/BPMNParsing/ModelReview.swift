@@ -8,6 +8,7 @@ extension BPMNParser {
     package static func review(
         _ bytes: [UInt8],
         schemas: DataTypeSchemas = DataTypeSchemas(),
+        findsDifferences: Bool = false,
         formVariables: (String) -> [String] = { _ in [] }
     ) -> [PlacedFinding] {
         guard let tree = try? XMLTree(bytes, resourceName: "", limits: .default) else { return [] }
@@ -17,7 +18,11 @@ extension BPMNParser {
         guard builder.findings.error() == nil else { return [] }
         let forms = tree.nodes.indices.compactMap { tree.attribute("formId", of: $0) }
         var review = ModelReview(tree, processes, schemas: schemas)
-        return review.run(builder.sites ?? [], supplied: forms.flatMap(formVariables))
+        return review.run(
+            builder.sites ?? [],
+            supplied: forms.flatMap(formVariables),
+            findsDifferences: findsDifferences
+        )
     }
 }
 
@@ -71,14 +76,14 @@ private struct ModelReview {
         }
     }
 
-    mutating func run(_ sites: [ExpressionSite], supplied: [String]) -> [PlacedFinding] {
+    mutating func run(_ sites: [ExpressionSite], supplied: [String], findsDifferences: Bool) -> [PlacedFinding] {
         self.variables.declare(supplied)
         var seen: Set<ExpressionSite> = []
         let sites = sites.filter { seen.insert($0).inserted }
         self.variables.learn(from: sites.flatMap { FEELChecker().check($0.source).names })
         var findings: [PlacedFinding] = []
         for site in sites where findings.count < PlacedFinding.limit {
-            let report = FEELChecker(self.scope(at: site))
+            let report = FEELChecker(self.scope(at: site), findsDifferences: findsDifferences)
                 .check(site.source, expecting: Self.expectations[site.name] ?? .all)
             // A mapping from `orderID` to `orderId` is there to change the spelling.
             let target = self.targetName(of: site.node)?.lowercased()

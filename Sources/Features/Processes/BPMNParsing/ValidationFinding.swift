@@ -10,6 +10,7 @@ package enum ValidationRule: String, Hashable, Sendable, CaseIterable {
     case xmlTooManyAttributes = "xml-too-many-attributes"
     case xmlValueTooLong = "xml-value-too-long"
     case notBPMN = "not-bpmn"
+    case camunda7 = "camunda-7"
 
     case unsupportedElement = "unsupported-element"
     case modelTooLarge = "model-too-large"

@@ -35,6 +35,7 @@ struct XMLNode {
 /// The kept elements of a file; the root is node 0 and parents precede their children.
 struct XMLTree {
     var nodes: [XMLNode] = []
+    var camunda7: Camunda7File?
 
     subscript(node: Int) -> XMLNode { self.nodes[node] }
 
@@ -62,7 +63,7 @@ extension XMLTree {
     /// The only elements whose text a model needs.
     static let textElements: Set<String> = [
         "activationCondition", "completionCondition", "condition", "conditionExpression", "eventDefinitionRef",
-        "loopCardinality", "loopCondition", "sourceRef", "targetRef",
+        "incoming", "loopCardinality", "loopCondition", "outgoing", "sourceRef", "targetRef",
         "rule", "timeCycle", "timeDate", "timeDuration", "userTaskForm",
     ]
 
@@ -83,6 +84,7 @@ extension XMLTree {
             )
             throw BPMNError(findings: [finding])
         }
+        self.camunda7 = Camunda7File(document)
         self.nodes = document.elements.map { element in
             XMLNode(
                 namespace: XMLNamespace(rawValue: element.namespace) ?? .bpmn,

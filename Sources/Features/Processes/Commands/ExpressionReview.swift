@@ -49,7 +49,9 @@ package struct ExpressionReview {
     }
 
     /// None for a file that cannot be deployed.
-    package func findings(in file: File) -> [PlacedFinding] {
+    ///
+    /// - Parameter findsDifferences: whether to add where a model or decision has another result in Camunda 8.
+    package func findings(in file: File, findsDifferences: Bool = false) -> [PlacedFinding] {
         let name = file.name.lowercased()
         if BundleFile.isNamed(file.name) {
             let jobs = BuiltInJobs.declarations
@@ -58,13 +60,21 @@ package struct ExpressionReview {
         }
         if ResourceLint.hasDecisions(name) {
             let own = DMNFile(name: file.name, bytes: file.content)
-            return DecisionModel.review(own, others: self.decisions, supplied: self.supplied(to: file))
+            let supplied = self.supplied(to: file)
+            return DecisionModel.review(
+                own,
+                others: self.decisions,
+                supplied: supplied,
+                findsDifferences: findsDifferences
+            )
         }
         if name.hasSuffix(".form") { return (try? Form(file.content))?.review(supplied: self.supplied(to: file)) ?? [] }
         guard [".bpmn", ".bpmn2", ".xml"].contains(where: name.hasSuffix),
             let processes = (try? BPMNParser.parse(file.content, resourceName: name))?.processes
         else { return [] }
-        var findings = BPMNParser.review(file.content, schemas: self.schemas) { self.forms[$0] ?? [] }
+        var findings = BPMNParser.review(file.content, schemas: self.schemas, findsDifferences: findsDifferences) {
+            self.forms[$0] ?? []
+        }
         for process in processes {
             for element in process.elements where findings.count < PlacedFinding.limit {
                 let form = element.form?.embeddedSchema.flatMap { try? Form(Array($0.utf8), needsID: false) }

@@ -56,7 +56,7 @@ struct FileReport {
             do throws(ClientFailure) {
                 let content = try FileContents.resource(at: file)
                 var report = FileReport(file, content: content, beside: decisions)
-                for placed in review.findings(in: (file, content)) { report.add(placed) }
+                for placed in review.findings(in: (file, content), findsDifferences: true) { report.add(placed) }
                 return report
             } catch {
                 // A wrong encoding or size is a finding, and must not hide those of the other files.

@@ -24,6 +24,8 @@ struct ResourceOutline {
     var imports: [String] = []
     /// For a data type: itself, and the types that it refers to.
     var types: [TypeName] = []
+    /// What its expressions need: nodes of an earlier level could not read them.
+    var featureLevel = FeatureLevel.first
 }
 
 /// How files with one suffix are checked and identified. To add a format, add its `ResourceKind` and a row to `all`;
@@ -81,7 +83,8 @@ struct ResourceFormat: Sendable {
             resource: file,
             identity: .init(kind: .decisionRequirements, id: model.id, title: model.name),
             parts: model.decisions.map { .init(kind: .decision, id: $0.id, title: $0.name, versionTag: $0.versionTag) },
-            imports: model.importedResourceNames
+            imports: model.importedResourceNames,
+            featureLevel: FeatureLevel(model.featureLevel)
         )
     }
 
@@ -90,7 +93,8 @@ struct ResourceFormat: Sendable {
             let form = try Form(file.content)
             return ResourceOutline(
                 resource: file,
-                identity: .init(kind: .form, id: form.id, versionTag: form.versionTag)
+                identity: .init(kind: .form, id: form.id, versionTag: form.versionTag),
+                featureLevel: FeatureLevel(form.featureLevel)
             )
         } catch {
             throw Rejection(.invalidArgument, "\(file.name): \(error)")

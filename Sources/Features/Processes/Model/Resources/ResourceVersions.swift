@@ -46,6 +46,7 @@ extension Deployments {
                 faults.append(rejection.reason)
             }
         }
+        for outline in outlines { try transaction.require(outline.featureLevel) }
         return outlines
     }
 

@@ -230,7 +230,9 @@ export const newModel = id => `<?xml version="1.0" encoding="UTF-8"?>
     .filter(([prefix]) => prefix !== 'thalweg')
     .map(([prefix, space]) => `xmlns:${prefix}="${space}"`)
     .join('\n    ')}
-    id="Definitions_1" targetNamespace="urn:thalweg:models">
+    xmlns:modeler="http://camunda.org/schema/modeler/1.0"
+    id="Definitions_1" targetNamespace="urn:thalweg:models"
+    modeler:executionPlatform="Camunda Cloud" modeler:executionPlatformVersion="8.6.0">
   <bpmn:process id="${id}" isExecutable="true">
     <bpmn:startEvent id="StartEvent_1"/>
   </bpmn:process>
