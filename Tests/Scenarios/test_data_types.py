@@ -341,6 +341,22 @@ class Bindings(TypesCase):
         expected = {"due": None, "lines": [GOOD, {"name": "Bo"}], "tags": ["a", "b"], "days": [2], "isUrgent": False}
         self.assertEqual(self.variable(instance), expected | {"extra": 1})
 
+    def test_a_generated_form_keeps_what_is_left_alone(self):
+        text = {"type": ["string", "null"]}
+        inner = {"type": "object", "properties": {"a": text, "b": {"type": "boolean"}}}
+        properties = {"empty": text, "none": text, "lines": text, "changed": text, "any": {}, "inner": inner}
+        properties |= {"rows": {"type": "array", "items": inner}, "few": {"type": "array", "items": inner}}
+        self.deploy(model("kept", TASK, type="kept"), kept={"properties": properties})
+        value = {"empty": "", "none": None, "lines": "a\nb", "changed": "a", "any": "", "inner": {"b": False}}
+        value |= {"rows": [{"a": "x"}, {"a": "", "b": True}], "few": []}
+        instance = self.start("kept", person=value)
+        task = self.api.search("/v2/user-tasks", processInstanceKey=instance)[0]["userTaskKey"]
+
+        values = {"person": {"changed": "b", "rows": [{"$row": 1}]}}
+        self.api.call("POST", f"/thalweg/v1/inbox/tasks/{task}/completion", {"values": values})
+
+        self.assertEqual(self.variable(instance), value | {"changed": "b", "rows": value["rows"][1:]})
+
     def test_forms_for_data_outputs_read_only_data_and_bundles(self):
         inside = '<ioSpecification><dataOutput id="out" name="vote" itemSubjectRef="vote-item"/></ioSpecification>'
         inside += '<dataInputAssociation id="read"><sourceRef>data</sourceRef></dataInputAssociation>'

@@ -4,7 +4,7 @@ import json
 import pathlib
 import tempfile
 
-from browser import LONG, BrowserTest, answer, choose_file, press, tick
+from browser import LONG, BrowserTest, answer, choose_file, long, press, tick
 from playwright.sync_api import expect
 from servers import Node, eventually, model
 
@@ -72,7 +72,11 @@ class SavingTests(BrowserTest):
         answer(page, "Deploy")
         expect(page.locator(".heading")).to_contain_text("Based on version 3")
 
-        self.go(page, "forms/limit?version=2")
+        self.go(page, "forms?name=limit")
+        expect(page.locator("tbody tr")).to_have_count(1)
+        self.look(page, "forms")
+        page.get_by_role("link", name="Versions").click()
+        page.get_by_label("Version").select_option("2")
         expect(page.locator("ins")).to_contain_text("Second")
         self.look(page, "versions")
         press(page, "Restore")
@@ -103,9 +107,11 @@ class SavingTests(BrowserTest):
         expect(page.get_by_role("link", name="from another tab")).to_be_visible()
         self.look(page, "drafts")
 
+    @long
     def test_a_schedule_shows_what_a_colleague_has_changed(self):
         path = "/thalweg/v1/schedules/nightly"
         schedule = {"processDefinitionId": "order", "cron": "0 2 1 1 *", "timeZone": "UTC"}
+        schedule["variables"] = {"rate": 2.0}
         self.api.ask("PUT", path, schedule)
         page = self.open(self.node, "schedules/nightly")
         press(page, "Edit")
@@ -117,7 +123,8 @@ class SavingTests(BrowserTest):
         self.look(page, "schedule")
         tick(page.get_by_label("Use my version anyway"))
         answer(page, "Save")
-        self.assertEqual(self.api.ask("GET", path)["definition"], schedule)
+        saved = self.api.ask("GET", path)["definition"]
+        self.assertEqual((saved, str(saved["variables"]["rate"])), (schedule, "2.0"))
 
     def test_a_task_keeps_its_entries_beside_new_rows_and_those_of_another_tab(self):
         cable, laptop = {"item": "cable", "price": 10}, {"item": "laptop", "price": 1200}

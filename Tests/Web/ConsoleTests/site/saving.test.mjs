@@ -78,3 +78,25 @@ test('a connection keeps the settings that its form makes no use of, and names i
     assert.match(path, /&basedOn=then$/);
     assert.deepEqual(JSON.parse(body).settings, settings);
 });
+
+test('a page takes the reader’s choices to another node, and stays while something is unsaved', async context => {
+    const { keepChoices, moveIfLost, unsaved } = await load('clusters.mjs');
+    const storage = items => ({ getItem: name => items.get(name) ?? null, setItem: items.set.bind(items) });
+    const chosen = new Map(Object.entries({ language: 'de', 'time zone': 'Europe/Vienna' }));
+    const [lost, other, visited] = ['http://lost.test', 'http://other.test', []];
+    const location = { origin: lost, search: '', hash: '#/editor', replace: address => visited.push(new URL(address)) };
+    Object.assign(globalThis, { location, localStorage: storage(chosen) });
+    context.mock.method(globalThis, 'fetch', async address => (address.startsWith(other) ? {} : Promise.reject()));
+    const page = { about: { addresses: [lost, other] } };
+
+    unsaved.add(page);
+    await moveIfLost(page);
+    assert.deepEqual(visited, []);
+    unsaved.delete(page);
+    await moveIfLost(page);
+
+    const arrived = new Map();
+    Object.assign(globalThis, { location: visited[0], localStorage: storage(arrived) });
+    keepChoices();
+    assert.deepEqual([visited[0].origin, visited[0].hash, arrived], [other, '#/editor', chosen]);
+});

@@ -129,7 +129,7 @@ export function askForm(console, form) {
     };
     const consent = { name: 'isReplacing', label: t('conflict.replace'), type: 'checkbox' };
     // In a long dialog it would be out of sight.
-    const mount = node => node.scrollIntoView({ block: 'nearest' });
+    const mount = node => node.scrollIntoView();
     const conflict = () => changes.length > 0 && h('div', { key: 'conflict', mount }, changes, keyed(consent));
     const view = () =>
         dialog(console, {

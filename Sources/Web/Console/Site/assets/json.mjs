@@ -28,10 +28,10 @@ export function isJSON(text) {
 /** What was typed as JSON, with all its digits. */
 export const typedJSON = text => new JSONText(isJSON(text) ? text : JSON.stringify(text));
 
-/** Like `JSON.parse`, but numbers that would lose digits stay `JSONText`, where the browser tells their source. */
+/** Like `JSON.parse`, but a number that would change, even `1.0`, stays `JSONText` if the browser tells its source. */
 export const exactValue = text =>
-    JSON.parse(text, (_, value, context) =>
-        typeof value === 'number' && context?.source.length > 15 ? new JSONText(context.source) : value,
+    JSON.parse(text, (_, value, { source } = {}) =>
+        typeof value === 'number' && source && source !== String(value) ? new JSONText(source) : value,
     );
 
 /** Like `JSON.stringify`, but for `JSONText` within. */

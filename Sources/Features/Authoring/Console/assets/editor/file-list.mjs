@@ -3,7 +3,7 @@
 import { Reader, saveFile } from '../api.mjs';
 import { h } from '../element.mjs';
 import { actionsColumn } from '../lists.mjs';
-import { button } from '../parts.mjs';
+import { button, link } from '../parts.mjs';
 import { linkToItem, resourcePage, rowLink, textColumn } from '../resources.mjs';
 import { may } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
@@ -23,11 +23,12 @@ export function filePage(page, kind, { idOf, load, detail }) {
         mayEdit(console) && mayRead(console, item)
             ? rowLink(idOf(item), linkTo('editor', fileKey(kind, idOf(item), item.tenantId)))
             : idOf(item);
-    const actions = (console, item) =>
-        mayRead(console, item) && [
-            h('a', { class: 'button', href: linkToItem(page, idOf(item), item.tenantId) }, t('editor.versions')),
-            button(t('editor.download'), () => console.act(() => save(item))),
-        ];
+    const version = (console, item) => [
+        item.version,
+        mayRead(console, item) && [' · ', link(t('editor.versions'), linkToItem(page, idOf(item), item.tenantId))],
+    ];
+    const download = (console, item) =>
+        mayRead(console, item) && button(t('editor.download'), () => console.act(() => save(item)));
     const list = {
         hint: `listed.${page}-hint`,
         empty: `listed.${page}-empty`,
@@ -39,8 +40,8 @@ export function filePage(page, kind, { idOf, load, detail }) {
         columns: console => [
             { title: t('property.id'), cell: item => name(console, item) },
             textColumn(t(detail.title), detail.of),
-            { title: t('column.version'), kind: 'number', cell: item => item.version },
-            actionsColumn(item => actions(console, item)),
+            { title: t('column.version'), kind: 'number', cell: item => version(console, item) },
+            actionsColumn(item => download(console, item)),
         ],
     };
     return { ...resourcePage(page, list, versionsOf(kind)), every: 3_000 };

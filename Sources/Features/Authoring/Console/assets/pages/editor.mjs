@@ -86,12 +86,14 @@ function savingState({ console, shelf, key }) {
 
 function state({ latest, draft }) {
     const { base, isChanged } = draft;
+    // What keeps the whole page from loading is told above it.
+    const problem = !draft.console.state.error && draft.shelf.problems.get(draft.key);
     const isBehind = base && latest && latest.key !== base.key;
     return [
         isChanged && savingState(draft),
         base ? t('editor.version', base) : t('editor.not-deployed'),
         isBehind && [' · ', h('a', { href: linkTo('editor', latest.opens) }, t('editor.newer', latest))],
-        draft.shelf.problems.has(draft.key) && [' · ', draft.shelf.problems.get(draft.key)],
+        problem && [' · ', problem],
     ];
 }
 

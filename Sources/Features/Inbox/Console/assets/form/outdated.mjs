@@ -36,7 +36,7 @@ export function outdatedNotice(draft) {
     };
     return h(
         'div',
-        { key: 'outdated' },
+        { key: 'outdated', class: 'outdated' },
         h('p', { class: 'banner', role: 'alert' }, t('draft.outdated')),
         lineChanges(textOf(outdated).join('\n'), textOf(base).join('\n')),
         h('p', { class: 'actions' }, button(t('draft.checked'), confirm)),

@@ -130,7 +130,7 @@ export const inboxTexts = {
     'tasks.delegate-anyway': ['Delegate anyway', 'Trotzdem delegieren'],
     'draft.pending': ['Saving the draft…', 'Entwurf wird gespeichert …'],
     'draft.outdated': [
-        'These values have changed since you began. Your entries are kept, and take their place where you made any.',
+        'These values have changed since you began. What you have entered is kept, and takes precedence.',
         'Diese Werte haben sich geändert, seit Sie begonnen haben. Ihre Eingaben bleiben und haben Vorrang.',
     ],
     'draft.checked': ['I have checked this', 'Ich habe das geprüft'],
