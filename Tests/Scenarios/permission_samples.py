@@ -1,5 +1,6 @@
 """A server with one of everything, its callers, and for each REST operation a request that gets past the syntax check."""
 
+import base64
 import http.client
 import json
 import re
@@ -7,16 +8,23 @@ import ssl
 import time
 from itertools import count
 
-from ceremonies import RESTAURANTS, RULES, ceremony, flows, process
-from ftps_nodes import Nodes
-from harness import PROJECT, TIMEOUT_SECONDS, Api, wait_for
+import connectors
+import directories
+from ceremonies import RESTAURANTS, RULES, ceremony, flows, process, task
+from ftps_nodes import PASSWORD, Nodes
+from harness import PROJECT, TIMEOUT_SECONDS, Api, temporary_folder, wait_for
 from plugin_support import zipped
+from providers import StandIn
+from subscribers import ALLOW_LOOPBACK, Receiver
+from webdav import basic
 
 OWN = "/thalweg/v1"
 MODELS = PROJECT / "Tests/Whole/EndToEndTests/Models"
 DECISIONS = PROJECT / "docs/examples/decisions"
 ROLES = ("reader", "developer", "operator", "worker", "task-worker")
 CALLERS = ("no-login", "no-grants", *ROLES, "admin", "folder", "tenant")
+KINDS = ("local", "directory", "provider")
+HOOK_KEY = b"k" * 32
 GRANTED_FOLDER = "share/granted"
 NO_INSTANCE = {"processDefinitionId": "nothing"}
 MOVES = [{"sourceElementId": "Work", "targetElementId": "Approve"}]
@@ -37,14 +45,13 @@ VALUES = {
     "operations": ["GET /v2/topology"],
     "rules": ["IF false THEN MIGRATE TO instant"],
     "nodeId": 99,
+    "frames": "AAAA",
 }
-# By the end of the operation's name. An empty body stops an operation that would change the cluster, contact a host
-# or hash a password.
+# By the end of the operation's name. An empty body stops an operation that would change the cluster.
 BODIES = {
     "POST /v2/process-instances": {"processDefinitionId": "instant"},
     "POST /v2/jobs/activation": {"type": "none", "timeout": 1, "maxJobsToActivate": 1, "requestTimeout": -1},
     "Key}/modification": {"activateInstructions": [{"elementId": "Approve"}]},
-    "Key}/changes": {"reason": "a", "edits": [{"operation": "INSERT", "elementId": "More", "after": "Work"}]},
     "/decision-definitions/evaluation": {"decisionDefinitionId": "discount"},
     "/events/read": {"after": "earliest", "limit": 1},
     "/schedules/{name}": {"processDefinitionId": "instant", "cron": "@yearly", "timeZone": "UTC"},
@@ -56,19 +63,16 @@ BODIES = {
     "/job-limits/job-types/{name}": {"concurrency": 1000},
     "/connections/{name}": {"type": "plain"},
     "/services/selection": {"service": "restaurant"},
-    "/v1/drills": {"scenario": "sample", "runId": "sample"},
     "/v1/settings": {"unset": ["console-name"]},
     "/v2/authorizations": GRANT,
     "/authorizations/{authorizationKey}": GRANT,
     "/impact": {"schema": {}},
     "/v1/validation": {"name": "a.bundle.yaml", "content": "steps: 1"},
-    "/v1/session": {},
     "/setup/user": {},
     "/cluster/admissions": {},
     "/cluster/members": {},
     "/cluster/placement/groups": {},
     "/cluster/placement/drain-group": {},
-    "/fleet/{name}": {},
 }
 
 
@@ -77,20 +81,26 @@ def form(field, name, content):
     return f"{head}{content}\r\n--part--\r\n".encode(), "multipart/form-data; boundary=part"
 
 
+def patiently(send, *request, **headers):
+    """Like `settled`, and also waits for the rate limit of single sign-on."""
+    return wait_for("a known outcome", lambda: (reply := send(*request, **headers))[0] not in (429, 503, 504) and reply)
+
+
 class Caller(Api):
     """Keeps its connection, because a TLS handshake costs more than a request."""
 
-    def __init__(self, site, name, token):
+    def __init__(self, site, name, token, password=None, claims=None):
         super().__init__(site.api.url)
-        self.name, self.used_at = name, 0
-        self.authorization = token and f"Bearer {token}"
+        self.name, self.password, self.claims, self.used_at = name, password, claims, 0
+        self.authorization = basic(name, password) if password else token and f"Bearer {token}"
         context = ssl.create_default_context(cafile=site.certificate)
         address = self.url.removeprefix("https://")
         self.connection = http.client.HTTPSConnection(address, context=context, timeout=TIMEOUT_SECONDS)
 
     def send(self, method, path, body=None, content_type="application/json", **headers):
         data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
-        headers |= {"Authorization": self.authorization, "Content-Type": data is not None and content_type}
+        headers = {"Authorization": self.authorization, "Content-Type": data is not None and content_type} | headers
+        headers["Origin"] = headers.get("Origin") and self.url
         # The server closes idle connections.
         if self.connection.sock and time.monotonic() - self.used_at > 5:
             self.connection.close()
@@ -105,25 +115,119 @@ class Caller(Api):
         return response.status, json.loads(content) if content and kind.endswith(("/json", "+json")) else content
 
 
-class Site(Nodes):
-    """All samples are in the default tenant. The caller `tenant` is in another."""
+def models():
+    """What the recipes start."""
 
-    def __init__(self, add_cleanup):
-        super().__init__(add_cleanup, options=["--multi-tenancy", "--grpc-port", "0"])
+    def nested(kind, inside):
+        return f'<{kind} id="inner">{inside}</{kind}>' + flows("start", "inner", "end")
+
+    def extended(kind, name, inside):
+        return f'<{kind} id="{name}"><extensionElements>{inside}</extensionElements></{kind}>' + flows("start", name, "end")
+
+    work, picker = task("Work"), '<zeebe:formDefinition formId="files"/>'
+    region = '<extensionElements><thalweg:region isolation="exclusive"/></extensionElements>'
+    clerks = '<zeebe:userTask/><zeebe:assignmentDefinition candidateGroups="clerks"/>'
+    bodies = {
+        "old": work + flows("start", "Work", "end"),
+        "new": work + flows("start", "Work", "end"),
+        "isolated": nested("transaction", f'{region}<startEvent id="open"/>{work}' + flows("open", "Work")),
+        "free": nested("adHocSubProcess", work),
+        "steered": extended("serviceTask", "a", '<thalweg:serviceNode description="restaurant"/>'),
+        "filed": extended("userTask", "a", clerks + picker),
+    }
+    files = {f"{name}.bpmn": process(name, body) for name, body in bodies.items()}
+    start = f'<startEvent id="start"><extensionElements>{picker}</extensionElements></startEvent>'
+    files["filed.bpmn"] = files["filed.bpmn"].replace('<startEvent id="start"/>', start)
+    files["files.form"] = json.dumps({"id": "files", "components": [{"type": "filepicker", "key": "files", "id": "a"}]})
+    inbound = {"type": "io.camunda:webhook:1", "context": "sample", "method": "any", "auth.type": "NONE"}
+    settings = connectors.properties({f"inbound.{key}": value for key, value in inbound.items()})
+    files["inbound.bpmn"] = connectors.model("inbound", f'<startEvent id="start">{settings}</startEvent>')
+    built_in = (MODELS / "built-in.bpmn").read_text()
+    files["connector.bpmn"] = built_in.replace('"built-in"', '"connector"').replace('"thalweg:"', '"io.camunda:"')
+    return files | {"event.bpmn": (PROJECT / "docs/examples/changes/event.bpmn").read_text()}
+
+
+class Site(Nodes):
+    """All samples are in the default tenant. The caller `tenant` is in another.
+
+    `kinds` has the callers of each kind of account. Those of the directory and the provider get from a group what
+    the local ones have themselves.
+    """
+
+    def __init__(self, add_cleanup, nodes=1):
+        self.directory, self.provider = directories.OpenLDAP(add_cleanup), StandIn(add_cleanup)
+        self.refuser = Receiver(add_cleanup, lambda event: 400)
+        super().__init__(add_cleanup, nodes, options=self.make_options(add_cleanup))
         self.admin = Caller(self, "ada", self.token)
-        self.numbers, self.known = count(), {}
+        self.numbers, self.known, self.time = count(), {}, 0
+        # The row that is being sent, and why the administrator was refused in each.
+        self.operation, self.refusals = "", {}
         self.post("/v2/tenants", tenantId="south", name="south")
         self.post("/v2/groups", groupId="clerks", name="clerks")
         home = "tenants/%3Cdefault%3E"
-        self.callers = {role: self.user(role, home, f"roles/{role}", "groups/clerks") for role in ROLES}
-        self.callers |= {name: self.user(name, home) for name in ("no-grants", "folder")}
-        self.callers["tenant"] = self.user("tenant", "tenants/south", *(f"roles/{role}" for role in ROLES))
-        self.callers |= {"no-login": Caller(self, "no-login", None), "admin": self.admin}
-        add_cleanup(lambda: [caller.connection.close() for caller in self.callers.values()])
-        grant = {"ownerId": "folder", "ownerType": "USER", "resourceType": "DOCUMENT", "resourceId": GRANTED_FOLDER}
-        self.post("/v2/authorizations", **grant, permissionTypes=["CREATE", "READ", "DELETE"])
+        memberships = {role: [home, f"roles/{role}"] for role in ROLES} | {"no-grants": [home], "folder": [home]}
+        memberships |= {"tenant": ["tenants/south", *(f"roles/{role}" for role in ROLES)], "admin": ["roles/admin"]}
+        nobody = Caller(self, "no-login", None)
+        self.kinds = {kind: {"no-login": nobody} for kind in KINDS}
+        self.callers = self.kinds["local"]
+        self.add_callers(memberships)
+        add_cleanup(lambda: [one.connection.close() for callers in self.kinds.values() for one in callers.values()])
+        for kind, owner in [("USER", "folder"), ("GROUP", "of-folder")]:
+            grant = {"ownerId": owner, "ownerType": kind, "resourceType": "DOCUMENT", "resourceId": GRANTED_FOLDER}
+            self.post("/v2/authorizations", **grant, permissionTypes=["CREATE", "READ", "DELETE"])
         wait_for("the feature level", lambda: self.admin.send("PUT", f"{OWN}/subscriptions/sample", {})[0] == 200)
-        self.fill()
+
+    def make_options(self, add_cleanup):
+        folder = temporary_folder(add_cleanup)
+        channel = {"name": "sample", "type": "webhook", "url": Receiver(add_cleanup).url}
+        channel["secret"] = "whsec_" + base64.b64encode(HOOK_KEY).decode()
+        (folder / "alarms.json").write_text(json.dumps({"channels": [channel]}))
+        (folder / "backups").mkdir()
+        options = ["--multi-tenancy", "--grpc-port", "0", "--test-clock", "--camunda-connectors", *ALLOW_LOOPBACK]
+        options += ["--alarms", folder / "alarms.json", "--lake", folder / "lake", "--fleet-allow", "https://127.0.0.1:*"]
+        options += ["--backup-dir", folder / "backups", "--backup-every", "never", *self.provider.options("nick")]
+        options += self.directory.options(f"ldap://127.0.0.1:{self.directory.port}")
+        return [str(word) for word in (*options, "--ldap-ca-file", self.directory.certificate)]
+
+    def add_callers(self, memberships):
+        entries = []
+        for name, containers in memberships.items():
+            clerks = ["clerks"] if name in ROLES else []
+            own = [*containers, *(f"groups/{group}" for group in clerks)]
+            self.callers[name] = self.admin if name == "admin" else self.user(name, *own)
+            self.post("/v2/groups", groupId=f"of-{name}", name=name)
+            for container in containers:
+                self.admin.call("PUT", f"/v2/{container}/groups/of-{name}")
+            entries += [directories.person(f"d-{name}"), directories.group(f"of-{name}", f"cn=d-{name},ou=people")]
+            self.kinds["directory"][name] = Caller(self, f"d-{name}", None, directories.PASSWORD)
+            claims = {"sub": name, "nick": f"p-{name}", "groups": [f"of-{name}", *clerks]}
+            self.kinds["provider"][name] = Caller(self, f"p-{name}", self.provider.token(claims), claims=claims)
+        self.directory.add(*entries)
+        for role in ROLES:
+            self.directory.modify(f"cn=clerks,ou=groups,{directories.BASE}", "add", "memberUid", f"d-{role}")
+
+    def begin_sign_on(self, claims):
+        """The body and the header fields that complete it."""
+        path = f"{OWN}/session/sign-on"
+        begun = patiently(self.admin.send, "POST", path, Origin=True)[1]
+        headers = {"Cookie": self.admin.headers["Set-Cookie"].split(";")[0], "Origin": True}
+        return self.provider.approve(begun, claims, {"sub": claims.get("sub", "1")}), headers
+
+    def session(self, caller):
+        """The cookie of a new session."""
+        if caller.claims:
+            body, headers = self.begin_sign_on(caller.claims)
+            patiently(self.admin.send, "POST", f"{OWN}/session/sign-on/completion", body, **headers)
+        else:
+            if not caller.password:
+                self.admin.call("PUT", f"/v2/users/{caller.name}", {"password": PASSWORD})
+            self.post(f"{OWN}/session", username=caller.name, password=caller.password or PASSWORD)
+        return self.admin.headers["Set-Cookie"].split(";")[0]
+
+    def next_time(self):
+        """A little ahead of the server's clock."""
+        self.time = max(self.time, int(time.time() * 1000)) + 2000
+        return self.time
 
     def post(self, path, /, **body):
         return self.admin.call("POST", path, body)
@@ -142,10 +246,11 @@ class Site(Nodes):
 
     def start_job(self, model, kind, **variables):
         self.post("/v2/process-instances", processDefinitionId=model, variables={"kind": kind, **variables})
-        kind = f"thalweg:{kind}" if model == "built-in" else kind
-        return self.post("/v2/jobs/activation", type=kind, timeout=3_600_000, maxJobsToActivate=1, withLease=True)[
-            "jobs"
-        ][0]
+        return self.activate(f"thalweg:{kind}" if model == "built-in" else kind)
+
+    def activate(self, kind):
+        body = {"type": kind, "timeout": 3_600_000, "maxJobsToActivate": 1, "withLease": True}
+        return self.post("/v2/jobs/activation", **body)["jobs"][0]
 
     def fill(self):
         """Gives every search something to find."""
@@ -159,6 +264,9 @@ class Site(Nodes):
         body = b"".join(form("resources", *file)[0].removesuffix(b"--part--\r\n") for file in files.items())
         deployed = self.admin.call("POST", "/v2/deployments", body + b"--part--\r\n", form("", "", "")[1])
         self.known["formKey"] = next(item["form"]["formKey"] for item in deployed["deployments"] if item.get("form"))
+        self.admin.deploy(models())
+        webhook = {"secret": "whsec_" + base64.b64encode(HOOK_KEY).decode()}
+        self.admin.call("PUT", f"{OWN}/schedules/hooked", {"processDefinitionId": "instant", "webhook": webhook})
         ruled = {"processDefinitionId": "ruled", "variables": {"budget": 1}}
         key = self.callers["developer"].call("POST", "/v2/process-instances", ruled)["processInstanceKey"]
         self.post(f"{OWN}/process-instances/{key}/variables", variables={"a": 1}, reason="a")
@@ -167,6 +275,7 @@ class Site(Nodes):
         lease = {"jobLeaseToken": job["jobLeaseToken"]}
         self.post(f"{OWN}/jobs/{job['jobKey']}/lock", **lease, name="sample")
         self.post(f"{OWN}/jobs/{job['jobKey']}/log", **lease, entries=[{"sequence": 1, "text": "a"}])
+        self.post(f"{OWN}/jobs/{job['jobKey']}/whole-log", **lease, offset=0, length=1, frames="AAAA")
         # A busy machine raises alarms too, so their lists cannot be expected to be empty.
         job = self.start_job("built-in", "alarm", arguments={})
         self.post(f"{OWN}/jobs/{job['jobKey']}/alarm", jobLeaseToken=job["jobLeaseToken"], name="sample", summary="a")
@@ -210,15 +319,14 @@ class Site(Nodes):
             "{tenantId}": ("POST", "/v2/cluster-variables/tenants/%3Cdefault%3E", variable),
             "{collection}": ("PUT", f"{OWN}/objects/documents/sample", 1),
             "job-types": ("PUT", f"{OWN}/job-limits/job-types/sample", {"concurrency": 1000}),
-            "drafts": ("PUT", f"{OWN}/drafts/sample", {"text": "a"}),
             "subscriptions": ("PUT", f"{OWN}/subscriptions/sample", {}),
             "secrets": ("PUT", f"{OWN}/secrets/sample", {"value": "a value"}),
             "plugins": ("POST", f"{OWN}/plugins", self.package(), "application/zip"),
         }
 
     @staticmethod
-    def package():
-        return zipped({"plugin.json": json.dumps(PLUGIN), "page.html": "a"})
+    def package(name="sample"):
+        return zipped({"plugin.json": json.dumps(PLUGIN | {"id": name}), "page.html": "a"})
 
     def parameter(self, collection, name):
         """Something that exists. `forget` has it made anew."""
