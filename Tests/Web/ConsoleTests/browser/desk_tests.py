@@ -116,6 +116,17 @@ class DeskTests(BrowserTest):
         answer(page, "Run", code="7")
         expect(card(page, "Results")).to_contain_text('"total": 8')
 
+    def test_run_that_a_handler_has_ended_is_listed_as_failed(self):
+        steps = "[{if: fails, fail: {code: BAD, end: true}}, {wait: 1h}]"
+        self.desk.deploy("ending.bundle.yaml", f"name: ending\ninputs: {{fails: boolean}}\nsteps: {steps}")
+        failed, canceled = self.desk.ended(self.api.start("ending", fails=True)), self.api.start("ending", fails=False)
+        self.api.ask("POST", f"/v2/process-instances/{canceled}/cancellation", {})
+        page = self.visit("runs?bundle=ending")
+        for state, key, word in [("failed", failed, "Failed"), ("canceled", canceled, "Cancelled")]:
+            page.get_by_label("State").select_option(state)
+            expect(page.locator("tbody .row-link")).to_have_text([key])
+            expect(page.locator("tbody .sign")).to_have_text([word])
+
     def test_schedule_is_paused_backfilled_and_run(self):
         page = self.visit("schedules")
         press(page, "Add a schedule")

@@ -16,9 +16,14 @@ export const helperPrefix = 'thalweg-sync-';
 const byID = { field: 'processDefinitionId' };
 const open = { $in: ['ACTIVE', 'SUSPENDED'] };
 
-/** A run has failed while it waits at an incident. */
+const stopped = { state: open, hasIncident: true };
+/** A `fail` step has ended the run. Only its variable tells that from a cancellation. */
+export const endedAsFailed = { state: 'TERMINATED', variables: [{ name: '_failure', value: { $exists: true } }] };
+
+/** A run that is `stopped` waits at an incident, and so needs an operator. */
 export const runFilters = {
-    failed: { state: open, hasIncident: true },
+    failed: { $or: [stopped, endedAsFailed] },
+    stopped,
     running: { state: open, hasIncident: false },
     completed: { state: 'COMPLETED' },
     canceled: { state: 'TERMINATED' },
@@ -58,16 +63,28 @@ export async function latestVersion(reader, { processDefinitionId, tenantId }) {
     return (await reader.search(definitionsPath, filter, { limit: 1 })).items[0];
 }
 
+/** Says of each run whether it `hasFailed` for good. */
+export async function markFailures(reader, runs) {
+    const ended = runs.filter(run => run.state === 'TERMINATED');
+    if (ended.length === 0) return;
+    const filter = { ...endedAsFailed, processInstanceKey: { $in: ended.map(run => run.processInstanceKey) } };
+    const { items } = await reader.search(runsPath, filter, { limit: ended.length });
+    const keys = new Set(items.map(run => run.processInstanceKey));
+    for (const run of ended) run.hasFailed = keys.has(run.processInstanceKey);
+}
+
 /** @param {{processDefinitionId: string}[]} bundles */
-export function searchRuns(reader, bundles, filter, page) {
+export async function searchRuns(reader, bundles, filter, page) {
     // An empty list would be no condition.
     if (bundles.length === 0) return { items: [], page: { totalItems: 0 } };
     const ids = [...new Set(bundles.map(bundle => bundle.processDefinitionId))];
-    return reader.search(runsPath, { processDefinitionId: { $in: ids }, ...filter }, page);
+    const found = await reader.search(runsPath, { processDefinitionId: { $in: ids }, ...filter }, page);
+    await markFailures(reader, found.items);
+    return found;
 }
 
 export async function countFailedRuns(reader, kept) {
-    return (await searchRuns(reader, await allBundles(reader, kept), runFilters.failed, { limit: 1 })).page;
+    return (await searchRuns(reader, await allBundles(reader, kept), runFilters.stopped, { limit: 1 })).page;
 }
 
 export const idOf = ({ tenantId, processDefinitionId }) => `${tenantId} ${processDefinitionId}`;
@@ -94,8 +111,8 @@ export async function lastRuns(reader, bundles, filter, known = new Map()) {
     return found;
 }
 
-export function runState({ state, hasIncident, endDate }) {
-    if (hasIncident && !endDate) return 'FAILED';
+export function runState({ state, hasIncident, endDate, hasFailed }) {
+    if (hasFailed || (hasIncident && !endDate)) return 'FAILED';
     return { ACTIVE: 'RUNNING', TERMINATED: 'CANCELED' }[state] ?? state;
 }
 
@@ -119,6 +136,6 @@ export const runColumns = now => ({
     lasted: {
         title: t('column.lasted'),
         kind: 'number',
-        cell: run => (runState(run) === 'FAILED' ? '–' : duration(lengthOf(run, now))),
+        cell: run => (run.hasIncident && !run.endDate ? '–' : duration(lengthOf(run, now))),
     },
 });

@@ -67,7 +67,7 @@ async function load(reader, console) {
         item,
         failed: reader.count(bundles.runsPath, earlier),
         outline: outlineOf(reader, item.processDefinitionKey),
-        runs: reader.search(bundles.runsPath, own, { limit: shownRuns, sort: bundles.newestFirst }),
+        runs: bundles.searchRuns(reader, [item], own, { limit: shownRuns, sort: bundles.newestFirst }),
         schedules: reader.search('/thalweg/v1/schedules/search', own, { sort: { field: 'name' } }),
     });
 }

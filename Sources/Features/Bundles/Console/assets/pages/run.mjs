@@ -1,7 +1,7 @@
 // One run of a bundle: its steps, log, inputs and results, and the ways on from a failure.
 
 import { allOf, command } from '../api.mjs';
-import { latestVersion, lengthOf, runSign, runState, scheduleOf } from '../bundles.mjs';
+import { latestVersion, lengthOf, markFailures, runSign, scheduleOf } from '../bundles.mjs';
 import { h } from '../element.mjs';
 import { duration } from '../figures.mjs';
 import { formButton } from '../forms.mjs';
@@ -32,6 +32,7 @@ async function load(reader, console) {
         location.replace(linkTo('instance', key));
         return undefined;
     }
+    await markFailures(reader, [run]);
     const incidents = `/v2/process-instances/${key}/incidents/search`;
     return allOf({
         run,
@@ -109,7 +110,7 @@ function head(console, run) {
     const sign = isWaiting(console.data) ? stateSign('WAITING', 'runstate') : runSign(run);
     const details = [
         moment(run.startDate, console.now),
-        runState(run) !== 'FAILED' && duration(lengthOf(run, console.now)),
+        (run.endDate || !run.hasIncident) && duration(lengthOf(run, console.now)),
         `${t('column.version')} ${run.processDefinitionVersion}`,
         schedule && link(`${t('runs.schedule')} ${schedule}`, linkToItem('schedules', schedule, tenantId)),
         parent && link(t('runs.caller'), linkTo('run', parent)),

@@ -1,7 +1,7 @@
 // The runs of all bundles, the newest first.
 
 import { allOf } from '../api.mjs';
-import { allBundles, onNews, runColumns, runFilters, searchRuns } from '../bundles.mjs';
+import { allBundles, endedAsFailed, newestFirst, onNews, runColumns, runFilters, runsPath, searchRuns } from '../bundles.mjs';
 import { h } from '../element.mjs';
 import { counted } from '../figures.mjs';
 import { filterBar, pageAt, pager, setFilter, textFilter } from '../lists.mjs';
@@ -19,6 +19,16 @@ async function quickly(reader, bundles, { hasIncident, ...filter }) {
     if (hasIncident !== false) return { ...filter, hasIncident };
     const { items } = await searchRuns(reader, bundles, { ...filter, hasIncident: true }, { limit: failedLimit });
     if (items.length === failedLimit) return { ...filter, hasIncident };
+    const keys = items.map(run => run.processInstanceKey);
+    return keys.length > 0 ? { ...filter, processInstanceKey: { $notIn: keys } } : filter;
+}
+
+/** No filter asks for the lack of a variable. Older runs that have ended as failed stay in the list, marked as such. */
+async function withoutFailed(reader, bundles, filter) {
+    if (filter.state !== 'TERMINATED' || bundles.length === 0) return filter;
+    const ids = [...new Set(bundles.map(bundle => bundle.processDefinitionId))];
+    const failed = { ...filter, processDefinitionId: { $in: ids }, ...endedAsFailed };
+    const { items } = await reader.search(runsPath, failed, { limit: 500, sort: newestFirst });
     const keys = items.map(run => run.processInstanceKey);
     return keys.length > 0 ? { ...filter, processInstanceKey: { $notIn: keys } } : filter;
 }
@@ -42,9 +52,10 @@ async function load(reader, { kept, route: { query } }) {
     const bundle = bundles.find(one => one.processDefinitionId === query.bundle);
     const page = pageAt(query, 'processInstanceKey');
     const own = { processDefinitionId: query.bundle, tenantId: query.tenant };
+    const filter = await withoutFailed(reader, chosen, await quickly(reader, chosen, runFilter(query)));
     return allOf({
         bundles,
-        runs: searchRuns(reader, chosen, await quickly(reader, chosen, runFilter(query)), page),
+        runs: searchRuns(reader, chosen, filter, page),
         // These only give suggestions.
         outline: bundle && outlineOf(reader, bundle.processDefinitionKey),
         schedules: reader.search('/thalweg/v1/schedules/search', own, { sort: { field: 'name' } }),

@@ -9,7 +9,7 @@ const shownRows = 6;
 
 async function load(reader, { kept }) {
     const bundles = await allBundles(reader, kept);
-    const failed = await searchRuns(reader, bundles, runFilters.failed, { limit: shownRows, sort: newestFirst });
+    const failed = await searchRuns(reader, bundles, runFilters.stopped, { limit: shownRows, sort: newestFirst });
     const keys = failed.items.map(run => run.processInstanceKey);
     const filter = { state: 'ACTIVE', processInstanceKey: { $in: keys } };
     const incidents = keys.length > 0 ? (await reader.search('/v2/incidents/search', filter)).items : [];
@@ -20,7 +20,7 @@ function view({ hasBundles, failed, incidents }, { now }) {
     const incidentOf = run => incidents.find(incident => incident.processInstanceKey === run.processInstanceKey);
     const message = incident => incident && `${incident.elementId}: ${incident.errorMessage.slice(0, 160)}`;
     return {
-        figures: hasBundles && figure(t('runs.figure'), failed.page, '#/runs?state=failed', true),
+        figures: hasBundles && figure(t('runs.figure'), failed.page, '#/runs?state=stopped', true),
         urgent:
             failed.items.length > 0 &&
             tableCard({

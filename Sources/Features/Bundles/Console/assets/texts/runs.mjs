@@ -6,6 +6,7 @@ export const runTexts = {
     'page.syncs': ['Syncs', 'Abgleiche'],
     'runstate.RUNNING': ['Running', 'Läuft'],
     'runstate.FAILED': ['Failed', 'Fehlgeschlagen'],
+    'runstate.STOPPED': ['Failed, not ended', 'Fehlgeschlagen, nicht beendet'],
     'runstate.COMPLETED': ['Completed', 'Abgeschlossen'],
     'runstate.CANCELED': ['Cancelled', 'Abgebrochen'],
     'runstate.SUSPENDED': ['Suspended', 'Angehalten'],
@@ -28,8 +29,9 @@ export const runTexts = {
     'bundles.versions': ['Diagram and versions', 'Diagramm und Versionen'],
     'bundles.no-schedules': ['No schedule or trigger starts it.', 'Kein Zeitplan und kein Auslöser startet es.'],
     'runs.hint': [
-        'Each start of a bundle. A failed run waits until you retry or cancel it.',
-        'Jeder Start eines Bundles. Ein fehlgeschlagener Lauf wartet, bis Sie ihn wiederholen oder abbrechen.',
+        'Each start of a bundle. A failed run waits until you retry or cancel it, unless a handler has ended it.',
+        'Jeder Start eines Bundles. Ein fehlgeschlagener Lauf wartet, bis Sie ihn wiederholen oder abbrechen, ' +
+            'sofern ihn keine Fehlerbehandlung beendet hat.',
     ],
     'runs.empty': [
         'Nothing has run yet. Start a bundle on the page Bundles.',

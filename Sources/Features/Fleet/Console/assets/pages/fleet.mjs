@@ -128,7 +128,7 @@ function clusterCard(console, member) {
             h('span', { class: 'light', 'aria-hidden': 'true' }),
             t(`cluster.${state}`),
             look.failed?.totalItems > 0 &&
-                link(counted('fleet.failed-runs', look.failed), linkToCluster(member?.name, '#/runs?state=failed')),
+                link(counted('fleet.failed-runs', look.failed), linkToCluster(member?.name, '#/runs?state=stopped')),
             alarms.length > 0 &&
                 link(t('fleet.alarms', { count: alarms.length }), linkToCluster(member?.name, '#/alarms')),
         ),

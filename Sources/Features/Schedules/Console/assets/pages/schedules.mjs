@@ -35,7 +35,7 @@ const list = {
     async load(reader, console) {
         const found = await resources.searchByName(reader, console, '/thalweg/v1/schedules/search');
         const busy = found.items.filter(schedule => schedule.runningRuns > 0);
-        return { ...found, failed: (await searchRuns(reader, busy, runFilters.failed, { limit: 200 })).items };
+        return { ...found, failed: (await searchRuns(reader, busy, runFilters.stopped, { limit: 200 })).items };
     },
     actions: console => mayChange(console) && button(t('schedules.add'), () => askToAdd(console), { kind: 'primary' }),
     columns: console => [
