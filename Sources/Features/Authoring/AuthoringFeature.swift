@@ -18,7 +18,7 @@ package struct AuthoringFeature: Feature {
 
     package var routes: [Route] {
         TrialRoutes.routes + DeployedFileRoutes.routes + DraftRoutes.routes
-            + [JobKindRoute.route, ConditionalDeploymentRoute.route(deployments)]
+            + [JobKindRoute.route, FunctionRoute.route, ConditionalDeploymentRoute.route(deployments)]
     }
 
     /// Only the routes of drafts read them, and only the caller's own.

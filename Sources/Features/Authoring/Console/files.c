@@ -146,6 +146,30 @@ static const void *const files[] = {
     "assets/texts/modeler.mjs", (const unsigned char[]){
 #embed "assets/texts/modeler.mjs"
     , 0},
+    "assets/editor/names.mjs", (const unsigned char[]){
+#embed "assets/editor/names.mjs"
+    , 0},
+    "assets/editor/notes.mjs", (const unsigned char[]){
+#embed "assets/editor/notes.mjs"
+    , 0},
+    "assets/editor/offers.mjs", (const unsigned char[]){
+#embed "assets/editor/offers.mjs"
+    , 0},
+    "assets/editor/expression.mjs", (const unsigned char[]){
+#embed "assets/editor/expression.mjs"
+    , 0},
+    "assets/decision-editor/sheets.mjs", (const unsigned char[]){
+#embed "assets/decision-editor/sheets.mjs"
+    , 0},
+    "assets/decision-editor/exchange.mjs", (const unsigned char[]){
+#embed "assets/decision-editor/exchange.mjs"
+    , 0},
+    "assets/decision-editor/table.mjs", (const unsigned char[]){
+#embed "assets/decision-editor/table.mjs"
+    , 0},
+    "assets/css/decision-table.css", (const unsigned char[]){
+#embed "assets/css/decision-table.css"
+    , 0},
     0,
 };
 

@@ -92,6 +92,36 @@ class EditorTests(BrowserTest):
         self.node.client.complete(instance)
         eventually(lambda: self.node.client.search("element-instances", elementId="EndEvent_1", state="COMPLETED"))
 
+    def test_an_expression_has_room_and_is_completed_and_checked(self):
+        key = self.node.client.deploy(example("order-process"))["order-process"]
+        page = self.open(self.node, f"editor/{key}?step=Task_CancelOrder")
+        canvas = page.get_by_role("application").bounding_box()
+        self.assertGreater(canvas["width"] * canvas["height"], 0.5 * 1440 * 900)
+        press(page.get_by_role("group", name="Input"), "Add")
+        page.get_by_role("group", name="Input").get_by_label("Name").last.fill("due")
+        value = page.get_by_role("group", name="Input").get_by_label("Value").last
+        value.press_sequentially("=1 // fee\n+ tot")
+        value.press("Enter")
+        expect(value).to_have_value("=1 // fee\n+ total")
+        value.press_sequentially(" + suum(2)")
+        expect(page.locator(".pair .field-note")).to_contain_text("There is no function 'suum'")
+        self.look(page, "editor-expression")
+        press(page, "Pages")
+        self.assertTrue(page.locator(".menu").evaluate("menu => menu.scrollHeight <= menu.clientHeight"))
+
+    def test_rules_are_pasted_from_a_spreadsheet_and_copied(self):
+        page = self.open(self.node, "editor/new-decision")
+        press(page, "Paste rules")
+        answer(page, "Paste rules", Rules="gold\tfree\nsilver\thalf")
+        press(page, "Rule 1: Delete")
+        press(page, "2")
+        press(page, "Copy 1 rule")
+        press(page, "Rule 1: Insert a rule above")
+        page.get_by_label("Rule 1, Input 1").press("Control+v")
+        for rule, tier in enumerate(["silver", "gold", "silver"], 1):
+            expect(page.get_by_label(f"Rule {rule}, Input 1")).to_have_value(f'"{tier}"')
+        self.look(page, "editor-rules")
+
     @long
     def test_a_file_keeps_what_the_modeler_does_not_know(self):
         text = example("one-task", "foreign").replace("<zeebe:task", '<x:y xmlns:x="urn:x"><!-- z --></x:y><zeebe:task')

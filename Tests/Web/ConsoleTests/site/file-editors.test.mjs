@@ -100,7 +100,9 @@ test('random edits of a table keep its cells with their rules and columns', () =
                 },
                 () => {
                     expected[row][column] = `< "&${step}"`;
-                    edit((...parts) => dmn.setCell(...parts, row, 'input', column, expected[row][column]), expected);
+                    const rule = table => dmn.childrenNamed(table, 'rule')[row];
+                    const text = expected[row][column];
+                    edit((document, table) => dmn.setCell(document, rule(table), 'input', column, text), expected);
                 },
             ])();
             assert.deepEqual(grid(), expected);

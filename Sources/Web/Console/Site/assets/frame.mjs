@@ -16,7 +16,7 @@ import { shortTime } from './figures.mjs';
 import { askForm } from './forms.mjs';
 import { chooseZone, isZone, timeZone, zoneNames } from './locale.mjs';
 import { account } from './login.mjs';
-import { menu } from './menu.mjs';
+import { menu, rail } from './menu.mjs';
 import { loadingProblemText, problemText } from './notices.mjs';
 import { isFor } from './pages.mjs';
 import { button, heading, nothing } from './parts.mjs';
@@ -192,6 +192,7 @@ export function frame(console) {
     const isRefused = console.about && !console.isAllowed && console.route.page !== '';
     const isReady = isRefused || state.data !== undefined;
     const colour = colourOf(console.colour, console.about);
+    const fills = !isRefused && page.fillsWindow?.(console);
     return [
         h(
             'a',
@@ -208,13 +209,14 @@ export function frame(console) {
         ),
         h(
             'header',
-            { class: 'side', key: 'side', 'data-colour': colour },
+            { class: fills && !console.local.hasMenu ? 'side is-narrow' : 'side', key: 'side', 'data-colour': colour },
             h(
                 'a',
                 { class: 'brand', href: '#/' },
                 h('img', { src: icon, alt: '', width: 26, height: 26 }),
                 'Thalweg',
             ),
+            fills && rail(console),
             whichCluster(console, colour),
             (!console.about || isFor('instances', console)) && searchField(console),
             menu(console),
@@ -230,7 +232,7 @@ export function frame(console) {
             isReady
                 ? h(
                       'div',
-                      { class: 'page', key: `${console.route.page} ${console.route.key}` },
+                      { class: fills ? 'page is-filling' : 'page', key: `${console.route.page} ${console.route.key}` },
                       described(isRefused ? refusal : page.view, console),
                   )
                 : !state.error && h('p', { class: 'loading', key: 'loading' }, t('loading')),

@@ -6,7 +6,6 @@ import { hasText, t } from './text.mjs';
 
 /** So many entries need no headings. */
 const shortLength = 10;
-const openAtFirst = ['processes', 'jobs'];
 
 /** On a narrow screen the menu is one row: it moves to the page that was opened, and is then left to the reader. */
 function showCurrent(node) {
@@ -19,22 +18,39 @@ function showCurrent(node) {
 }
 
 /** The section of the page that is shown is open, unless the reader has folded it there. */
-function fold(console, name, current, badge) {
+function fold(console, name, current) {
     const mark = `section ${name}`;
     const kept = localStorage.getItem(mark);
-    // A third open section would push the last headings out of sight.
-    const isUsual = openAtFirst.includes(name) && [sections[0], undefined, ...openAtFirst].includes(current);
+    // A second open section would push the last headings out of a window of 900 pixels.
+    const isUsual = name === sections[1] && [sections[0], undefined].includes(current);
     const isOpen = name === current ? !console.local[mark] : kept ? kept === 'open' : isUsual;
     const onclick = () => {
         localStorage.setItem(mark, isOpen ? 'folded' : 'open');
         console.change({ [mark]: isOpen });
     };
     const props = { type: 'button', 'aria-expanded': String(isOpen), onclick };
-    return h('button', props, t(`section.${name}`), !isOpen && badge);
+    return h('button', props, t(`section.${name}`));
+}
+
+const raisedAlarms = ({ status }) => status.data?.alarms.items.filter(alarm => alarm.state === 'raised').length;
+
+/** What is left of the menu beside a page that fills the window. */
+export function rail(console) {
+    const { hasMenu = false } = console.local;
+    const count = raisedAlarms(console);
+    const onclick = () => console.change({ hasMenu: !hasMenu });
+    const toggle = { type: 'button', class: 'tool', 'aria-label': t('menu'), 'aria-expanded': String(hasMenu) };
+    const alarms = { class: 'count is-bad', href: '#/alarms', title: t('page.alarms') };
+    return h(
+        'div',
+        { class: 'rail', key: 'rail' },
+        h('button', { ...toggle, onclick }, hasMenu ? '«' : '☰'),
+        count > 0 && !hasMenu && h('a', alarms, h('span', { class: 'unseen' }, `${t('page.alarms')} `), count),
+    );
 }
 
 export function menu(console) {
-    const raised = console.status.data?.alarms.items.filter(alarm => alarm.state === 'raised').length;
+    const raised = raisedAlarms(console);
     const badge = page => page === 'alarms' && raised > 0 && [' ', h('span', { class: 'count is-bad' }, raised)];
     const current = entryOf(console.route.page);
     const entry = page =>
@@ -49,7 +65,7 @@ export function menu(console) {
     const section = (pages, index) => {
         const name = sections[index];
         const folds = pages.length > 0 && shown.flat().length > shortLength && hasText(`section.${name}`);
-        const head = folds && fold(console, name, currentSection, pages.map(badge));
+        const head = folds && fold(console, name, currentSection);
         return h('div', { key: name }, head, pages.map(entry));
     };
     return h('nav', { class: 'menu', 'aria-label': t('menu'), changed: showCurrent }, shown.map(section));

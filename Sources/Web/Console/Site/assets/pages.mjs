@@ -18,6 +18,7 @@ import { t } from './text.mjs';
  * - `title`, `view`, and `load`, which asks for what it shows: functions of the console
  * - `news`: the filter of the events that have it load again, at most once in `pace` milliseconds
  * - `every` how many milliseconds it loads without events, and `quiet` how many while it gets them
+ * - `fillsWindow`: optionally, a function of the console that says whether the menu makes way for the page
  */
 const entries = new Map(menus.flatMap(menu => menu.pages).map(entry => [entry.name, entry]));
 

@@ -3,7 +3,7 @@
 import { seesCluster } from '../rights.mjs';
 
 export const pages = [
-    { name: 'alarms', isFor: seesCluster, section: 'cluster', order: 20, key: 'a' },
+    { name: 'alarms', isFor: seesCluster, section: 'work', order: 90, key: 'a' },
 ];
 
 export const panels = [{ name: 'alarms', isFor: seesCluster, order: 30 }];

@@ -51,6 +51,7 @@ export class DecisionDocument {
         this.tree = parseTree(source);
         [this.root] = this.tree.children;
         this.ids = new Set(this.root.descendants().map(tag => tag.get('id')));
+        this.lastNumbers = new Map();
     }
 
     get decisions() {
@@ -62,8 +63,9 @@ export class DecisionDocument {
     }
 
     newID(stem) {
-        let number = 1;
+        let number = this.lastNumbers.get(stem) ?? 1;
         while (this.ids.has(`${stem}_${number}`)) number += 1;
+        this.lastNumbers.set(stem, number);
         this.ids.add(`${stem}_${number}`);
         return `${stem}_${number}`;
     }
@@ -107,10 +109,22 @@ export function removeColumn(table, side, index) {
     for (const rule of childrenNamed(table, 'rule')) childrenNamed(rule, `${side}Entry`)[index]?.remove();
 }
 
-export function addRule(document, table) {
-    const rule = document.create(table, 'rule', { id: document.newID('DecisionRule') });
+/** Before the rule `next`, or at the end. */
+export function addRule(document, table, next) {
+    const rule = document.create(table, 'rule', { id: document.newID('DecisionRule') }, next);
     for (const side of ['input', 'output']) childrenNamed(table, side).forEach(() => addEntry(document, rule, side));
     childrenNamed(table, 'annotation').forEach(() => document.ensure(document.create(rule, 'annotationEntry'), 'text'));
+    return rule;
+}
+
+/** Below the rule, with all that it has. */
+export function duplicateRule(document, table, index) {
+    const [rule, next] = childrenNamed(table, 'rule').slice(index);
+    const [copy] = parseTree(String(rule)).children;
+    for (const tag of copy.descendants().filter(one => one.get('id'))) {
+        tag.set('id', document.newID(tag.get('id').replace(/_[^_]*$/, '') || 'Rule'));
+    }
+    table.insert(copy, next);
 }
 
 /** One step up (-1) or down (1). */
@@ -122,8 +136,7 @@ export function moveRule(table, index, by) {
 }
 
 /** A rule that lacks cells gets them. */
-export function setCell(document, table, index, side, column, text) {
-    const rule = childrenNamed(table, 'rule')[index];
+export function setCell(document, rule, side, column, text) {
     while (childrenNamed(rule, `${side}Entry`).length <= column) addEntry(document, rule, side);
     document.ensure(childrenNamed(rule, `${side}Entry`)[column], 'text').text = text;
 }

@@ -4,6 +4,7 @@
 import { h } from '../element.mjs';
 import { render } from '../render.mjs';
 import { t } from '../text.mjs';
+import { offerKeys, offerList, scrollToChosen } from './offers.mjs';
 import { tokensOf } from './yaml.mjs';
 
 export class CodeArea {
@@ -41,19 +42,6 @@ export class CodeArea {
 
     draw() {
         const { offer } = this;
-        const option = (item, index) =>
-            h(
-                'li',
-                {
-                    id: `completion-${index}`,
-                    role: 'option',
-                    'aria-selected': String(index === offer.index),
-                    onpointerdown: event => event.preventDefault(),
-                    onclick: () => this.accept(item),
-                },
-                h('code', null, item.label),
-                item.description && h('small', null, item.description),
-            );
         const area = h('textarea', {
             'aria-label': t('editor.source'),
             'aria-describedby': 'editor-keys',
@@ -72,7 +60,6 @@ export class CodeArea {
             },
             onblur: () => this.close(),
         });
-        const list = { id: 'completions', role: 'listbox', tabindex: -1, 'aria-label': t('editor.completions') };
         render(
             this.frame,
             h(
@@ -85,7 +72,7 @@ export class CodeArea {
                     area,
                 ),
             ),
-            offer && h('ul', list, offer.items.map(option)),
+            offer && offerList(offer, item => this.accept(item)),
         );
         this.place();
     }
@@ -116,8 +103,7 @@ export class CodeArea {
         const isAbove = box.bottom + list.offsetHeight > innerHeight && box.top > list.offsetHeight;
         list.style.left = `${Math.max(0, Math.min(box.left - frame.left, frame.width - list.offsetWidth))}px`;
         list.style.top = `${(isAbove ? box.top - list.offsetHeight - 2 : box.bottom + 2) - frame.top}px`;
-        const chosen = list.children[this.offer.index];
-        list.scrollTop = chosen.offsetTop + chosen.offsetHeight - list.clientHeight;
+        scrollToChosen(list, this.offer);
     }
 
     suggest() {
@@ -168,20 +154,11 @@ export class CodeArea {
     /** Tab mostly keeps its meaning, so that the keyboard is never trapped. */
     keyPressed(event) {
         const { offer } = this;
-        const choose = by => () => {
-            offer.index = (offer.index + by + offer.items.length) % offer.items.length;
-            this.draw();
-        };
-        const accept = () => this.accept(offer.items[offer.index]);
         const hasLines = this.text.slice(this.area.selectionStart, this.area.selectionEnd).includes('\n');
         const inText = { Enter: () => this.breakLine(), Tab: hasLines && (() => this.indent(!event.shiftKey)) };
-        const inList = {
-            ArrowDown: choose(1),
-            ArrowUp: choose(-1),
-            Enter: accept,
-            Tab: accept,
-            Escape: () => this.close(),
-        };
+        const listener = { draw: () => this.draw(), accept: item => this.accept(item), close: () => this.close() };
+        const keys = offer && offerKeys(offer, listener);
+        const inList = { ...keys, Tab: keys?.Enter };
         const action = (event.ctrlKey ? { ' ': () => this.suggest() } : offer ? inList : inText)[event.key];
         if (action && !event.isComposing) {
             event.preventDefault();

@@ -4,17 +4,29 @@ import { h } from '../element.mjs';
 import { numberText, readNumber } from '../locale.mjs';
 import { button, choice, field, suggested, word } from '../parts.mjs';
 import { hasText, t } from '../text.mjs';
+import { expressionField, fieldNotes } from './expression.mjs';
+import { notesByText, notesOf } from './notes.mjs';
 
-function pairRows({ label, value: rows, columns = ['modeler.pair-name', 'modeler.pair-value'] }, set) {
+/**
+ * What the controls of some properties need: the `draft`, and the `notesOf` a text.
+ * @param {Array<string | undefined>} ids under which the server's findings name their element
+ */
+export function contextOf(draft, ids, properties) {
+    const own = notesOf(draft.report).filter(note => note.elementId && ids.includes(note.elementId));
+    const fieldsOf = ({ value, isFEEL }) =>
+        [value].flat(2).flatMap(text => (typeof text === 'string' ? { text, isFEEL } : []));
+    return { draft, notesOf: notesByText(own, properties.flatMap(fieldsOf)) };
+}
+
+function pairRows({ label, value: rows, columns = ['modeler.pair-name', 'modeler.pair-value'] }, set, context) {
     const cell = (row, index, column) =>
-        h('input', {
+        expressionField(context.draft, {
             value: row[column],
-            class: 'is-code',
-            spellcheck: 'false',
+            set: text => set({ index, values: row.map((old, at) => (at === column ? text : old)) }, true),
+            isLine: column === 0,
+            notes: context.notesOf(row[column]),
             placeholder: t(columns[column]),
             'aria-label': `${t(columns[column])} ${index + 1}`,
-            oninput: ({ target }) =>
-                set({ index, values: row.map((old, at) => (at === column ? target.value : old)) }, true),
         });
     const line = (row, index) =>
         h(
@@ -25,6 +37,7 @@ function pairRows({ label, value: rows, columns = ['modeler.pair-name', 'modeler
                 kind: 'plain',
                 'aria-label': t('modeler.remove-row', { row: index + 1 }),
             }),
+            fieldNotes(context.notesOf(row[1])),
         );
     return h(
         'fieldset',
@@ -35,43 +48,65 @@ function pairRows({ label, value: rows, columns = ['modeler.pair-name', 'modeler
     );
 }
 
-function textControl({ name, label, hint, value, control: kind, isLate, suggestions }, set) {
+/** For an id, a number, or one of some names. */
+function lineControl({ name, label, hint, value, control: kind, isLate, suggestions }, set) {
     const isNumber = kind === 'number';
     const shown = isNumber ? numberText(value) : value;
     const read = text => (isNumber && !text.startsWith('=') ? (readNumber(text) ?? (text && '?')) : text);
     // An id or a number is checked when it is complete. One that is refused goes back to what it was.
     const onchange = ({ target }) => set(read(target.value.trim())) || (target.value = shown);
     const list = suggestions && `suggested-${encodeURIComponent(name)}`;
-    const props = {
+    const input = h('input', {
         value: shown,
         list,
         'data-property': name,
-        class: kind !== 'lines' && kind !== 'text' && 'is-code',
+        class: 'is-code',
         autocomplete: 'off',
         spellcheck: 'false',
         ...(isLate || isNumber
             ? { onchange, 'data-late': true }
             : { oninput: ({ target }) => set(target.value, true) }),
-    };
-    const hasLines = kind === 'lines' || kind === 'code';
-    const input = hasLines ? h('textarea', { rows: name === 'name' ? 1 : 2, ...props }) : h('input', props);
+    });
     return [field(label, input, hint), suggested(list, suggestions)];
+}
+
+function textControl(property, set, { draft, notesOf: notesOfText }) {
+    const { name, label, hint, value, control: kind, isFEEL, suggestions } = property;
+    const isLate = property.isLate || kind === 'number';
+    const notes = notesOfText(value);
+    // An input would drop line breaks. A field that changed its kind while it is typed in would lose the focus.
+    const isPlain = isLate ? !value.startsWith('=') && name !== 'computed-options' : Boolean(suggestions);
+    if (isPlain && !value.includes('\n')) return [lineControl(property, set), fieldNotes(notes)];
+    const read = text => (kind === 'number' && !text.startsWith('=') ? (readNumber(text) ?? (text && '?')) : text);
+    const area = expressionField(draft, {
+        value,
+        set: text => set(read(text), !isLate),
+        isFEEL,
+        isLate,
+        isLine: kind !== 'lines' && kind !== 'code',
+        notes,
+        'data-property': name,
+        class: (kind === 'lines' || kind === 'text') && !value.startsWith('=') ? 'is-text' : 'is-code',
+    });
+    return [field(label, area, hint), fieldNotes(notes)];
 }
 
 /**
  * @param {object} property has a `name`, which finds its texts unless it has a `label` and a `hint`, and a `value`.
- *     It may have `options`, whose texts are in `group`; `suggestions`; `isLate`; and a `control`: `text`, `lines`,
- *     `code`, `number` (as JSON, an expression, or `?` for neither), `flag` or `pairs`
+ *     It may have `options`, whose texts are in `group`; `suggestions`; `isLate`; `isFEEL`, if it is an expression
+ *     without `=`; and a `control`: `text`, `lines`, `code`, `number` (as JSON, an expression, or `?` for neither),
+ *     `flag` or `pairs`
  * @param {(value: *, isTyping?: boolean) => boolean} set
+ * @param {object} context from `contextOf`
  */
-export function control(property, set) {
+export function control(property, set, context) {
     const { name, value, control: kind, options, group = 'option' } = property;
     const label = property.label ?? t(`property.${name}`);
     const hint = property.hint ?? (hasText(`hint.${name}`) && t(`hint.${name}`));
     const text = option => (hasText(`${group}.${option}`) ? word(group, option) : option.replace(/^=/, '') || '–');
     if (options) return choice(label, value, options.map(option => [option, text(option)]), set, hint);
-    if (kind === 'pairs') return pairRows({ ...property, label }, set);
-    if (kind !== 'flag') return textControl({ ...property, label, hint }, set);
+    if (kind === 'pairs') return pairRows({ ...property, label }, set, context);
+    if (kind !== 'flag') return textControl({ ...property, label, hint }, set, context);
     const onchange = ({ target }) => set(target.checked);
     return h('label', { class: 'flag' }, h('input', { type: 'checkbox', checked: value, onchange }), ' ', label);
 }

@@ -5,8 +5,18 @@ import { h, remembering } from '../element.mjs';
 import { button, nothing } from '../parts.mjs';
 import { t } from '../text.mjs';
 import { linkWarning } from './links.mjs';
+import { notesOf } from './notes.mjs';
 
 const remembered = remembering();
+const shownReports = new WeakSet();
+
+/** The findings take their room from the panel above them, where somebody may be typing. */
+const keepFieldInSight = report => () => {
+    if (!report || shownReports.has(report)) return;
+    shownReports.add(report);
+    const field = document.activeElement?.closest('.modeler-panel :is(.pair, .panel-fields > div)');
+    field?.scrollIntoView({ block: 'nearest' });
+};
 
 /** @param {(finding: object) => void} show goes to the place of a finding */
 export function findings(draft, show) {
@@ -20,6 +30,12 @@ export function findings(draft, show) {
             h('button', { type: 'button', class: 'plain', onclick: () => show(finding) }, place(finding)),
             h('span', null, finding.message, ' ', h('small', null, finding.advice)),
         );
+    const warning = text => {
+        const [note] = notesOf({ warnings: [text] });
+        const sign = h('span', { class: 'sign is-warning' }, t('editor.warning'));
+        // A bundle's warnings need their line.
+        return note.elementId && !draft.isBundle ? item(note) : h('li', null, sign, h('span', null, text));
+    };
     const state = !draft.report ? 'ended' : all.length > 0 ? 'bad' : told.length > 0 ? 'warning' : 'done';
     const summary = {
         ended: 'editor.checking',
@@ -27,20 +43,19 @@ export function findings(draft, show) {
         warning: 'editor.warnings',
         done: 'editor.valid',
     }[state];
+    const isBusy = !draft.isChecked && !draft.problem;
     const count = all.length || warnings.size;
     return h(
         'section',
-        { class: 'card findings', key: 'findings', 'aria-busy': String(!draft.isChecked && !draft.problem) },
+        { class: 'card findings', key: 'findings', 'aria-busy': String(isBusy), changed: keepFieldInSight(draft.report) },
         h('h2', null, h('span', { class: `sign is-${state}`, role: 'status' }, t(summary, { count }))),
         draft.problem && h('p', { class: 'problem', role: 'alert' }, draft.problem),
         all.length + warnings.size > 0 &&
             h(
                 'ul',
-                null,
+                { tabindex: 0 },
                 all.map(item),
-                [...warnings].map(text =>
-                    h('li', null, h('span', { class: 'sign is-warning' }, t('editor.warning')), h('span', null, text)),
-                ),
+                [...warnings].map(warning),
             ),
     );
 }
@@ -55,8 +70,8 @@ export function changes(console, draft) {
 }
 
 /** Where the reader has not written the text, its changes are shown only on request. */
-export function changesOnRequest(console, draft) {
-    if (!console.data.latest) return undefined;
-    const show = button(t('editor.show-changes'), () => console.change({ hasChanges: true }));
-    return console.local.hasChanges ? changes(console, draft) : h('p', { key: 'ask' }, show);
+export function changesButton(console) {
+    const { hasChanges } = console.local;
+    const toggle = () => console.change({ hasChanges: !hasChanges });
+    return console.data.latest && button(t(hasChanges ? 'editor.hide-changes' : 'editor.show-changes'), toggle);
 }

@@ -1,6 +1,6 @@
 // The form editor: components to add, the outline, a preview that the server evaluates, and properties.
 
-import { control } from '../editor/controls.mjs';
+import { contextOf, control } from '../editor/controls.mjs';
 import { findings } from '../editor/feedback.mjs';
 import { trial } from '../editor/formats.mjs';
 import { editorOf, tool, toolbar } from '../editor/history.mjs';
@@ -122,19 +122,21 @@ function palette({ session, edit }) {
     return h('div', { class: 'former-palette', role: 'group', 'aria-label': t('modeler.palette') }, buttons);
 }
 
-function panel({ session: { form, place }, edit }) {
+function panel({ session: { form, place }, edit, draft }) {
     const { component } = schema.entryAt(form, place) ?? {};
+    const properties = schema.propertiesAt(form, place);
+    const context = contextOf(draft, [component?.id, component?.key, component?.type], properties);
     const shown = property => {
         const { name } = property;
         const set = (value, isTyping) =>
             edit(next => schema.setPropertyAt(next, place, name, value), isTyping && `${place} ${name}`);
-        return h('div', { key: name }, control(property, set));
+        return h('div', { key: name }, control(property, set, context));
     };
     return h(
         'section',
         { class: 'modeler-panel', 'aria-label': t('modeler.properties') },
         h('h2', null, component ? word('component', component.type) : t('former.form')),
-        h('div', { class: 'panel-fields', key: place }, schema.propertiesAt(form, place).map(shown)),
+        h('div', { class: 'panel-fields', key: place }, properties.map(shown)),
     );
 }
 
@@ -143,20 +145,18 @@ export function formEditorView(console, draft) {
     const { place } = editor.session;
     const change = (label, sign, operation) =>
         tool(label, [sign, ' ', label], () => place && editor.edit(operation), !place);
-    return [
-        h(
-            'div',
-            { class: 'former', key: 'former', onkeydown: editor.onkeydown },
-            toolbar(
-                editor,
-                change(t('editor.up'), '↑', form => schema.moveComponent(form, place, -1)),
-                change(t('editor.down'), '↓', form => schema.moveComponent(form, place, 1)),
-                change(t('modeler.delete'), '×', form => schema.removeComponent(form, place)),
-            ),
-            h('div', { class: 'former-parts' }, palette(editor), outline(editor)),
-            preview(console, draft),
-            panel(editor),
+    return h(
+        'div',
+        { class: 'former', key: 'former', onkeydown: editor.onkeydown },
+        toolbar(
+            editor,
+            change(t('editor.up'), '↑', form => schema.moveComponent(form, place, -1)),
+            change(t('editor.down'), '↓', form => schema.moveComponent(form, place, 1)),
+            change(t('modeler.delete'), '×', form => schema.removeComponent(form, place)),
         ),
+        h('div', { class: 'former-parts' }, palette(editor), outline(editor)),
+        preview(console, draft),
+        panel(editor),
         findings(draft, finding => editor.select([finding.elementId])),
-    ];
+    );
 }

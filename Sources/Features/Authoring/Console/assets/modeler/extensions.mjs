@@ -51,6 +51,7 @@ function argumentRow({ name, type, description, isRequired, values }) {
         label: isRequired ? `${name} *` : name,
         hint: [description?.replaceAll('`', ''), isExpression && '(FEEL)'].filter(Boolean).join(' '),
         control: ['code', 'array', 'object'].includes(type) ? 'code' : undefined,
+        isFEEL: isExpression,
         group: 'argument',
         link: type === 'connection' ? type : undefined,
         options: options.length > 0 ? () => ['', ...options] : undefined,
@@ -103,6 +104,7 @@ const inNode = (tagName, name) => attribute(name, [`thalweg:${tagName}`], nodeOf
 
 const rule = {
     control: 'code',
+    isFEEL: true,
     get: tag => childOf(nodeOf(tag), 'thalweg:selection', 'thalweg:rule')?.text ?? '',
     set(tag, text, document) {
         const selection = document.ensure(nodeOf(tag), 'thalweg:selection');

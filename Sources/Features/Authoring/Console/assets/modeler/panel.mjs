@@ -2,7 +2,7 @@
 
 import { isFlowNode, isSubProcess } from '../diagram/model.mjs';
 import { spokenName } from '../diagram/scene.mjs';
-import { control } from '../editor/controls.mjs';
+import { contextOf, control } from '../editor/controls.mjs';
 import { keyOfLinked, knownNames, linkWarning } from '../editor/links.mjs';
 import { h } from '../element.mjs';
 import { button, choice, field } from '../parts.mjs';
@@ -25,7 +25,11 @@ function linkButton({ console, draft }, element, { link: kind, value: id }, isMi
 function controls(modeler, id) {
     const { data } = modeler.console;
     const jobs = data.catalogue?.jobs;
-    return propertiesOf(modeler.session.document, id, jobs).map(property => {
+    const properties = propertiesOf(modeler.session.document, id, jobs);
+    const parts = modeler.session.document.tags.get(id)?.children ?? [];
+    const inner = parts.filter(tag => /Definition$|Loop|Expression$/.test(tag.name));
+    const context = contextOf(modeler.draft, [id, ...inner.map(tag => tag.get('id'))], properties);
+    return properties.map(property => {
         const { name, link: kind, value } = property;
         const set = (next, isTyping) =>
             modeler.edit(document => setProperty(document, id, name, next, jobs), isTyping && `${id} ${name}`);
@@ -34,7 +38,7 @@ function controls(modeler, id) {
         return h(
             'div',
             { key: name },
-            control({ ...property, suggestions: kind && knownNames(data, kind) }, set),
+            control({ ...property, suggestions: kind && knownNames(data, kind) }, set, context),
             warning && h('p', { class: 'panel-warning' }, warning),
             kind && linkButton(modeler, id, property, Boolean(warning)),
         );
@@ -134,5 +138,11 @@ export function panel(modeler) {
                   details(modeler, element),
               )
             : h('p', { class: 'none' }, t('modeler.select')),
+        h(
+            'details',
+            { class: 'more', key: 'keys' },
+            h('summary', null, t('modeler.key-title')),
+            h('p', { id: 'modeler-keys' }, t('modeler.keys')),
+        ),
     );
 }

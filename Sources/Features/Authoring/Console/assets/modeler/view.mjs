@@ -174,16 +174,13 @@ export function modelerView(console, draft) {
     const buttons = Object.entries(palette).map(([family, types]) =>
         types.map(type => paletteButton(modeler, family, type)),
     );
-    return [
-        h(
-            'div',
-            { class: 'modeler', key: 'modeler', onkeydown: modeler.onkeydown },
-            tools(modeler),
-            h('div', { class: 'palette', role: 'group', 'aria-label': t('modeler.palette') }, buttons),
-            h('div', { class: 'modeler-sheet' }, canvas(modeler, draft)),
-            panel(modeler),
-        ),
-        h('p', { class: 'more', id: 'modeler-keys', key: 'keys' }, t('modeler.keys')),
+    return h(
+        'div',
+        { class: 'modeler', key: 'modeler', onkeydown: modeler.onkeydown },
+        tools(modeler),
+        h('div', { class: 'palette', role: 'group', 'aria-label': t('modeler.palette') }, buttons),
+        h('div', { class: 'modeler-sheet' }, canvas(modeler, draft)),
+        panel(modeler),
         findings(draft, finding => modeler.select([finding.elementId])),
-    ];
+    );
 }

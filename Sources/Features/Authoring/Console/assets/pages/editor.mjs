@@ -5,7 +5,8 @@ import { decisionView } from '../decision-editor/view.mjs';
 import { actions } from '../editor/actions.mjs';
 import { bundleView } from '../editor/bundle.mjs';
 import { Draft } from '../editor/draft.mjs';
-import { changesOnRequest } from '../editor/feedback.mjs';
+import { offerHost } from '../editor/expression.mjs';
+import { changes, changesButton } from '../editor/feedback.mjs';
 import { decodedFile, deployedFiles, fileOfKey, latestOf, sourceOf } from '../editor/files.mjs';
 import { formatNamed } from '../editor/formats.mjs';
 import { loadCatalogue } from '../editor/links.mjs';
@@ -102,16 +103,25 @@ function view(console) {
     const { draft } = console.data;
     const above = h('a', { href: linkTo('editor') }, t('page.editor'));
     if (!draft) return [heading({ title: t('page.unknown'), above }), nothing(t('editor.missing'))];
+    const buttons = [!draft.isBundle && changesButton(console), actions(console, draft)];
+    const hasChanges = !draft.isBundle && console.local.hasChanges && console.data.latest;
     return [
-        heading({ title: draft.savedName, above, below: state(console.data), actions: actions(console, draft) }),
+        heading({ title: draft.savedName, above, below: state(console.data), actions: buttons }),
         // A draft that takes the place of another gets editors of its own.
         h(
             'div',
             { class: 'editor-body', key: draft.since },
             views[draft.format.name](console, draft),
-            !draft.isBundle && changesOnRequest(console, draft),
+            hasChanges && changes(console, draft),
+            offerHost(),
         ),
     ];
 }
 
-export default { title: console => console.data?.draft?.savedName ?? t('page.editor'), load, view, every: 5_000 };
+export default {
+    title: console => console.data?.draft?.savedName ?? t('page.editor'),
+    load,
+    view,
+    every: 5_000,
+    fillsWindow: console => Boolean(console.route.key),
+};

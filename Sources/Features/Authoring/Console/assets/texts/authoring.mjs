@@ -58,6 +58,7 @@ export const authoringTexts = {
     'editor.line': ['Line {line}', 'Zeile {line}'],
     'editor.changes': ['Changes from version {version}', 'Änderungen gegenüber Version {version}'],
     'editor.changes-none': ['Changes', 'Änderungen'],
+    'editor.hide-changes': ['Hide changes', 'Änderungen verbergen'],
     'editor.show-changes': ['Show changes', 'Änderungen zeigen'],
     'editor.same': ['The file equals the deployed one.', 'Die Datei gleicht der bereitgestellten.'],
     'editor.first-version': [

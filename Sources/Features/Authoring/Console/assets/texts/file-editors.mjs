@@ -113,6 +113,35 @@ export const fileEditorTexts = {
     'tables.add-rule': ['Add a rule', 'Regel hinzufügen'],
     'tables.add-input': ['Add an input', 'Eingabe hinzufügen'],
     'tables.add-output': ['Add an output', 'Ausgabe hinzufügen'],
+    'tables.when': ['When', 'Wenn'],
+    'tables.then': ['Then', 'Dann'],
+    'tables.insert': ['Insert a rule above', 'Regel darüber einfügen'],
+    'tables.duplicate': ['Duplicate', 'Duplizieren'],
+    'tables.mark': ['Mark for copying; with Shift, several', 'Zum Kopieren markieren, mit Umschalttaste mehrere'],
+    'tables.copy': ['Copy all rules', 'Alle Regeln kopieren'],
+    'tables.copy-marked': ['Copy {count} {count|rule|rules}', '{count} {count|Regel|Regeln} kopieren'],
+    'tables.copied': ['{count} {count|rule is|rules are} copied.', '{count} {count|Regel ist|Regeln sind} kopiert.'],
+    'tables.not-copied': ['The browser does not allow copying.', 'Der Browser erlaubt das Kopieren nicht.'],
+    'tables.paste': ['Paste rules', 'Regeln einfügen'],
+    'tables.paste-text': [
+        'Paste rows of a spreadsheet, with the columns in the order of this table. They are added below the marked ' +
+            'rules, or at the end. To overwrite cells, paste into the table itself.',
+        'Fügen Sie Zeilen einer Tabellenkalkulation ein, mit den Spalten in der Reihenfolge dieser Tabelle. Sie ' +
+            'kommen unter die markierten Regeln oder ans Ende. Zum Überschreiben fügen Sie direkt in eine Zelle ein.',
+    ],
+    'tables.pasted': ['{number} {count|rule is|rules are} pasted.', '{number} {count|Regel|Regeln} eingefügt.'],
+    'tables.rewritten': [
+        '{count} {count|cell was|cells were} rewritten as FEEL, by the type of the column.',
+        '{count} {count|Zelle wurde|Zellen wurden} nach dem Typ der Spalte in FEEL umgeschrieben.',
+    ],
+    'refusal.columns': [
+        'That has more columns than fit here. Add columns to the table, or copy fewer.',
+        'Das hat mehr Spalten, als hier Platz haben. Fügen Sie Spalten hinzu oder kopieren Sie weniger.',
+    ],
+    'refusal.rules': [
+        'At most 2,000 rules can be pasted at once. Paste them in parts.',
+        'Höchstens 2.000 Regeln lassen sich auf einmal einfügen. Fügen Sie sie in Teilen ein.',
+    ],
     'tables.hint': [
         'Cells are FEEL, in every language: "text" in quotes, 1.5 with a point. Inputs test a value, such as ' +
             '< 10, [1..5] or "a", "b". An empty one always matches.',

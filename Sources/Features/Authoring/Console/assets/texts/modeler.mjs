@@ -2,6 +2,7 @@
 
 export const modelerTexts = {
     'modeler.canvas': ['Editable diagram', 'Bearbeitbares Diagramm'],
+    'modeler.key-title': ['Keys', 'Tasten'],
     'modeler.keys': [
         'The palette adds after the selected element, or where you drop. Drag the round handle to connect. ' +
             'Arrow keys select, Shift+arrows move, Enter renames, Delete removes, Ctrl+Z undoes. ' +
