@@ -685,9 +685,10 @@ let targets: [Target] = [
         "Features/Inbox",
         named: "InboxFeature",
         uses: [
-            "CInboxConsole", "Console", "FeatureKit", "FEEL", "Forms", "Gateway", "HTTPAPI", "HTTPMessages",
-            "Identifiers", "Identity", "IdentityFeature", "Inbox", "JSON", "JSONSchema", "Objects", "ObjectsFeature",
-            "ProcessEngine", "ProcessesFeature", "StateMachine", "TimeZones",
+            "CInboxConsole", "Console", "Encodings", "EventReading", "EventStream", "FeatureKit", "FEEL", "Forms",
+            "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "Inbox", "JSON",
+            "JSONSchema", "Logs", "MailTransport", "Node", "Objects", "ObjectsFeature", "Outcomes", "ProcessEngine",
+            "ProcessesFeature", "Records", "StateMachine", "TimeZones", "XMLReading",
         ]
     ),
     .clang("Features/Inbox/Console", named: "CInboxConsole", exclude: ["assets"]),

@@ -3,9 +3,12 @@
 import base64
 import json
 import unittest
+from concurrent.futures import ThreadPoolExecutor
+from datetime import UTC, datetime
+from urllib.parse import urlencode
 
 from ceremonies import Ceremonies, flows, process
-from harness import Api, wait_for
+from harness import PROJECT, Api, wait_for
 
 INBOX = "/thalweg/v1/inbox"
 FORM = {
@@ -13,6 +16,7 @@ FORM = {
     "components": [
         {"type": "textfield", "key": "customer", "label": "Customer", "readonly": True},
         {"type": "number", "key": "amount", "label": "Amount"},
+        {"type": "text", "text": "{{fee}} by {{day}}"},
         {"type": "textfield", "key": "salary", "label": "Salary", "conditional": {"hide": "=true"}},
     ],
 }
@@ -25,7 +29,8 @@ TABLE = """<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" id=
 
 def one_task(name, group, form=""):
     settings = f'<zeebe:userTask/><zeebe:assignmentDefinition candidateGroups="{group}"/>{form}'
-    task = f'<userTask id="look" name="Look"><extensionElements>{settings}</extensionElements></userTask>'
+    notes = "<documentation>Check *both* sums &amp; sign.</documentation>"
+    task = f'<userTask id="look" name="Look">{notes}<extensionElements>{settings}</extensionElements></userTask>'
     return process(name, task + flows("start", "look", "end"))
 
 
@@ -76,7 +81,93 @@ class Inbox(unittest.TestCase):
         self.assertEqual(len(self.found(self.api, "text=m%C3%BCller")), 3)
 
         self.mona.call("POST", f"{INBOX}/tasks/{shown}/completion", {"values": {"amount": 13}})
-        self.assertEqual(self.found(self.mona, "", state="COMPLETED", userTaskKey=shown), {shown: []})
+        self.assertEqual(self.found(self.emil, "", state="COMPLETED", userTaskKey=shown), {shown: []})
+
+    def test_a_search_finds_numbers_and_dates_as_people_write_them(self):
+        key = self.task("claim", customer="Zed", amount=1499.5, fee=1234567.25, day="2030-09-05T22:30:00Z")
+
+        def finds(text):
+            query = urlencode({"text": text, "timeZone": "Europe/Berlin"}).replace("+", "%20")
+            return key in self.found(self.mona, query, userTaskKey=key)
+
+        numbers = ["1.499,5", "1,499.5", "1499,5", "1’499.5", "1 499,5", "1.499", "Amount: 1.499,5", "12,34,567.25"]
+        dates = ["06.09.2030", "06.09.2030, 00:30", "Sep 6, 2030, 12:30 AM", "6 Sept 2030", "2030-09-05", "desk · Zed"]
+        self.assertEqual([text for text in numbers + dates if not finds(text)], [])
+        self.assertEqual([text for text in ["1.499,6", "14,99", "1.4", "05.09.2030", "Salary"] if finds(text)], [])
+
+    def test_a_person_sees_what_they_have_submitted_whatever_happens_later(self):
+        later = '<scriptTask id="later"><extensionElements><zeebe:script expression="=&quot;secret&quot;" '
+        later += 'resultVariable="customer"/></extensionElements></scriptTask>' + flows("look", "later", "end")
+        model = one_task("changed", "desk", '<zeebe:formDefinition formId="claim"/>')
+        self.site.deploy(model.replace(flows("look", "end"), later))
+        key, formless = self.task("changed", customer="Kept", amount=1), self.task("plain")
+        self.assertEqual(self.mona.call("GET", f"{INBOX}/tasks/{key}/summary")["instructions"], "Check *both* sums & sign.")
+
+        self.mona.call("POST", f"{INBOX}/tasks/{key}/completion", {"values": {"amount": "4200"}})
+        self.mona.call("POST", f"{INBOX}/tasks/{formless}/completion", {"values": {"ok": True}})
+
+        own = {"state": "COMPLETED", "userTaskKey": key}
+        values = [("Customer", "Kept"), ("Amount", "4200")]
+        self.assertEqual(self.found(self.mona, "submitted=true&text=4.200", **own), {key: values})
+        self.assertEqual(self.found(self.emil, "submitted=true", **own), {})
+        mona, emil, root = (one.call("GET", f"{INBOX}/tasks/{key}/summary") for one in [self.mona, self.emil, self.api])
+        self.assertEqual((mona["completedBy"], [node.get("value") for node in mona["components"]]), ("mona", ["Kept", "4200", None]))
+        self.assertEqual((root, emil["components"], emil["completedBy"]), (mona, None, None))
+        self.assertEqual(self.mona.call("GET", f"{INBOX}/tasks/{formless}/summary")["variables"], [{"name": "ok", "json": "true"}])
+
+    def test_a_submission_that_a_listener_has_denied_is_not_shown(self):
+        listener = '<zeebe:taskListeners><zeebe:taskListener eventType="completing" type="judge"/></zeebe:taskListeners>'
+        self.site.deploy(one_task("judged", "desk", listener))
+
+        def judged(key, path, body, is_denied):
+            with ThreadPoolExecutor() as pool:
+                reply = pool.submit(self.mona.send, "POST", path, body)
+                poll = {"type": "judge", "timeout": 600_000, "maxJobsToActivate": 1}
+                [job] = wait_for("the listener", lambda: self.api.call("POST", "/v2/jobs/activation", poll)["jobs"])
+                self.api.call("POST", f"/v2/jobs/{job['jobKey']}/completion", {"result": {"type": "userTask", "denied": is_denied}})
+                reply.result()
+            return self.api.call("GET", f"{INBOX}/tasks/{key}/summary")["completedBy"]
+
+        first, second = self.task("judged"), self.task("judged")
+        self.assertEqual(judged(first, f"{INBOX}/tasks/{first}/completion", {}, False), "mona")
+        self.assertIsNone(judged(second, f"{INBOX}/tasks/{second}/completion", {}, True))
+        self.assertIsNone(judged(second, f"/v2/user-tasks/{second}/completion", {}, False))
+
+    def test_people_are_told_once_of_their_new_and_overdue_tasks(self):
+        path, wish = f"{INBOX}/mail", {"newTasks": True, "overdueTasks": True, "address": "mona@example.com"}
+        self.assertEqual(self.mona.send("PUT", path, wish)[0], 409)
+        name = "thalweg-task-mail.bundle.yaml"
+        self.api.deploy({name: (PROJECT / "docs/examples/mail" / name).read_text()})
+        self.assertEqual(self.mona.send("PUT", path, wish | {"address": "a@example.com, b@example.com"})[0], 400)
+        self.mona.call("PUT", path, wish)
+        self.addCleanup(self.mona.call, "PUT", path, {})
+        self.assertEqual(self.mona.call("GET", path), wish | {"isAddressFixed": False, "isAvailable": True})
+
+        def told(*expected):
+            """Waits until each task has been named. Storing a wish begins a round at once."""
+            self.mona.call("PUT", path, wish)
+
+            def named():
+                runs = self.api.search("/v2/process-instances", processDefinitionId="thalweg-task-mail")
+                scopes = {"$in": ["1"] + [run["processInstanceKey"] for run in runs]}
+                lists = self.api.search("/v2/variables", scopeKey=scopes, name={"$in": ["newTasks", "overdueTasks"]})
+                found = sorted((one["name"], task["key"]) for one in lists for task in json.loads(one["value"]))
+                return set(expected) <= set(found) and found
+
+            self.assertEqual(wait_for("the mail", named), sorted(expected))
+
+        self.task("secret")
+        key = self.task("plain")
+        told(("newTasks", key))
+        self.mona.call("POST", f"/v2/user-tasks/{key}/assignment", {"assignee": "mona"})
+        handed = self.task("secret")
+        self.api.call("POST", f"/v2/user-tasks/{handed}/assignment", {"assignee": "mona"})
+        self.addCleanup(self.api.call, "DELETE", f"/v2/user-tasks/{handed}/assignee")
+        told(("newTasks", key), ("newTasks", handed))
+        self.api.call("PATCH", f"/v2/user-tasks/{key}", {"changeset": {"dueDate": datetime.now(UTC).isoformat()}})
+        told(("newTasks", key), ("newTasks", handed), ("overdueTasks", key))
+        mails = self.api.search("/v2/variables", name="to")
+        self.assertEqual({one["value"] for one in mails}, {'"mona@example.com"'})
 
     def test_the_filters_offer_all_that_the_caller_may_read(self):
         for number in range(260):
@@ -98,7 +189,7 @@ class Inbox(unittest.TestCase):
         self.emil.call("PUT", f"{path}?person=mona", {"values": {"amount": "2"}})
         drafts = [client.call("GET", f"{path}?person=emil")["values"] for client in [self.emil, self.mona]]
         self.assertEqual(drafts, [{"amount": "2"}, None])
-        self.assertEqual(self.emil.send("PUT", path, {"values": {"a": "x" * 300_000}})[0], 400)
+        self.assertEqual(self.emil.send("PUT", path, {"values": {"a": "x" * 1_100_000}})[0], 400)
         self.assertEqual(self.emil.send("PUT", f"{INBOX}/tasks/{self.task('secret')}/draft", {"values": {}})[0], 403)
         self.emil.call("PUT", path, {})
         self.assertIsNone(self.emil.call("GET", path)["values"])

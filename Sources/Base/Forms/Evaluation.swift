@@ -74,6 +74,8 @@ struct FormScope: FEELScope {
 struct Markup {
     var source = ""
     var inserts: [String] = []
+    /// The indices of those that are numbers, which each reader writes in their own way.
+    var numberInserts: [Int] = []
 
     /// The index in `inserts`, between U+E000 and U+E001.
     mutating func placeholder(for text: String) -> String {
@@ -181,7 +183,9 @@ struct Evaluation {
                 try self.spend(steps: 1, bytes: text.utf8.count)
                 output.source += text
             case .insert(let expression):
-                let text = JSONValue(feel: try self.value(expression, scope)).text
+                let value = JSONValue(feel: try self.value(expression, scope))
+                let text = value.text
+                if isMarkup, value.numberValue != nil { output.numberInserts.append(output.inserts.count) }
                 try self.spend(bytes: text.utf8.count)
                 let inserted = isMarkup ? output.placeholder(for: text) : text
                 output.source += inserted

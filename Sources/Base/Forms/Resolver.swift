@@ -208,15 +208,20 @@ struct Resolver {
             )
             node.set("markup", .string(markup.source))
             node.set("inserts", .array(markup.inserts.map(JSONValue.string)))
+            node.set("numberInserts", .array(markup.numberInserts.map { .int(Int64($0)) }))
         case .table:
             let computed = try self.evaluation.value("columnsExpression", of: component, frame.scope)
             let columns = computed.arrayValue ?? component["columns"].arrayValue ?? []
             let keys = columns.map { ($0[path: ["key"]] ?? $0).text }
             var rows: [JSONValue] = []
+            var numberColumns = Array(keys.indices)
             for item in try self.dataSource(component, frame) {
                 try self.evaluation.spend(bytes: 4 * keys.count)
-                rows.append(.array(keys.map { .string((item[path: [$0]] ?? item[path: $0.segments])?.text ?? "") }))
+                let cells = keys.map { item[path: [$0]] ?? item[path: $0.segments] ?? .null }
+                numberColumns.removeAll { !cells[$0].isNull && cells[$0].numberValue == nil }
+                rows.append(.array(cells.map { .string($0.text) }))
             }
+            node.set("numberColumns", .array(numberColumns.map { .int(Int64($0)) }))
             node.set("columns", .array(zip(columns, keys).map { .string($0[path: ["label"]]?.text ?? $1) }))
             node.set("rows", .array(rows))
         case .documentPreview:

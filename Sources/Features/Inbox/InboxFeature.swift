@@ -3,9 +3,10 @@ package import Console
 import FeatureKit
 package import HTTPAPI
 import Inbox
+package import Node
 package import StateMachine
 
-/// The task inbox: people fill in forms to start processes and to complete user tasks.
+/// The task inbox: people fill in forms to start processes and to complete user tasks, and get mail about those.
 package struct InboxFeature: Feature {
     package init() {}
 
@@ -13,10 +14,15 @@ package struct InboxFeature: Feature {
 
     package var routes: [Route] {
         InboxSearchRoutes.routes + InboxTaskRoutes.routes + TaskNoteRoutes.routes + InboxStartRoutes.routes
+            + TaskMailRoutes.routes + [TaskSummaryRoute.route]
     }
 
-    /// Only the inbox's routes read notes, and only the caller's own.
-    package var viewRules: [ViewRule] { [ViewRule(.taskNote) { $0.all(if: false) }] }
+    /// Only the inbox's routes read these, and decide themselves what the caller gets.
+    package var viewRules: [ViewRule] {
+        [View.taskNote, .taskResult, .taskMailWish].map { ViewRule($0) { $0.all(if: false) } }
+    }
 
     package var console: ConsoleFiles? { ConsoleFiles(inboxConsoleFiles) }
+
+    package func nodeService(on node: NodeContext) -> (any NodeService)? { TaskMailer(node) }
 }

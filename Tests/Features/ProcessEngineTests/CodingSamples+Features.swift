@@ -18,6 +18,10 @@ extension CodingSamples {
         ("taskNoteAdded", TaskNoteAdded(TaskNoteRecord(id: key, userTaskKey: other, person: text, draft: "{}"))),
         ("taskNoteChanged", TaskNoteChanged(TaskNoteRecord(id: key, elementInstanceKey: other, delegate: text))),
         ("taskNoteRemoved", TaskNoteRemoved(key)),
+        ("taskResultKept", TaskResultKept(TaskResultRecord(id: key, person: text, content: "{}"))),
+        ("taskMailWished", TaskMailWished(TaskMailWish(person: text))),
+        ("taskMailDeclined", TaskMailDeclined(key)),
+        ("taskMailAdvanced", TaskMailAdvanced(TaskMailPosition(cursor: text, wishCount: 2))),
     ]
 
     static let jobLimitEvents: [(name: String, event: any EventKind)] = [

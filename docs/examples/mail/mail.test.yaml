@@ -29,3 +29,30 @@ tests:
       sent:
         report: {with.saveTo: "object://reports/status-2027-01-04.pdf"}
         sent: {with.attachments: ["object://reports/status-2027-01-04.pdf"]}
+
+  - name: a person is told of tasks in their language
+    process: thalweg-task-mail
+    start:
+      to: ada@example.com
+      language: de
+      newTasks: [{key: "7", name: Approve, process: Refund, businessId: R-1}]
+      newCount: 1
+      overdueTasks: [{key: "5", name: Call back, process: Complaint, businessId: null}]
+      overdueCount: 1
+    expect:
+      sent:
+        sent:
+          with.to: ada@example.com
+          with.subject: "Ihre Aufgaben: Neu 1, Überfällig 1"
+          with.text: |
+            Neu (1)
+
+            Approve · Refund · R-1
+            https://thalweg.example.com/#/tasks/7
+
+            Überfällig (1)
+
+            Call back · Complaint
+            https://thalweg.example.com/#/tasks/5
+
+            Alle Aufgaben: https://thalweg.example.com/#/tasks

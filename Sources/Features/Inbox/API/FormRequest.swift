@@ -84,22 +84,23 @@ struct FormRequest {
         return false
     }
 
-    /// The variables that the request's values set.
+    /// The variables that the request's values set, and the components that show them.
     ///
     /// - Throws: `Problem` (400), which names the fields that break a rule.
-    func submission() async throws -> JSONObject {
+    func submission() async throws -> (variables: JSONObject, components: [JSONValue]) {
         let resolved = try await self.resolve(Self.values(of: self.call))
         guard resolved.violations.isEmpty else {
             let lines = resolved.violations.prefix(Self.listedViolations).map { "'\($0.key)': \($0.message)" }
             throw Problem.invalid((["Correct these fields of the form:"] + lines).joined(separator: "\n"))
         }
         try await FormFiles(self.call, tenantID: self.tenantID).check(resolved.uploads)
-        return self.form.generated?.submitted(resolved.variables, over: self.variables) ?? resolved.variables
+        let variables = self.form.generated?.submitted(resolved.variables, over: self.variables)
+        return (variables ?? resolved.variables, resolved.components)
     }
 }
 
 extension JSONValue {
-    fileprivate func refers(to documentID: String) -> Bool {
+    func refers(to documentID: String) -> Bool {
         if self.objectValue?["documentId"] == .string(documentID) { return true }
         return (self.objectValue?.members.map(\.value) ?? self.arrayValue ?? []).contains { $0.refers(to: documentID) }
     }

@@ -1,6 +1,7 @@
 import Gateway
 import HTTPAPI
 import HTTPMessages
+import Identifiers
 import Inbox
 import JSON
 import ProcessEngine
@@ -23,13 +24,14 @@ enum InboxSearchRoutes {
             audit: .userTask,
             takes: .search(.of(.userTask)),
             query: TaskNoteRoutes.personShape.and([
-                "text?": .text, "delegated?": .boolean, "consistency?": .consistency,
+                "text? timeZone?": .text, "delegated? submitted?": .boolean, "consistency?": .consistency,
             ]
             ),
             gives: Shape.page(.userTask).and(["details": .variables, "isPartial": .boolean]),
-            note: "`details` has some values for each `userTaskKey`. All words of `text` must occur in a task; "
+            note: "`details` has some values for each `userTaskKey`. All words of `text` must occur in a task, "
+                + "where numbers and dates may be written as in English or German, and times as in `timeZone`. "
                 + "`isPartial` says that only the first \(scanLimit) were read. With `delegated`, it searches the "
-                + "tasks that the caller can take back",
+                + "tasks that the caller can take back, and with `submitted` those that they have completed",
             handler: search
         ),
         Route(
@@ -61,12 +63,21 @@ enum InboxSearchRoutes {
         var details = isDelegated ? nil : TaskDetails(call)
         if isDelegated { request.filter = .all([request.filter, try await Self.delegations(of: call)]) }
         var isPartial = false
-        let words = (call.queryText("text") ?? "").lowercased().split(whereSeparator: \.isWhitespace)
+        if try call.flag("submitted", default: false) {
+            let keys = try await TaskResult.keysOfOwn(limit: Self.scanLimit, call)
+            isPartial = keys.count >= Self.scanLimit
+            // A completion outside the inbox names nobody, and counts as the assignee's.
+            let name = try call.access.map { $0.userName ?? $0.subject } ?? call.person()
+            let own = SearchFilter.any([Self.among(keys), View.userTask.equals("assignee", .text(name))])
+            request.filter = .all([request.filter, View.userTask.equals("state", .text("COMPLETED")), own])
+        }
+        let zone = call.queryText("timeZone") ?? "UTC"
+        let words = TaskWords(call.queryText("text") ?? "", zone: zone, now: SystemClock.now.rawValue)
         if !words.isEmpty {
             var scan = request
             (scan.position, scan.limit) = (.offset(0), Self.scanLimit + 1)
             let rows = try await reader.page(scan).rows
-            isPartial = rows.count > Self.scanLimit
+            isPartial = isPartial || rows.count > Self.scanLimit
             let found = try await Self.matches(of: words, in: rows.prefix(Self.scanLimit), &details)
             request.filter = .all([request.filter, Self.among(found)])
         }
@@ -86,21 +97,30 @@ enum InboxSearchRoutes {
         keys.isEmpty ? .any([]) : .compare(field: 0, .in, values: keys)
     }
 
-    private static func matches(of words: [Substring], in tasks: ArraySlice<ViewRow>, _ details: inout TaskDetails?)
+    private static func matches(of words: TaskWords, in tasks: ArraySlice<ViewRow>, _ details: inout TaskDetails?)
         async throws -> [ViewValue]
     {
         var keys: [ViewValue] = []
         for start in stride(from: 0, to: tasks.count, by: Self.batchSize) {
             let batch = Array(tasks.dropFirst(start).prefix(Self.batchSize))
             let values = try await details?.details(of: batch) ?? batch.map { _ in [] }
-            for (task, found) in zip(batch, values) {
-                let own = ["name", "elementId", "processName", "processDefinitionId", "businessId", "assignee"]
-                let texts = own.map { task.text($0, of: .userTask) } + found.map(\.value)
-                let text = texts.joined(separator: " ").lowercased()
-                if words.allSatisfy({ text.firstRange(of: $0) != nil }) { keys.append(task.values[0]) }
+            for (task, found) in zip(batch, values) where words.match(Self.shown(task, found)) {
+                keys.append(task.values[0])
             }
         }
         return keys
+    }
+
+    private static func shown(_ task: ViewRow, _ details: [TaskDetails.Detail]) -> TaskWords.Shown {
+        let own = ["name", "elementId", "processName", "processDefinitionId", "businessId", "assignee"]
+        let people = task.peopleOfTask
+        var shown = TaskWords.Shown(texts: own.map { task.text($0, of: .userTask) })
+        if people.assignee == nil { shown.texts += (people.candidateGroups + people.candidateRoles).map { $0 + "," } }
+        shown.texts += details.map(\.value) + details.prefix(Self.shownDetails).map { $0.label + ":" }
+        shown.numbers = details.filter { $0.type == "number" || $0.type == "figure" }.map(\.value)
+        let times = ["completionDate", "dueDate", "creationDate"].compactMap { task.integer($0, of: .userTask) }
+        shown.times = Array(times.prefix(1))
+        return shown
     }
 
     /// The tasks that are still with those to whom the caller has delegated them.

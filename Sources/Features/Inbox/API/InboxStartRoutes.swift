@@ -80,7 +80,7 @@ enum InboxStartRoutes {
     @Sendable
     private static func start(_ call: Call) async throws -> Response {
         let process = try await StartableProcess(call)
-        let variables = try await process.form()?.submission() ?? FormRequest.values(of: call)
+        let variables = try await process.form()?.submission().variables ?? FormRequest.values(of: call)
         let command = Command.CreateInstance(
             definition: .key(process.key),
             variables: try FormRequest.document(variables),

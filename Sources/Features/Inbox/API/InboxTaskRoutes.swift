@@ -40,6 +40,7 @@ enum InboxTaskRoutes {
             needs: toComplete,
             audit: .userTask.action("COMPLETE"),
             takes: FormRequest.shape.and(["basedOn?": .variables]),
+            query: TaskNoteRoutes.personShape,
             note: "With `basedOn`, 409 if a value that the form has `shown` has changed since",
             handler: complete
         ),
@@ -96,17 +97,22 @@ enum InboxTaskRoutes {
         let task = try await InboxTask(call)
         try task.requireCompletion()
         try await task.requireUnchanged()
-        let variables = try await task.form()?.submission() ?? FormRequest.values(of: call)
+        let form = try await task.form()?.submission()
+        let variables = try form?.variables ?? FormRequest.values(of: call)
         return try await call.perform(
-            .completeUserTask(task.key, variables: try FormRequest.document(variables), action: nil)
+            TaskResult.submission(of: task.row, variables: variables, components: form?.components, call)
         )
     }
 
     @Sendable
     private static func download(_ call: Call) async throws -> Response {
         let task = try await InboxTask(call)
-        try task.requireOpen()
         guard let id = call.queryText("documentId") else { throw Problem.invalid("The query needs a 'documentId'") }
+        let submitted = try await TaskResult.visible(of: [task.row], call).first?.value.components ?? []
+        if JSONValue.array(submitted).refers(to: id) {
+            return try await FormFiles(call, tenantID: task.tenantID).download(id)
+        }
+        try task.requireOpen()
         let entered = try call.queryText("values").map { try FormRequest.values(Array($0.utf8)) } ?? JSONObject()
         guard try await task.form()?.shows(file: id, entered: entered) == true else {
             throw Problem.notFound("The task's form shows no file \(Problem.quoted(id))")
@@ -142,13 +148,7 @@ private struct InboxTask {
     }
 
     func allows(_ action: String) -> Bool {
-        var people = UserTaskRecord(
-            assignee: self.text("assignee"),
-            candidateUsers: self.names("candidateUsers"),
-            candidateGroups: self.names("candidateGroups")
-        )
-        people.candidateRoles = self.names("candidateRoles")
-        return self.call.access?.allows(action, on: people, of: self.processID) ?? true
+        self.call.access?.allows(action, on: self.row.peopleOfTask, of: self.processID) ?? true
     }
 
     /// The form of an ended task would show what later steps have set.
@@ -213,9 +213,5 @@ private struct InboxTask {
             title: "INVALID_STATE",
             detail: "\(Problem.quoted(place)) was changed meanwhile. Look at the task, and complete it again"
         )
-    }
-
-    private func names(_ field: String) -> [String] {
-        (try? JSONParser.parse(self.text(field) ?? "[]"))?.arrayValue?.compactMap(\.stringValue) ?? []
     }
 }

@@ -6,13 +6,13 @@ import JSON
 import ProcessEngine
 import ProcessesFeature
 
-/// The values that tell similar tasks apart: those that a task's form shows, or its variables if it has none. They
-/// reveal no more than opening the task does.
+/// The values that tell similar tasks apart: those that a task's form shows, or its variables if it has none, or what
+/// was submitted. They reveal no more than opening the task does.
 struct TaskDetails {
     struct Detail {
         let label: String
         let value: String
-        /// `text`, `number`, or the subtype of a date and time field.
+        /// `text`; `number` for a number field, `figure` for another number; or the subtype of a date and time field.
         var type = "text"
 
         var json: JSONValue {
@@ -35,6 +35,15 @@ struct TaskDetails {
     /// - Parameter tasks: rows of `View.userTask`, a few hundred at most.
     /// - Returns: the details of each, in the same order.
     mutating func details(of tasks: [ViewRow]) async throws -> [[Detail]] {
+        let submitted = try await TaskResult.visible(of: tasks, self.call).compactMapValues { result in
+            result.components?.flatMap(Self.details)
+                ?? result.variables?.members.flatMap { Self.details($0.key, $0.value, depth: 1) }
+        }
+        var others = try await self.current(of: tasks.filter { submitted[$0.values[0]] == nil }).makeIterator()
+        return tasks.map { submitted[$0.values[0]] ?? others.next() ?? [] }
+    }
+
+    private mutating func current(of tasks: [ViewRow]) async throws -> [[Detail]] {
         guard !tasks.isEmpty else { return [] }
         let chains = try await self.scopes(around: tasks)
         let variables: [ViewValue: JSONObject]
@@ -42,8 +51,8 @@ struct TaskDetails {
             variables = try await self.variables(in: Set(chains.joined()), of: tasks)
         } catch is TooLarge {
             guard tasks.count > 1 else { return [[]] }
-            let first = try await self.details(of: Array(tasks.prefix(tasks.count / 2)))
-            return try await first + self.details(of: Array(tasks.dropFirst(tasks.count / 2)))
+            let first = try await self.current(of: Array(tasks.prefix(tasks.count / 2)))
+            return try await first + self.current(of: Array(tasks.dropFirst(tasks.count / 2)))
         }
         var found: [[Detail]] = []
         for (task, chain) in zip(tasks, chains) {
@@ -122,7 +131,7 @@ struct TaskDetails {
 
     private static func details(_ name: String, _ value: JSONValue, depth: Int) -> [Detail] {
         if let text = value.stringValue { return text.isEmpty ? [] : [Detail(label: name, value: text)] }
-        if let number = value.numberValue { return [Detail(label: name, value: number.text)] }
+        if let number = value.numberValue { return [Detail(label: name, value: number.text, type: "figure")] }
         guard depth > 0, let members = value.objectValue?.members else { return [] }
         return members.flatMap { Self.details("\(name).\($0.key)", $0.value, depth: depth - 1) }
     }
@@ -138,8 +147,13 @@ struct TaskDetails {
             return text.isEmpty ? [] : [Detail(label: label, value: text, type: kind ?? "text")]
         }
         let chosen = list("options").filter { list("value").contains($0.objectValue?["json"] ?? .null) }
-        let texts = (chosen.compactMap { $0.objectValue?["label"] } + list("inserts")).compactMap(\.stringValue)
-        return texts.filter { !$0.isEmpty }.map { Detail(label: label, value: $0) }
+        let options = chosen.map { Detail(label: label, value: $0.objectValue?["label"]?.stringValue ?? "") }
+        let numbers = Set(list("numberInserts").compactMap(\.int64Value))
+        let inserts = list("inserts").enumerated().map { index, text in
+            let type = numbers.contains(Int64(index)) ? "figure" : "text"
+            return Detail(label: label, value: text.stringValue ?? "", type: type)
+        }
+        return (options + inserts).filter { !$0.value.isEmpty }
             + (list("components") + list("rows")).flatMap(Self.details)
     }
 }

@@ -62,6 +62,12 @@ static const void *const files[] = {
     "assets/texts/inbox.mjs", (const unsigned char[]){
 #embed "assets/texts/inbox.mjs"
     , 0},
+    "assets/form/values.mjs", (const unsigned char[]){
+#embed "assets/form/values.mjs"
+    , 0},
+    "assets/pages/task-mail.mjs", (const unsigned char[]){
+#embed "assets/pages/task-mail.mjs"
+    , 0},
     0,
 };
 

@@ -3,14 +3,20 @@ import Records
 package import StateMachine
 
 extension Module {
-    /// What people leave at user tasks: drafts, and to whom they have delegated.
+    /// What people leave at user tasks: drafts, delegations and results. And who wishes mail about tasks.
     package static let inbox = Module(
         "inbox",
         eventNumbers: 3_800...3_809,
-        records: [TaskNoteRecord.self],
-        views: [.taskNote],
-        events: [TaskNoteAdded.self, TaskNoteChanged.self, TaskNoteRemoved.self],
-        commands: [SaveTaskDraft.self, DelegateTask.self, TakeBackTask.self]
+        records: [TaskNoteRecord.self, TaskResultRecord.self, TaskMailWish.self, TaskMailPosition.self],
+        views: [.taskNote, .taskResult, .taskMailWish],
+        events: [
+            TaskNoteAdded.self, TaskNoteChanged.self, TaskNoteRemoved.self, TaskResultKept.self, TaskMailWished.self,
+            TaskMailDeclined.self, TaskMailAdvanced.self,
+        ],
+        commands: [
+            SaveTaskDraft.self, DelegateTask.self, TakeBackTask.self, SubmitTask.self, SetTaskMail.self,
+            AdvanceTaskMail.self,
+        ]
     )
 }
 

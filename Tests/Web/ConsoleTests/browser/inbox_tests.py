@@ -86,6 +86,11 @@ class InboxTests(BrowserTest):
         press(inbox, "Complete")
         self.expect_told(inbox, "The task is completed.")
 
+        inbox.get_by_label("Whose").select_option(label="Completed by me")
+        inbox.get_by_role("link", name="Approve the claim").click()
+        expect(inbox.get_by_label("Approve", exact=True)).to_be_checked()
+        expect(inbox.get_by_role("img", name="a.svg")).to_have_js_property("naturalWidth", 90)
+
         [end] = self.api.search("element-instances", elementId="Accepted")
         operator = self.open(self.node, f"instance/{end['processInstanceKey']}", user="ada")
         expect(operator.locator(".rules .is-matched")).to_contain_text("]100..1000]")

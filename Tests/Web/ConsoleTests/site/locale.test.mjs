@@ -100,3 +100,24 @@ test('a filter finds a value as a number and as a text', () => {
     assert.deepEqual(conditionOf('a', 'is', '1,5'), ['a', 'is', '1.5', '"1,5"']);
     assert.deepEqual(conditionOf('a', 'is', 'Müller'), ['a', 'is', '"Müller"']);
 });
+
+test('the inbox writes numbers and dates in one way, wherever they stand', async () => {
+    const { valueText } = await load('form/values.mjs');
+    const { contents } = await load('form/contents.mjs');
+    const { markup } = await load('element.mjs');
+    (await load('text.mjs')).chooseLanguage(['de']);
+    (await load('locale.mjs')).chooseZone('Europe/Berlin');
+    const shown = [
+        ['1499.5', 'number', '1.499,5'],
+        ['1499.5', 'figure', '1.499,5'],
+        ['2030', 'figure', '2030'],
+        ['3.10', 'text', '3.10'],
+        ['2030-05-06', 'text', '06.05.2030'],
+        ['2030-02-31', 'text', '2030-02-31'],
+        ['2030-05-06T22:30Z', 'datetime', '07.05.2030, 00:30'],
+        ['?1.5', 'number', '?1.5'],
+    ];
+    for (const [value, type, text] of shown) assert.equal(valueText(value, type), text);
+    const link = { markup: '<a href="tel:\ue0000\ue001">\ue0000\ue001</a>', inserts: ['1499.5'], numberInserts: [0] };
+    assert.match(markup(contents.html(link)), /href="tel:1499\.5".*>1\.499,5</);
+});

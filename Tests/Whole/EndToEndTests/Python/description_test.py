@@ -236,6 +236,10 @@ def walk_inbox():
         assert stored.ok, stored.text
         OPERATIONS[f"POST {path}/files"].Case(path_parameters=key).validate_response(stored, checks=CHECKS)
         succeeded.add(f"POST {path}/files")
+    step("GET /thalweg/v1/inbox/tasks/{userTaskKey}/summary", **task)
+    step("PUT /thalweg/v1/inbox/mail", {"newTasks": False}, {"person": "ada"})
+    step("GET /thalweg/v1/inbox/mail")
+    step("GET /thalweg/v1/feel-functions")
 
 
 def walk_state_changes():

@@ -283,6 +283,7 @@ extension Compiler {
             "candidateGroups": self.candidates(node["groups"]),
         ]
         var task = Figure("userTask", .activity, id: step.id, name: step.title)
+        task.documentation = node["instructions"]?.scalar
         task.extensions = [XMLElement("zeebe:userTask"), XMLElement("zeebe:assignmentDefinition", attributes)]
         if let roles = self.candidates(node["roles"]) {
             task.extensions.append(XMLElement("thalweg:assignment", ["candidateRoles": roles]))

@@ -35,6 +35,7 @@ struct Figure {
     var name: String?
     var outline: Outline
     var attributes: [(name: String, value: String)] = []
+    var documentation: String?
     var extensions: [XMLElement] = []
     /// Event definitions and loop markers.
     var parts: [XMLElement] = []

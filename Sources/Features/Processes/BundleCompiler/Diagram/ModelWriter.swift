@@ -52,7 +52,8 @@ struct ModelWriter {
         self.shapes.append(XMLElement("bpmndi:BPMNShape", attributes, bounds))
         var element = XMLElement(figure.tag, ["id": figure.id, "name": figure.name])
         element.attributes += figure.attributes
-        if !figure.extensions.isEmpty { element.children = [XMLElement("extensionElements", [:], figure.extensions)] }
+        if let text = figure.documentation { element.children = [XMLElement("documentation", text: text)] }
+        if !figure.extensions.isEmpty { element.children += [XMLElement("extensionElements", [:], figure.extensions)] }
         element.children += figure.parts
         if let content = figure.content { element.children += self.elements(of: content, at: figure.origin + offset) }
         return element

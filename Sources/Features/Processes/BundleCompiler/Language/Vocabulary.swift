@@ -221,6 +221,7 @@ struct Vocabulary: Sendable {
         Field("groups", .either([.text, .list(.text)]), "Groups whose members may take it."),
         Field("roles", .either([.text, .list(.text)]), "Roles whose members may take it."),
         Field("form", .text, "The id of a deployed form. It must have a field with the key 'approved'."),
+        Field("instructions", .text, "What the inbox shows above the form: a fixed text in Markdown."),
     ])
 
     private static let service = Shape.object([

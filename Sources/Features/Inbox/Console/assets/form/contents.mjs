@@ -6,6 +6,7 @@ import { t } from '../text.mjs';
 import { fileList } from './files.mjs';
 import { htmlOf } from './markdown.mjs';
 import { externalLink, image, sanitized } from './sanitizer.mjs';
+import { valueText } from './values.mjs';
 
 const defaultPageRows = 100;
 const collator = new Intl.Collator(undefined, { numeric: true });
@@ -34,7 +35,9 @@ function dataTable(node, { draft }) {
         const sort = change({ column, direction: isSorted ? -view.direction : 1, first: 0 });
         const arrow = isSorted && (view.direction > 0 ? ' ↑' : ' ↓');
         const head = h('button', { type: 'button', class: 'plain', onclick: sort }, title, arrow);
-        return { title, head, cell: row => row.cells[column] };
+        const isNumber = node.numberColumns?.includes(column);
+        const cell = row => valueText(row.cells[column], isNumber ? 'figure' : 'text');
+        return { title, head, cell, kind: isNumber ? 'number' : undefined };
     });
     return titled(
         node,
@@ -50,11 +53,15 @@ function dataTable(node, { draft }) {
     );
 }
 
-const prose = (html, inserts) => h('div', { class: 'prose' }, sanitized(html, inserts));
+function prose(html, { inserts, numberInserts }) {
+    const numbers = new Set(numberInserts);
+    const readable = inserts.map((text, index) => valueText(text, numbers.has(index) ? 'figure' : 'text'));
+    return h('div', { class: 'prose' }, sanitized(html, inserts, readable));
+}
 
 export const contents = {
-    text: node => prose(htmlOf(node.markup), node.inserts),
-    html: node => prose(node.markup, node.inserts),
+    text: node => prose(htmlOf(node.markup), node),
+    html: node => prose(node.markup, node),
     image: node => h('div', { class: 'prose' }, image(node.source ?? '', node.alt ?? '')),
     // The console's content security policy allows no frames of other sites.
     iframe: node => externalLink(node.url ?? '', node.label ?? t('input.page')),

@@ -8,6 +8,7 @@ import { hasText, t } from '../text.mjs';
 import { setValue, valueAt } from './draft.mjs';
 import { fileList } from './files.mjs';
 import { localMoment, serializedMoment } from './moments.mjs';
+import { valueText } from './values.mjs';
 
 function breaksPattern({ uncheckedPattern, value, readonly, disabled }) {
     if (!uncheckedPattern || !value || readonly || disabled) return false;
@@ -106,6 +107,18 @@ const adorned = ({ prefixAdorner, suffixAdorner }, control) =>
         suffixAdorner && h('span', { key: 'suffix' }, suffixAdorner),
     );
 
+/**
+ * Covers an input with its value as the rest of the page writes it, until it is entered. The browser has its own form
+ * for dates, and the separators of groups would get in the way of typing.
+ */
+function covered(node, context, control, type) {
+    const entered = isFixed(node, context) ? undefined : valueAt(context.values(), node.path);
+    const value = typeof entered === 'string' ? entered : node.value;
+    const text = value && valueText(value, type);
+    const cover = text && text !== value && h('span', { key: 'cover', 'aria-hidden': 'true' }, text);
+    return h('div', { class: 'covered', key: 'control' }, control, cover);
+}
+
 function textField(node, context) {
     const inputmode = { email: 'email', phone: 'tel' }[node.validationType];
     return labelled(node, context, adorned(node, typedControl('input', node, context, { inputmode })));
@@ -127,7 +140,8 @@ function numberField(node, context) {
         enter(node, context, next, next, { isTyping: true });
     };
     const control = typedControl('input', node, context, { inputmode: 'decimal', toValue, toText, onkeydown });
-    return labelled(node, context, adorned(node, control));
+    const shown = isFixed(node, context) ? control : covered(node, context, control, 'number');
+    return labelled(node, context, adorned(node, shown));
 }
 
 function dateField(node, context) {
@@ -139,7 +153,7 @@ function dateField(node, context) {
         toText: text => localMoment(text, subtype),
     });
     const labels = [subtype !== 'time' && dateLabel, subtype !== 'date' && timeLabel].filter(Boolean);
-    return labelled(node, context, control, labels.join(', ') || node.label);
+    return labelled(node, context, covered(node, context, control, subtype), labels.join(', ') || node.label);
 }
 
 // MARK: Choices

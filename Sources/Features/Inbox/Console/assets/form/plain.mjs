@@ -6,6 +6,7 @@ import { numberText, readNumber } from '../locale.mjs';
 import { button, field } from '../parts.mjs';
 import { t } from '../text.mjs';
 import { emptyValues } from './draft.mjs';
+import { valueText } from './values.mjs';
 
 /** What is wrong with the name of a variable that was added. */
 function errorOf(row, draft) {
@@ -50,7 +51,7 @@ export function plainEditor(draft, isLocked) {
     const known = ({ name, json }) => {
         if (json === null) return field(name, h('small', null, t('input.too-long')));
         const typed = drawing(text => draft.edited.set(name, text));
-        const value = valueInput(draft.edited.get(name) ?? numberText(spread(json)), isLocked, typed);
+        const value = valueInput(draft.edited.get(name) ?? valueText(spread(json), 'figure'), isLocked, typed);
         const error = isMisread(draft, name) && t('rule.number', { example: numberText('1234.5') });
         return h('div', { key: name }, field(name, value), error && h('p', { class: 'form-error' }, error));
     };

@@ -99,9 +99,10 @@ function attributesOf(source, inserts) {
 /**
  * @param {string} html
  * @param {string[]} [inserts] the texts for the placeholders in it
+ * @param {string[]} [readable] the same for people, where they are no part of an attribute
  * @returns {Array<object | string>} descriptions (element.mjs)
  */
-export function sanitized(html, inserts = []) {
+export function sanitized(html, inserts = [], readable = inserts) {
     const open = [{ children: [] }];
     const closeTo = length => {
         while (open.length > length) {
@@ -115,7 +116,7 @@ export function sanitized(html, inserts = []) {
         if (skipped) {
             if (slash && tag === skipped) skipped = undefined;
         } else if (text) {
-            open.at(-1).children.push(textOf(text, inserts));
+            open.at(-1).children.push(textOf(text, readable));
         } else if (slash) {
             const place = open.findLastIndex(element => element.tag === tag);
             if (place > 0) closeTo(place);

@@ -30,7 +30,7 @@ export const askForName = (console, then) =>
         then,
     });
 
-const asSomebody = (console, action) => () => (person(console) ? action() : askForName(console, action));
+export const asSomebody = (console, action) => () => (person(console) ? action() : askForName(console, action));
 
 export const backToList = console => console.go(linkTo('tasks', undefined, console.route.query));
 

@@ -2,19 +2,21 @@
 
 import { allOf } from '../api.mjs';
 import { h } from '../element.mjs';
-import { calendarDate, counted, dateTime } from '../figures.mjs';
-import { draftOf } from '../form/draft.mjs';
+import { counted, dateTime, distance } from '../figures.mjs';
+import { Draft, draftOf } from '../form/draft.mjs';
 import { formOf } from '../form/form.mjs';
-import { localMoment } from '../form/moments.mjs';
-import { externalLink } from '../form/sanitizer.mjs';
+import { htmlOf } from '../form/markdown.mjs';
+import { externalLink, sanitized } from '../form/sanitizer.mjs';
 import { StoredDraft } from '../form/stored.mjs';
+import { valueText } from '../form/values.mjs';
 import { byPlace, filterBar, filterOf, pager, pageSize, setFilter, textFilter } from '../lists.mjs';
-import { localTime, numberText } from '../locale.mjs';
-import { button, choice, facts, heading, moment, nothing } from '../parts.mjs';
+import { timeZone } from '../locale.mjs';
+import { button, choice, facts, heading, nothing } from '../parts.mjs';
 import { mayOnInstances, mayOnTasks } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
-import { askForName, backToList, inboxQuery, person, takeBackButton, taskActions } from './task-actions.mjs';
+import { askForName, asSomebody, backToList, inboxQuery, person, takeBackButton, taskActions } from './task-actions.mjs';
+import { askAboutMail } from './task-mail.mjs';
 
 const searchPath = '/thalweg/v1/inbox/tasks/search';
 /** The choices of the filters are read again after so many milliseconds, or when the number of tasks changes. */
@@ -27,9 +29,11 @@ const filters = {
     free: () => ({ assignee: { $exists: false } }),
     late: ({ now }) => ({ dueDate: { $lt: new Date(now).toISOString() } }),
     handed: () => ({}),
+    done: () => ({}),
 };
 
-const stateOf = query => (query.state === 'completed' && query.whose !== 'handed' ? 'COMPLETED' : 'CREATED');
+/** These have their own state. */
+const fixedStates = { handed: 'CREATED', done: 'COMPLETED' };
 
 const oldest = { field: 'creationDate' };
 const orders = {
@@ -48,6 +52,7 @@ const priorities = {
 const priorityOf = task => Object.keys(priorities).find(name => task.priority <= priorities[name].$lte);
 
 const chosen = (choices, name) => (Object.hasOwn(choices, name ?? '') ? choices[name] : undefined);
+const stateOf = query => chosen(fixedStates, query.whose) ?? (query.state === 'completed' ? 'COMPLETED' : 'CREATED');
 
 /** Whoever has delegated a task may no longer read it, but still finds it among those to take back. */
 async function findDelegated(reader, console) {
@@ -57,6 +62,15 @@ async function findDelegated(reader, console) {
     return (await reader.search(path, { userTaskKey: console.route.key }).catch(() => undefined))?.items[0];
 }
 
+/** The instructions, and what was submitted, as a draft that is only shown. They change only with the task's state. */
+async function loadSummary(reader, console, { userTaskKey, state }) {
+    const [path, mark] = [`/thalweg/v1/inbox/tasks/${userTaskKey}`, `${userTaskKey} ${state}`];
+    if (console.data?.summary?.mark === mark) return console.data.summary;
+    const { components, variables, ...more } = (await reader.find(`${path}/summary${inboxQuery(console)}`)) ?? {};
+    const form = { components: components?.filter(node => node.type !== 'button'), variables };
+    return { ...more, mark, submitted: (components ?? variables) && Object.assign(new Draft(console, path), { form }) };
+}
+
 async function loadTask(reader, console) {
     const key = encodeURIComponent(console.route.key);
     const delegated = await findDelegated(reader, console);
@@ -64,16 +78,17 @@ async function loadTask(reader, console) {
     const task = await reader.get(`/v2/user-tasks/${key}`).catch(error => {
         if (![403, 404].includes(error.status)) throw error;
     });
-    if (task?.state !== 'CREATED') return { task: task ?? delegated, isDelegated };
+    const summary = task && (await loadSummary(reader, console, task));
+    if (task?.state !== 'CREATED') return { task: task ?? delegated, summary, isDelegated };
     const draft = draftOf(console, `/thalweg/v1/inbox/tasks/${key}`, StoredDraft);
     try {
         await draft.restore(inboxQuery(console));
         await draft.evaluate(reader);
     } catch (error) {
         if (![400, 403, 404].includes(error.status)) throw error;
-        if (!draft.form) return { task, isDelegated, problem: error.message };
+        if (!draft.form) return { task, summary, isDelegated, problem: error.message };
     }
-    return { task, isDelegated, draft };
+    return { task, summary, isDelegated, draft };
 }
 
 /** The processes and groups of all tasks that the reader may read, whichever are shown. */
@@ -90,15 +105,18 @@ async function load(reader, console) {
     const { key, query } = console.route;
     const me = query.whose === 'my-groups' ? await reader.get('/v2/authentication/me') : undefined;
     const state = stateOf(query);
+    // Most tasks are completed without being claimed first.
+    const submitted = state === 'COMPLETED' && ['mine', 'done'].includes(query.whose);
     const filter = {
         state,
         priority: chosen(priorities, query.priority),
-        ...chosen(filters, query.whose)?.(console, me?.groups),
+        ...(!submitted && chosen(filters, query.whose)?.(console, me?.groups)),
         ...filterOf(query, { group: 'candidateGroup', process: 'processDefinitionId' }),
     };
     const sort = state === 'COMPLETED' ? { field: 'completionDate', order: 'DESC' } : chosen(orders, query.order);
     const page = { limit: pageSize, sort: sort ?? orders.age, after: query.after, before: query.before };
-    const path = searchPath + inboxQuery(console, { text: query.text, delegated: query.whose === 'handed' });
+    const words = { text: query.text, timeZone: query.text && timeZone() };
+    const path = searchPath + inboxQuery(console, { ...words, delegated: query.whose === 'handed', submitted });
     const { tasks, open } = await allOf({
         tasks: reader.search(path, filter, page),
         open: key && loadTask(reader, console),
@@ -110,21 +128,21 @@ async function load(reader, console) {
 
 const processOf = task => task.processName ?? task.processDefinitionId;
 
-const due = ({ dueDate }, now, before) =>
-    dueDate && h('span', { class: Date.parse(dueDate) < now && 'late' }, before, moment(dueDate, now));
+/** Written like the dates in forms. */
+function moment(text, now) {
+    const time = Date.parse(text);
+    return h('time', { datetime: text, title: distance(time, now) }, dateTime(time, 'short'));
+}
 
-const valueTexts = {
-    number: value => numberText(value, { isGrouped: true }),
-    date: calendarDate,
-    time: value => localMoment(value, 'time'),
-    datetime: value => dateTime(localTime(localMoment(value, 'datetime')), 'short'),
-};
+function due({ dueDate, completionDate }, now, isInList) {
+    if (!dueDate) return undefined;
+    const isLate = !completionDate && Date.parse(dueDate) < now;
+    const word = isLate ? t('tasks.overdue') : isInList && t('tasks.due');
+    return h('span', { class: isLate && 'late' }, word && `${word} `, moment(dueDate, now));
+}
 
 /** One of the values that tell similar tasks apart. */
-export function detailText({ label, value, type }) {
-    const isReadable = type === 'number' || (Object.hasOwn(valueTexts, type) && localMoment(value, type));
-    return [label, isReadable ? valueTexts[type](value) : value].filter(Boolean).join(': ');
-}
+const detailText = ({ label, value, type }) => [label, valueText(value, type)].filter(Boolean).join(': ');
 
 const candidatesOf = task => [...task.candidateGroups, ...(task.candidateRoles ?? [])].join(', ');
 
@@ -157,7 +175,7 @@ function taskRow(console, task) {
                 null,
                 task.assignee ?? (candidatesOf(task) || t('tasks.free')),
                 ' · ',
-                ended ?? due(task, now, `${t('tasks.due')} `) ?? moment(task.creationDate, now),
+                ended ?? due(task, now, true) ?? moment(task.creationDate, now),
             ),
         ),
     );
@@ -180,6 +198,8 @@ function taskFacts(console, task) {
         [t('tasks.follow-up'), task.followUpDate && moment(task.followUpDate, now)],
         [t('tasks.external'), external && externalLink(external, external)],
         [t('column.state'), task.state !== 'CREATED' && t(`state.${task.state}`)],
+        [t('tasks.ended-at'), task.completionDate && moment(task.completionDate, now)],
+        [t('tasks.completed-by'), console.data.summary?.completedBy],
     ]);
 }
 
@@ -190,9 +210,23 @@ const savingState = ({ saving, savingProblem: problem }) =>
         saving && t(`draft.${saving}`, { problem }),
     );
 
+const instructions = text =>
+    h(
+        'section',
+        { class: 'task-instructions', key: 'instructions', 'aria-label': t('tasks.instructions') },
+        h('p', { class: 'form-title' }, t('tasks.instructions')),
+        // Whoever types a line break into the modeler means one.
+        h('div', { class: 'prose' }, sanitized(htmlOf(text.trim().replace(/(?<=\S) *\r?\n(?=[^\s|])/g, '  \n')))),
+    );
+
+function submission({ submitted, completedBy } = {}) {
+    if (submitted) return formOf(submitted, { isLocked: true });
+    return h('p', { class: 'none' }, t(completedBy ? 'tasks.result-too-large' : 'tasks.no-result'));
+}
+
 function openTask(console) {
     const { data, route } = console;
-    const { task, draft, problem, isDelegated } = data;
+    const { task, draft, problem, isDelegated, summary } = data;
     if (!route.key) return h('section', { class: 'task is-empty' }, nothing(t('tasks.choose')));
     const back = h('p', { class: 'more' }, h('a', { href: linkTo('tasks', undefined, route.query) }, t('tasks.back')));
     if (!task) return h('section', { class: 'task' }, back, nothing(t('tasks.gone')));
@@ -200,7 +234,7 @@ function openTask(console) {
     const options = {
         isLocked: !allowed?.complete,
         label: t('tasks.complete'),
-        action: 'completion',
+        action: `completion${inboxQuery(console)}`,
         done: t('tasks.completed'),
         then: () => backToList(console),
     };
@@ -211,6 +245,8 @@ function openTask(console) {
         back,
         h('h2', null, task.name ?? task.elementId),
         taskFacts(console, task),
+        summary?.instructions && instructions(summary.instructions),
+        task.state === 'COMPLETED' && submission(summary),
         problem && h('p', { class: 'problem', role: 'alert' }, problem),
         isForeign && h('p', { class: 'none' }, t('tasks.foreign', { name: task.assignee })),
         draft
@@ -236,7 +272,8 @@ function taskFilters(console) {
     return filterBar(
         textFilter(console, 'text', t('tasks.search'), 'search'),
         filter('whose', t('tasks.whose'), whose.map(name => [name, t(`tasks.${name}`)])),
-        filter('state', t('filter.state'), ['open', 'completed'].map(name => [name, t(`tasks.are-${name}`)])),
+        !chosen(fixedStates, query.whose) &&
+            filter('state', t('filter.state'), ['open', 'completed'].map(name => [name, t(`tasks.are-${name}`)])),
         filter('group', t('tasks.group'), found(query.group, groups)),
         filter('process', t('column.process'), found(query.process, processes)),
         filter('priority', t('tasks.priority'), [any, ...levels]),
@@ -253,13 +290,15 @@ function view(console) {
         heading({
             title: t('page.tasks'),
             below: counted(data.state === 'CREATED' ? 'tasks.summary' : 'tasks.summary-completed', tasks.page),
-            actions:
+            actions: [
                 !console.about.hasLogin &&
-                button(
-                    person(console) ? t('tasks.you', { name: person(console) }) : t('tasks.who'),
-                    () => askForName(console),
-                    { kind: 'plain' },
-                ),
+                    button(
+                        person(console) ? t('tasks.you', { name: person(console) }) : t('tasks.who'),
+                        () => askForName(console),
+                        { kind: 'plain' },
+                    ),
+                button(t('mail.title'), asSomebody(console, () => askAboutMail(console))),
+            ],
         }),
         taskFilters(console),
         tasks.isPartial && h('p', { class: 'banner', role: 'status', key: 'partial' }, t('tasks.partial')),

@@ -1,0 +1,177 @@
+import EventReading
+import EventStream
+import Gateway
+import HTTPAPI
+import Identifiers
+import Identity
+import IdentityFeature
+import Inbox
+import JSON
+import Logs
+import Node
+import Outcomes
+import ProcessEngine
+import ProcessesFeature
+
+/// Each round finds the tasks that have become new or overdue, and starts a run of the mail bundle for each digest.
+struct TaskMailRounds {
+    static let bundleName = "thalweg-task-mail"
+
+    private static let selection = EventSelection(types: ["thalweg.task.created", "thalweg.task.assigned"])
+    private static let pageSize = 1_000
+    /// How many new tasks one round reads.
+    private static let taskLimit = 20_000
+    /// How far the position moves without any task before it is stored, in milliseconds.
+    private static let idleSaving: Int64 = 600_000
+
+    private let node: NodeContext
+    private let reader: EventReader
+    private let identities: (any IdentityGateway)?
+    private let wishes: [TaskMailWish]
+    private var position: TaskMailPosition
+    private var savedAt: GroupTime
+
+    init(
+        node: NodeContext,
+        reader: EventReader,
+        identities: (any IdentityGateway)?,
+        wishes: [TaskMailWish],
+        at position: TaskMailPosition
+    ) {
+        self.node = node
+        self.reader = reader
+        self.identities = identities
+        self.wishes = wishes
+        self.position = position
+        self.savedAt = position.time
+    }
+
+    /// - Returns: whether it has caught up.
+    mutating func next() async throws -> Bool {
+        let view = View.userTask
+        var reached = position
+        reached.time = max(position.time, GroupTime(by: node.clock.date))
+        let (actors, cursor, isAtEnd) = try await news()
+        reached.cursor = cursor.text
+        var digests = TaskDigests(try await recipients())
+        let keys = actors.keys.sorted()
+        for start in stride(from: 0, to: keys.count, by: Self.pageSize) {
+            let values = keys.dropFirst(start).prefix(Self.pageSize).map { ViewValue.integer($0) }
+            try await forEachOpenTask(.compare(field: 0, .in, values: values)) { task in
+                digests.add(task, as: .new, causedBy: actors[task.integer("userTaskKey", of: view) ?? 0] ?? nil)
+            }
+        }
+        let hasBecomeDue = SearchFilter.all([
+            .compare(field: view.position("dueDate"), .greater, values: [.integer(position.time.rawValue)]),
+            .compare(field: view.position("dueDate"), .lessOrEqual, values: [.integer(reached.time.rawValue)]),
+        ])
+        if wishes.contains(where: \.wantsOverdue) {
+            try await forEachOpenTask(hasBecomeDue) { digests.add($0, as: .overdue) }
+        }
+        try Task.checkCancellation()
+        let runs = digests.runs
+        if !runs.isEmpty || !keys.isEmpty || reached.time > savedAt.later(by: Self.idleSaving) {
+            // Not cancelled half-way, or the next round would repeat mails.
+            try await Task { [self, reached] in try await self.start(runs, andStore: reached) }.value
+            savedAt = reached.time
+        }
+        position = reached
+        return isAtEnd
+    }
+
+    /// The keys of the tasks that were created or assigned, each with who has assigned it last.
+    private func news() async throws -> (actors: [Int64: String?], cursor: EventCursor, isAtEnd: Bool) {
+        var cursor: EventCursor
+        if let known = EventCursor(position.cursor) {
+            cursor = known
+        } else {
+            cursor = try await reader.cursor(at: position.time)
+        }
+        var actors: [Int64: String?] = [:]
+        while actors.count < Self.taskLimit {
+            try Task.checkCancellation()
+            do {
+                let batch = try await reader.read(after: cursor, Self.selection, limit: Self.pageSize)
+                for event in batch.events {
+                    guard let key = event.subject.flatMap({ Int64($0) }) else { continue }
+                    actors[key] = .some(event.type.hasSuffix("assigned") ? event.actor.name : nil)
+                }
+                guard !batch.isAtEnd, batch.cursor != cursor else { return (actors, batch.cursor, true) }
+                cursor = batch.cursor
+            } catch EventStreamError.expired {
+                node.logger.warning("events expired before people were told of their tasks")
+                cursor = try await reader.skippingExpired(cursor).cursor
+            } catch EventStreamError.abandoned {
+                cursor = try await reader.latest()
+            }
+        }
+        return (actors, cursor, false)
+    }
+
+    private func forEachOpenTask(_ filter: SearchFilter, _ body: (ViewRow) -> Void) async throws {
+        let view = View.userTask
+        let states = ["CREATED", "CREATING", "ASSIGNING", "UPDATING"]
+        let open = SearchFilter.all([filter] + view.oneOf(states, "state"))
+        var request = SearchRequest(view: view, filter: open, limit: Self.pageSize)
+        while true {
+            let rows = try await node.queries.search(request, consistency: .linearizable).rows
+            for row in rows { body(row) }
+            guard rows.count == request.limit, let last = rows.last else { return }
+            request.position = .after([last.values[0]])
+        }
+    }
+
+    /// An account counts as it is now. What an identity provider grants is known only during a request.
+    private func recipients() async throws -> [TaskDigests.Recipient] {
+        guard let registry = await identities?.inForce(isStrict: true) else {
+            throw QueryError(.unavailable, "the permissions cannot be confirmed")
+        }
+        return wishes.compactMap { wish in
+            guard let saved = wish.savedAccess.first else { return TaskDigests.Recipient(wish: wish, access: nil) }
+            var recipient = TaskDigests.Recipient(wish: wish, access: saved)
+            let address: String?
+            if saved.hasOtherNames {
+                guard let person = registry.owner(saved.subject, key: saved.accountKey), !person.isGone else {
+                    return nil
+                }
+                address = person.email
+            } else {
+                let root = EntityID(.user, saved.subject)
+                guard let account = registry[root], account.accountKey == saved.accountKey else { return nil }
+                let (all, hasTenants) = (registry.closure(of: [root]), node.configuration.hasTenants)
+                recipient.access =
+                    registry.access(ofClosure: all, subject: root.name, userName: root.name, hasTenants: hasTenants)
+                    .with(roles: all.filter { $0.kind == .role }.map(\.name))
+                address = account.email
+            }
+            if let address, !address.isEmpty { recipient.wish.address = address }
+            return recipient
+        }
+    }
+
+    private func start(_ runs: [(tenantID: String, inputs: JSONObject)], andStore reached: TaskMailPosition)
+        async throws
+    {
+        var refusals: [String: String] = [:]
+        for (tenantID, inputs) in runs where refusals[tenantID] == nil {
+            let run = Command.CreateInstance(
+                definition: .processID(Self.bundleName, version: nil),
+                variables: try FormRequest.document(inputs),
+                tenantID: tenantID
+            )
+            if case .rejected(let rejection) = try await submit(.createInstance(run)) {
+                refusals[tenantID] = "\(rejection)"
+            }
+        }
+        for (tenantID, reason) in refusals {
+            node.logger.warning("task mail was not sent", metadata: ["tenant": "\(tenantID)", "reason": "\(reason)"])
+        }
+        _ = try await submit(Command(AdvanceTaskMail(to: reached)))
+    }
+
+    private func submit(_ command: Command) async throws -> Answer {
+        let outcome = await node.commands.submit(command, options: RequestOptions())
+        guard case .answered(let answer) = outcome else { throw QueryError(.unavailable, "\(outcome)") }
+        return answer
+    }
+}
