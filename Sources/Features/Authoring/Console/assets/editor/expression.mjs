@@ -48,6 +48,9 @@ function draw() {
     scrollToChosen(list, offer);
 }
 
+// The list follows its field.
+globalThis.addEventListener?.('scroll', ({ target }) => offer && target.id !== 'completions' && draw(), true);
+
 function close() {
     if (!offer) return;
     for (const name of ['aria-controls', 'aria-activedescendant']) offer.area.removeAttribute(name);

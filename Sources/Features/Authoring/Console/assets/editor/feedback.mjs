@@ -44,10 +44,11 @@ export function findings(draft, show) {
         done: 'editor.valid',
     }[state];
     const isBusy = !draft.isChecked && !draft.problem;
+    const changed = keepFieldInSight(draft.report);
     const count = all.length || warnings.size;
     return h(
         'section',
-        { class: 'card findings', key: 'findings', 'aria-busy': String(isBusy), changed: keepFieldInSight(draft.report) },
+        { class: 'card findings', key: 'findings', 'aria-busy': String(isBusy), changed },
         h('h2', null, h('span', { class: `sign is-${state}`, role: 'status' }, t(summary, { count }))),
         draft.problem && h('p', { class: 'problem', role: 'alert' }, draft.problem),
         all.length + warnings.size > 0 &&

@@ -1,7 +1,16 @@
 // The runs of all bundles, the newest first.
 
 import { allOf } from '../api.mjs';
-import { allBundles, endedAsFailed, newestFirst, onNews, runColumns, runFilters, runsPath, searchRuns } from '../bundles.mjs';
+import {
+    allBundles,
+    endedAsFailed,
+    newestFirst,
+    onNews,
+    runColumns,
+    runFilters,
+    runsPath,
+    searchRuns,
+} from '../bundles.mjs';
 import { h } from '../element.mjs';
 import { counted } from '../figures.mjs';
 import { filterBar, pageAt, pager, setFilter, textFilter } from '../lists.mjs';

@@ -15,7 +15,15 @@ import { button, choice, facts, heading, nothing } from '../parts.mjs';
 import { mayOnInstances, mayOnTasks } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
-import { askForName, asSomebody, backToList, inboxQuery, person, takeBackButton, taskActions } from './task-actions.mjs';
+import {
+    askForName,
+    asSomebody,
+    backToList,
+    inboxQuery,
+    person,
+    takeBackButton,
+    taskActions,
+} from './task-actions.mjs';
 import { askAboutMail } from './task-mail.mjs';
 
 const searchPath = '/thalweg/v1/inbox/tasks/search';
