@@ -139,6 +139,16 @@ import Testing
         #expect(self.client.send([]) == [.reset(1, code: 8)] && self.client.closedCount == 1)
     }
 
+    @Test func `a request that overtakes GOAWAY is not opened`() {
+        self.client.send([.request(1)])
+        self.client.session.goAway()
+
+        let sent = self.client.send([.request(3)])
+
+        #expect(sent == [Frame(kind: .goAway, payload: Frame.word(1) + Frame.word(0))])
+        #expect(self.client.streams.count == 1)
+    }
+
     @Test func `after GOAWAY the open streams finish, and then the connection`() throws {
         self.client.send([.request(1)])
         self.client.session.goAway()

@@ -28,6 +28,7 @@ package final class HTTP2Session {
     private var resetStreams: [Int32] = []
     /// Whether the client has broken the protocol or a limit.
     package internal(set) var hasFailed = false
+    private(set) var isGoingAway = false
 
     package init(limits: HTTP2Limits) {
         self.limits = limits
@@ -147,6 +148,7 @@ package final class HTTP2Session {
     }
 
     private func submitGoAway(_ code: nghttp2_error_code, _ reason: String) {
+        self.isGoingAway = true
         self.submit {
             let last = nghttp2_session_get_last_proc_stream_id($0)
             return nghttp2_submit_goaway($0, 0, last, code.rawValue, reason, reason.utf8.count)

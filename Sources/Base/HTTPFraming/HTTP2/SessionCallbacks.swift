@@ -62,7 +62,11 @@ private func session(_ context: UnsafeMutableRawPointer?) -> HTTP2Session {
 
 extension HTTP2Session {
     fileprivate func begin(_ frame: nghttp2_frame_hd) {
-        self.streams[frame.stream_id] = HTTP2Stream(id: frame.stream_id, session: self)
+        let stream = HTTP2Stream(id: frame.stream_id, session: self)
+        // The library accepts streams until GOAWAY has left, and then closes them. That frame tells the client that
+        // they were not processed, so they must never be opened.
+        if self.isGoingAway { stream.head = nil }
+        self.streams[frame.stream_id] = stream
     }
 
     fileprivate func addField(
