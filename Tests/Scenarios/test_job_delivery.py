@@ -208,15 +208,16 @@ class FullGroup(http.server.BaseHTTPRequestHandler):
 
 
 class AtTheLimitOfKeys(unittest.TestCase):
-    def test_the_worker_reports_without_a_key(self):
+    def test_the_worker_reports_a_failure_without_a_key(self):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), FullGroup)
         server.jobs = [{"jobKey": "1", "type": "work", "retries": 3, "variables": {}}]
         threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
-        work = ["work", "work", "--exec", "true", "--once", "--url", f"http://127.0.0.1:{server.server_port}"]
-        result = subprocess.run([binary_under_test(), *work], capture_output=True, text=True, timeout=30, check=True)
-        self.assertIn("1 completed", result.stderr)
+        work = ["work", "work", "--exec", "false", "--once", "--url", f"http://127.0.0.1:{server.server_port}"]
+        result = subprocess.run([binary_under_test(), *work], capture_output=True, text=True, timeout=30, check=False)
+        self.assertIn("1 failed", result.stderr)
+        self.assertNotIn("not reported", result.stdout + result.stderr)
 
 
 class OneGroup(Delivery, unittest.TestCase):

@@ -105,7 +105,7 @@ import Testing
         #expect(self.text(.activateJobs(query, count: 1, longPoll: nil)).contains(#""requestTimeout":-1"#))
     }
 
-    @Test func `reports carry the lease token and one idempotency key per activation`() throws {
+    @Test func `reports carry the lease token and then need no idempotency key`() throws {
         let document = #"{"jobKey":"7","retries":3,"deadline":99,"jobLeaseToken":"t"}"#
         let job = try #require(ActivatedJob(try JSONText.parse(Array(document.utf8))))
 
@@ -115,7 +115,7 @@ import Testing
 
         #expect(completion.path == "/jobs/7/completion")
         #expect(self.text(completion) == #"{"jobLeaseToken":"t"}"#)
-        #expect(completion.idempotencyKey == "job-7-99-completion")
+        #expect([completion, failure, error].allSatisfy { $0.idempotencyKey == nil })
         #expect(failure.path == "/jobs/7/failure")
         #expect(self.text(failure) == #"{"retries":2,"errorMessage":"m","retryBackOff":5000,"jobLeaseToken":"t"}"#)
         #expect(error.path == "/jobs/7/error")

@@ -182,13 +182,14 @@ private func clientFailure<Result>(_ body: () async throws -> Result) async -> C
         #expect(summary == "1 job done: 1 completed, 0 failed")
         #expect(reports.map { $0.uri } == ["/v2/jobs/7/completion"])
         #expect(reports[0].json.compactText == #"{"variables":{"in":{"a":1},"key":"7","h":{"h":"v"}}}"#)
-        #expect(reports[0].headers["idempotency-key"] == "job-7-99-completion")
+        #expect(reports[0].headers["idempotency-key"] == nil)
     }
 
     @Test func `a failing command takes a retry and tells its last words`() async throws {
         let (_, reports) = try await Self.run([Self.job(7)], command: "echo disk full >&2; exit 3")
 
         #expect(reports.map { $0.uri } == ["/v2/jobs/7/failure"])
+        #expect(reports[0].headers["idempotency-key"] == "job-7-99-failure")
         #expect(
             reports[0].json.compactText
                 == #"{"retries":2,"errorMessage":"command ended with exit code 3: disk full","retryBackOff":5000}"#

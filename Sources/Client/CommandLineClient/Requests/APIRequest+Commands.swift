@@ -166,7 +166,7 @@ extension APIRequest {
         return APIRequest(.patch, "jobs", job.key, body: body, about: "job \(job.key)")
     }
 
-    /// Reports a job's outcome. Its idempotency key allows a retry after a lost response.
+    /// Reports a job's outcome, in a way that is safe to repeat after a lost response.
     static func report(_ outcome: JobOutcome, for job: ActivatedJob) -> APIRequest {
         var body = JSONFields()
         let action: String
@@ -188,12 +188,14 @@ extension APIRequest {
             body["variables"] = variables
         }
         body["jobLeaseToken"] = job.leaseToken.map { .string($0) }
+        // Keys are kept for a day, and their number is limited. A job ends only once, and a lease is good for one
+        // report, so only a failure without a lease needs one: its repeat could hit a later activation.
+        let needsKey = action == "failure" && job.leaseToken == nil
         return APIRequest(
             method: .post,
             path: "/jobs/\(job.key)/\(action)",
             body: .json(body.value),
-            // Key and deadline name one activation, so a later activation of the same job is another report.
-            idempotencyKey: "job-\(job.key)-\(job.deadline)-\(action)",
+            idempotencyKey: needsKey ? "job-\(job.key)-\(job.deadline)-failure" : nil,
             subject: "job \(job.key)"
         )
     }
