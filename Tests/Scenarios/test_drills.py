@@ -130,6 +130,7 @@ class OneServer(unittest.TestCase):
     def test_what_cannot_work_is_refused_before_anything_is_done(self):
         self.assertIn("settings set allow-drill-faults", self.refusal("kill-leader"))
         self.assertIn("The report cannot go to 'secrets.key'", self.refusal("transfer", "--report", "secrets.key"))
+        self.assertIn("has no tenant 'north'", self.refusal("transfer", "--tenant", "north"))
         self.assertEqual(self.api.search(f"{OWN}/drills", scenario={"$in": ["kill-leader", "transfer"]}), [])
 
     def test_a_paused_process_goes_on_when_the_drill_dies(self):

@@ -35,8 +35,16 @@ struct RunningCluster: Sendable {
         guard Set(statuses.map { $0.status.text("clusterId") }).count == 1, let first = statuses.first else {
             throw DrillFailure("The addresses belong to different clusters. Name the nodes of one")
         }
-        guard try Self.get("about", from: first.address)["caller"]["isAdministrator"].boolValue != false else {
+        let about = try Self.get("about", from: first.address)
+        guard about["caller"]["isAdministrator"].boolValue != false else {
             throw DrillFailure("A drill needs the role 'admin'. Use an administrator's token or context")
+        }
+        if let tenant = connection.tenant, tenant != "<default>" {
+            guard about["hasTenants"].boolValue == true else {
+                throw DrillFailure("The cluster has no tenant '\(tenant)': it lacks --multi-tenancy. Omit --tenant")
+            }
+            let request = APIRequest(.get, "tenants", tenant, about: "the tenant '\(tenant)'")
+            _ = try blocking { try await connection.send(request) }
         }
         self.keepsReports = statuses.allSatisfy { $0.status.integer("featureLevel") ?? 0 >= 4 }
         self.hasAlarmChannels = try Self.get("alarms", from: first.address)["channels"].arrayValue?.isEmpty == false
