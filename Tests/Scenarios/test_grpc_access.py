@@ -1,7 +1,10 @@
 """TLS, logins, permissions, tenants, quotas and the audit log over gRPC."""
 
+import base64
 import json
 import os
+import subprocess
+import time
 import unittest
 from unittest import mock
 
@@ -88,3 +91,68 @@ class Access(unittest.TestCase):
         # Until the tenant's usage has been measured, requests are refused.
         wait_for("the first instance", lambda: developer.status("CreateProcessInstance", **small) == "OK")
         self.assertEqual(developer.status("CreateProcessInstance", **small), "RESOURCE_EXHAUSTED")
+
+
+def encoded(data):
+    return base64.urlsafe_b64encode(data).decode().rstrip("=")
+
+
+class ProviderTokens(unittest.TestCase):
+    ISSUER = "https://127.0.0.1/issuer"
+    # By how many seconds the server lets clocks differ.
+    LEEWAY = 60
+
+    @classmethod
+    def setUpClass(cls):
+        folder = temporary_folder(cls.addClassCleanup)
+        cls.key = folder / "key.pem"
+        cls.openssl("genrsa", "-out", cls.key, "2048")
+        modulus = bytes.fromhex(cls.openssl("rsa", "-in", cls.key, "-noout", "-modulus").decode().partition("=")[2])
+        (folder / "keys.json").write_text(json.dumps({"keys": [{"kty": "RSA", "e": "AQAB", "n": encoded(modulus)}]}))
+        options = ["--grpc-port", "0", "--grpc-stream-jobs", "1", "--auth", "--oidc-issuer", cls.ISSUER]
+        options += ["--oidc-audience", "a", "--oidc-client-id-claim", "sub", "--oidc-keys", folder / "keys.json"]
+        thalweg = start_thalweg(cls.addClassCleanup, runner=False, options=options)
+        cls.api, cls.port = thalweg.api, grpc_port(thalweg)
+        cls.api.call("POST", "/v2/setup/user", {"username": "root", "password": PASSWORD})
+        cls.api.authorization = basic("root", PASSWORD)
+
+    @staticmethod
+    def openssl(*arguments, data=None):
+        return subprocess.run(["openssl", *arguments], input=data, check=True, capture_output=True).stdout
+
+    def connect(self, client, until):
+        claims = {"iss": self.ISSUER, "aud": "a", "sub": client, "exp": until - self.LEEWAY}
+        signed = encoded(b'{"alg":"RS256"}') + "." + encoded(json.dumps(claims).encode())
+        signature = self.openssl("dgst", "-sha256", "-sign", self.key, data=signed.encode())
+        gateway = Gateway(self.port, authorization=f"Bearer {signed}.{encoded(signature)}")
+        self.addCleanup(gateway.close)
+        return gateway
+
+    def start(self, kind):
+        return int(self.api.call("POST", "/v2/process-instances", {"processDefinitionId": kind})["processInstanceKey"])
+
+    def test_a_stream_lasts_while_its_client_shows_fresh_tokens_and_has_its_rights(self):
+        for name in ("renewing", "silent"):
+            self.api.call("PUT", f"/v2/roles/worker/clients/{name}")
+        # A slow machine may need a longer first token.
+        for seconds in (2, 10, 50):
+            kind, end = f"within{seconds}", int(time.time()) + seconds
+            self.api.deploy({"a.bpmn": one_task(kind)})
+            self.start(kind)
+            first, fresh = self.connect("renewing", end), self.connect("renewing", end + 3_600)
+            stream, unrenewed = first.stream(kind, None), self.connect("silent", end).stream("nothing", None)
+            try:
+                job = next(stream)
+            except grpc.RpcError:
+                continue
+            fresh.call("CompleteJob", jobKey=job.key)
+            if time.time() < end:
+                break
+        self.assertIn(unrenewed.code().name, ("UNAVAILABLE", "UNAUTHENTICATED"))
+        wait_for("the first token's end", lambda: first.status("Topology") == "UNAUTHENTICATED")
+        self.assertEqual(self.start(kind), next(stream).processInstanceKey)
+
+        # The stream is full now, so no poll would notice this.
+        self.api.call("DELETE", "/v2/roles/worker/clients/renewing")
+        wait_for("the stream's end", stream.done)
+        self.assertEqual(stream.code().name, "UNAVAILABLE")

@@ -3,6 +3,7 @@
 import json
 import re
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from harness import TIMEOUT_SECONDS, long, start_thalweg, wait_for
@@ -12,9 +13,11 @@ WINDOW = 4
 
 
 class StreamCase(unittest.TestCase):
+    window = WINDOW
+
     @classmethod
     def setUpClass(cls):
-        options = ["--grpc-port", "0", "--grpc-stream-jobs", str(WINDOW)]
+        options = ["--grpc-port", "0", "--grpc-stream-jobs", str(cls.window)]
         cls.thalweg = start_thalweg(cls.addClassCleanup, runner=False, options=options)
         cls.port = grpc_port(cls.thalweg)
 
@@ -136,7 +139,48 @@ class Streams(StreamCase):
         self.assertLess(sizes[-1] - sizes[1], 50, sizes)
 
 
+class Pace(StreamCase):
+    window = 100
+
+    def test_the_window_grows_with_completions_over_either_protocol(self):
+        self.start(21)
+        stream = self.worker.stream(self.kind)
+        for job in [next(stream) for _ in range(4)]:
+            self.assertLessEqual(len(self.held_by("tester")), 4)
+            self.worker.call("CompleteJob", jobKey=job.key)
+        for job in [next(stream) for _ in range(4)]:
+            self.thalweg.api.call("POST", f"/v2/jobs/{job.key}/completion")
+        for _ in range(8):
+            next(stream)
+        self.assertEqual((len(self.take(5)), len(self.held_by("tester"))), (5, 8))
+
+
 class Shutdown(StreamCase):
+    def setUp(self):
+        type(self).port = grpc_port(self.thalweg)
+        super().setUp()
+
+    def test_every_executed_command_is_answered(self):
+        started = []
+
+        def start_until_refused(gateway):
+            try:
+                while True:
+                    started.append(gateway.start(self.kind))
+            except grpc.RpcError as error:
+                return error.code().name
+
+        with ThreadPoolExecutor(16) as threads:
+            ends = threads.map(start_until_refused, [self.gateway, self.worker] * 8)
+            try:
+                wait_for("some load", lambda: len(started) > 32)
+            finally:
+                self.thalweg.stop()
+        self.thalweg.restart_node(1)
+        self.assertEqual(set(ends), {"UNAVAILABLE"})
+        stored = self.thalweg.api.search("/v2/process-instances", processDefinitionId=self.kind)
+        self.assertCountEqual([int(instance["processInstanceKey"]) for instance in stored], started)
+
     def test_streams_end_and_workers_keep_their_jobs(self):
         self.start(WINDOW)
         full, waiting = self.worker.stream(self.kind), self.worker.stream("nothing")

@@ -16,7 +16,7 @@ struct GRPCOptions: ParsableArguments {
     var grpcPort: Int?
 
     @Option(
-        help: ArgumentHelp("Pause a job stream while its worker has this many unfinished jobs.", valueName: "count")
+        help: ArgumentHelp("The most unfinished jobs that a stream gives a fast worker.", valueName: "count")
     )
     var grpcStreamJobs = 100
 

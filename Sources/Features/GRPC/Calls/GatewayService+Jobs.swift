@@ -71,7 +71,7 @@ extension GatewayService {
         async throws -> ZeebeEmpty
     {
         // First, since a job that has failed may be pushed again before the response comes.
-        call.windows.forget(key)
+        call.windows.finish(key)
         try await call.send(.POST, "/v2/jobs/\(key)/\(action)", fill)
         return ZeebeEmpty()
     }

@@ -1,11 +1,8 @@
 import GRPCMessages
-import Gateway
 import HTTPAPI
-import HTTPMessages
-import ProcessEngine
 
 /// Pushes jobs to a worker, by long polls that this node makes for it. Flow control alone would let a client's buffers
-/// take thousands of jobs, so a stream also stops while its worker has `size` unfinished ones.
+/// take thousands of jobs, so a stream also stops while its worker has as many as it can finish in time.
 struct JobStream {
     /// Jobs of one activation. They wait here while the client does not read.
     private static let batchSize = 32
@@ -17,18 +14,18 @@ struct JobStream {
     private static let retryPause = Duration.milliseconds(250)
     /// The pause between checks of a full window. It grows while nothing changes.
     private static let checkPauses = Duration.milliseconds(20)...Duration.seconds(1)
+    /// How often a full stream checks its worker's permission, which otherwise its polls do.
+    private static let loginInterval = Duration.seconds(5)
 
     private var request = ZeebeActivateJobsRequest()
-    private var headers: HeaderList
+    private let login: StreamLogin
     private let size: Int
     private let call: GRPCCall
 
     init(_ request: ZeebeStreamJobsRequest, size: Int, call: GRPCCall) {
         self.size = size
         self.call = call
-        self.headers = call.headers
-        // Every activation would get the first one's jobs.
-        self.headers.remove(name: "idempotency-key")
+        self.login = StreamLogin(of: call)
         self.request.type = request.type
         self.request.worker = request.worker
         self.request.timeout = request.timeout
@@ -38,7 +35,8 @@ struct JobStream {
     }
 
     func run(writingTo response: ResponseStream<ZeebeJob>) async throws {
-        let window = JobWindow(type: self.request.type, worker: self.request.worker, backend: self.call.stream.backend)
+        let pace = StreamPace(timeout: .milliseconds(max(1, self.request.timeout)), most: self.size)
+        let window = JobWindow(type: self.request.type, worker: self.request.worker, pace: pace, of: self.call.stream)
         self.call.windows.open(window)
         defer { self.call.windows.close(window) }
         // The first activation does not wait, so that a faulty request fails at once and with its own status.
@@ -51,6 +49,8 @@ struct JobStream {
                 (isFirst, failingSince) = (false, nil)
             } catch let error as CallError {
                 try self.call.checkInterruption()
+                // The poll may have ended with its token.
+                if self.login.isOutdated { failingSince = nil }
                 let since = failingSince ?? .now
                 failingSince = since
                 let mayPass = [.resourceExhausted, .unavailable, .deadlineExceeded].contains(error.code)
@@ -69,9 +69,9 @@ struct JobStream {
     {
         try self.call.checkInterruption()
         var request = self.request
-        request.maxJobsToActivate = Int32(max(1, min(Self.batchSize, self.size - window.count)))
+        request.maxJobsToActivate = Int32(max(1, min(Self.batchSize, window.room)))
         request.requestTimeout = milliseconds
-        let batch = try await JobBatch(activating: request, for: self.call, headers: self.headers)
+        let batch = try await JobBatch(activating: request, for: self.call, headers: self.login.headers())
         try await batch.deliver(inPartsOf: Self.partBytes) { jobs, _ in
             for job in jobs { window.add(job) }
             try await response.write(jobs.map(\.message))
@@ -79,36 +79,23 @@ struct JobStream {
     }
 
     private func waitForRoom(in window: JobWindow) async throws {
-        guard window.count >= self.size else { return }
-        do throws(Problem) {
-            try await self.call.stream.waiting {
-                var pause = Self.checkPauses.lowerBound
-                while window.count >= self.size, !Task.isCancelled {
-                    await window.wait(atMost: pause, on: self.call.windows.loop)
-                    if window.count >= self.size, !Task.isCancelled { await self.forgetFinished(in: window) }
-                    pause = min(pause * 2, Self.checkPauses.upperBound)
+        var pause = Self.checkPauses.lowerBound
+        while window.room == 0 {
+            let end = ContinuousClock.now + Self.loginInterval
+            do throws(Problem) {
+                try await self.call.stream.waiting {
+                    while window.room == 0, !Task.isCancelled, .now < end {
+                        await window.wait(atMost: pause)
+                        if window.room == 0, !Task.isCancelled { await window.reconcile() }
+                        pause = min(pause * 2, Self.checkPauses.upperBound)
+                    }
                 }
+            } catch {
+                throw CallError(error)
             }
-        } catch {
-            throw CallError(error)
+            try self.call.checkInterruption()
+            if Task.isCancelled { return }
+            if window.room == 0 { try await self.login.check(type: self.request.type) }
         }
-    }
-
-    /// Finds the jobs that have ended elsewhere: over REST or another connection, by timeout or with their instance.
-    private func forgetFinished(in window: JobWindow) async {
-        let keys = window.keys
-        let wanted = SearchFilter.compare(field: View.job.position("jobKey"), .in, values: keys.map { .integer($0) })
-        let search = SearchRequest(view: .job, filter: wanted, limit: max(1, keys.count))
-        guard let page = try? await self.call.stream.backend.queries.search(search, consistency: .linearizable) else {
-            return
-        }
-        let (worker, deadline, end) = (
-            View.job.position("worker"), View.job.position("deadline"), View.job.position("endTime")
-        )
-        let held = page.rows.filter {
-            $0.values[worker] == .text(self.request.worker) && $0.values[deadline] != .null && $0.values[end] == .null
-        }
-        let heldKeys = Set(held.map { $0.values[0] })
-        for key in keys where !heldKeys.contains(.integer(key)) { window.forget(key) }
     }
 }

@@ -33,8 +33,11 @@ package protocol Caller: AnyObject, Sendable {
 extension Caller {
     /// Runs a long wait, and cancels it soon after the caller loses a permission.
     ///
+    /// - Parameter discard: gets the result that is withheld then.
     /// - Returns: nil if that has happened.
-    func whileAdmitted<Value: Sendable>(_ body: @escaping @Sendable () async -> Value) async -> Value? {
+    func whileAdmitted<Value: Sendable>(_ body: @escaping @Sendable () async -> Value, discard: (Value) -> Void) async
+        -> Value?
+    {
         let value = await withTaskGroup(of: Value?.self) { tasks -> Value? in
             tasks.addTask { await body() }
             tasks.addTask {
@@ -48,6 +51,8 @@ extension Caller {
             }
             return result
         }
-        return await self.isStillAdmitted() ? value : nil
+        if await self.isStillAdmitted() { return value }
+        if let value { discard(value) }
+        return nil
     }
 }

@@ -18,10 +18,17 @@ package struct ProtocolClient: Sendable {
 
     /// A call without a path or body, which is not admitted yet.
     package func call(headers: HeaderList) -> Call {
-        let target = Target(path: "", query: "", match: .unknownPath, bodyLimit: 0, keepsBody: false)
-        let request = Request(method: .POST, target: target, headers: headers, content: IncomingBody(), refusal: nil)
-        var call = Call(request: request, backend: self.backend, parameter: "", client: self.client)
+        var call = Call(headers: headers, backend: self.backend, client: self.client)
         if self.backend.gate != nil { call.note = AuditNote() }
         return call
+    }
+}
+
+extension Call {
+    /// Without a path or body.
+    init(headers: HeaderList, backend: Backend, client: ClientPresence) {
+        let target = Target(path: "", query: "", match: .unknownPath, bodyLimit: 0, keepsBody: false)
+        let request = Request(method: .POST, target: target, headers: headers, content: IncomingBody(), refusal: nil)
+        self.init(request: request, backend: backend, parameter: "", client: client)
     }
 }

@@ -76,6 +76,15 @@ package struct ProtocolStream: Sendable {
         return await self.responder.respond(to: request, from: self.client)
     }
 
+    /// Checks a login outside of a route.
+    ///
+    /// - Returns: a call without a path or body, which has the caller if the server has a login.
+    package func admit(_ headers: HeaderList) async throws -> Call {
+        var call = Call(headers: headers, backend: self.backend, client: self.client)
+        call.caller = try await self.backend.gate?.admit(call, to: .login)
+        return call
+    }
+
     /// Runs a long wait outside of a route.
     package func waiting(_ body: () async -> Void) async throws(Problem) {
         guard let wait = self.client.permit.beginWait() else { throw .tooManyWaits }

@@ -61,6 +61,12 @@ package struct Problem: Error, Hashable {
         Problem(status: 501, title: "NOT_IMPLEMENTED", detail: "\(what) is not supported by this version of Thalweg")
     }
 
+    /// Nil unless the path is one that only `serve --test-mode` has. Camunda Process Test gives advice for a 403.
+    static func needsTestMode(_ path: Substring) -> Problem? {
+        guard ["/actuator/clock", "/actuator/clock/add", "/actuator/cluster/purge"].contains(path) else { return nil }
+        return .forbidden("Only a server for tests has this operation. Start one with 'thalweg serve --test-mode'")
+    }
+
     package static func forbidden(_ detail: String) -> Problem {
         Problem(status: 403, title: "FORBIDDEN", detail: detail)
     }

@@ -89,7 +89,7 @@ final class APIResponder: Sendable {
             let problem = Problem(status: 405, title: "METHOD_NOT_ALLOWED", detail: detail, allowedMethods: allowed)
             response = problem.response(path: String(path))
         case .unknownPath:
-            let problem = RetiredRoutes.problem(request.method, path) ?? Problem.unknownPath(path)
+            let problem = RetiredRoutes.problem(request.method, path) ?? .needsTestMode(path) ?? .unknownPath(path)
             response = problem.response(path: String(path))
         }
         let duration = ContinuousClock.now - start
@@ -150,6 +150,7 @@ final class APIResponder: Sendable {
             try call.request.checkOrigin()
             if let gate = self.backend.gate {
                 call.caller = try await gate.admit(call, to: self.table.routes[position].need)
+                self.backend.renewals.note(call)
             }
             // A route that ignores the body does not care that it was cut off.
             if let refusal = call.request.refusal, call.request.target.keepsBody { throw refusal }

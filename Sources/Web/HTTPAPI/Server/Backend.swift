@@ -18,6 +18,7 @@ package final class Backend: Sendable {
     let metrics: HTTPMetrics
     let budgets: BodyBudgets
     let spool: Spool?
+    let renewals = TokenRenewals()
     private let addressRates = RateLimiter()
     private let knownLevel = Atomic<UInt32>(1)
     private let sharedState = Mutex(Services())

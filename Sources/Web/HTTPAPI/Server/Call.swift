@@ -148,7 +148,11 @@ extension Call {
         for command: Command,
         _ outcome: @escaping @Sendable () async -> RequestOutcome
     ) async throws(Problem) -> Answer {
-        let outcome = try await self.waiting(outcome)
+        let outcome = try await self.waiting(outcome) { withheld in
+            // Under a key, a repeat may have received the work.
+            guard case .answered(let answer) = withheld, self.request.header("Idempotency-Key") == nil else { return }
+            self.backend.commands.takeBack(answer.takingBack)
+        }
         if case .unknown(_, let instance?) = outcome { self.note?.set(entity: instance.description) }
         let answer = try Self.answer(outcome, command.name)
         if case .made(let key, let tenantID) = answer { self.note?.set(created: key, tenantID: tenantID) }
@@ -158,11 +162,17 @@ extension Call {
     /// Runs a long wait. Its task is cancelled when the client disconnects or loses a permission.
     package func waiting<Value: Sendable>(_ body: @escaping @Sendable () async -> Value) async throws(Problem) -> Value
     {
+        try await self.waiting(body) { _ in }
+    }
+
+    private func waiting<Value: Sendable>(_ body: @escaping @Sendable () async -> Value, discard: (Value) -> Void)
+        async throws(Problem) -> Value
+    {
         let leave = try self.beginWait()
         defer { withExtendedLifetime(leave) {} }
         let value: Value? = await self.client.whilePresent {
             guard let caller else { return await body() }
-            return await caller.whileAdmitted(body)
+            return await caller.whileAdmitted(body, discard: discard)
         }
         guard let value else {
             // Not 401 or 403, on which workers give up: their permissions may only have changed, or the node may be
