@@ -1044,6 +1044,14 @@ let targets: [Target] = [
         ]
     ),
     .library(
+        "Features/TestMode",
+        .cold,
+        uses: [
+            "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Lifecycle", "Logs", "Node",
+            "Outcomes", "ProcessEngine",
+        ]
+    ),
+    .library(
         "Features/Tracing",
         named: "TracingFeature",
         uses: [
@@ -1075,6 +1083,7 @@ let targets: [Target] = [
     ),
     .tests("Features/BundlesTests", uses: ["BPMNParsing", "BuiltInJobs", "Bundles", "FEEL", "JobKit", "JSON"]),
     .tests("Features/ChannelsTests", uses: ["Channels", "Health", "MailTransport", "OutboundHTTP"]),
+    .tests("Features/GRPCGatewayTests", uses: ["GRPCGateway"]),
     .tests("Features/GRPCMessagesTests", uses: ["GRPCMessages", "Protobuf"]),
     .tests(
         "Features/HealthTests",
@@ -1158,7 +1167,7 @@ let targets: [Target] = [
             "IdentityFeature", "InstalledFeatures", "LakeFeature", "LegacyImport", "Lifecycle", "Logs", "Networking",
             "Node", "ObjectsFeature", "OutboundHTTP", "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature",
             "SchedulesFeature", "SettingLayers", "SettingsFeature", "SetupFeature", "StateMachine",
-            "SubscriptionsFeature", "TracingFeature",
+            "SubscriptionsFeature", "TestMode", "TracingFeature",
         ]
     ),
     .program("Tools/thalweg-bench", uses: ["CommandParsing", "DMN", "FEEL", "JSON", "ProcessKit", "Randomness"]),

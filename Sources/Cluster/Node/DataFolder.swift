@@ -135,7 +135,7 @@ package final class DataFolder: Sendable {
     }
 
     /// Writes the process id into the lock file, for the error message of other processes.
-    static func noteHolder(_ lock: Int32) {
+    package static func noteHolder(_ lock: Int32) {
         let text = "\(getpid())"
         _ = ftruncate(lock, 0)
         _ = text.withCString { pwrite(lock, $0, strlen($0), 0) }

@@ -152,6 +152,8 @@ package final class ThalwegNode: Sendable {
 
     package var folder: DataFolder { parts.base.folder }
 
+    package var clock: NodeClock { parts.base.clock }
+
     /// Whether it is a single server, and no member of a cluster.
     package var isSingle: Bool { parts.cluster == nil }
 

@@ -27,6 +27,7 @@ import SettingsFeature
 import SetupFeature
 import StateMachine
 import SubscriptionsFeature
+import TestMode
 import TracingFeature
 
 struct ServeCommand: AsyncParsableCommand {
@@ -140,6 +141,9 @@ struct ServeCommand: AsyncParsableCommand {
 
     @Flag(name: .long, help: "For testing processes: let clients advance the clock (PUT /v2/clock).")
     var testClock = false
+
+    @Flag(help: "For Camunda Process Test: start empty, and let clients set the clock and purge all data.")
+    var testMode = false
 
     @Option(
         name: .long,
@@ -269,6 +273,8 @@ struct ServeCommand: AsyncParsableCommand {
         configuration.moveBytesPerSecond = moveRate << 20
         configuration.recentLog = LineLogHandler.recent
         try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
+        if testMode { return try await serveTests(configuration, logger: logger) }
+        try TestFolder.checkIsOrdinary(data)
         try FolderReplacement.complete(folder: data, logger: logger)
         // After the options are checked, since an import cannot be undone; before signals are caught, since it can be
         // ended at any point.
@@ -382,7 +388,7 @@ struct ServeCommand: AsyncParsableCommand {
     }
 
     /// Asks this process to shut down gracefully when its input ends.
-    private static func watchInput() {
+    static func watchInput() {
         let thread = Thread {
             var bytes = [UInt8](repeating: 0, count: 256)
             while true {

@@ -27,7 +27,7 @@ struct ServerRun {
     let options: ServeCommand
     let logger: Logger
 
-    private func startNode(_ configuration: NodeConfiguration) async throws -> ThalwegNode {
+    func startNode(_ configuration: NodeConfiguration) async throws -> ThalwegNode {
         let node: ThalwegNode
         do {
             node = try await ThalwegNode.start(configuration: configuration, logger: logger)
@@ -74,12 +74,8 @@ struct ServerRun {
             gate: gate,
             logger: logger,
             onServerRunning: { [api] port in
-                node.setPort(port)
-                announce(port, of: api)
-                let shownHost = host.contains(":") ? "[\(host)]" : host
-                let url = "\(api.tls == nil ? "http" : "https")://\(shownHost):\(port)"
-                print("thalweg \(ThalwegVersion.current) is listening on \(url) (data in \(data))")
-                fflush(nil)
+                announce(port, to: node, of: api)
+                printAddress(port, isSecure: api.tls != nil)
                 stop.serverListens()
             }
         )
@@ -108,12 +104,20 @@ struct ServerRun {
         try restartMonitor.restart?.perform()
     }
 
-    private func announce(_ port: Int, of api: HTTPAPIConfiguration) {
+    func printAddress(_ port: Int, isSecure: Bool) {
+        let host = options.host.contains(":") ? "[\(options.host)]" : options.host
+        let url = "\(isSecure ? "https" : "http")://\(host):\(port)"
+        print("thalweg \(ThalwegVersion.current) is listening on \(url) (data in \(options.data))")
+        fflush(nil)
+    }
+
+    func announce(_ port: Int, to node: ThalwegNode, of api: HTTPAPIConfiguration) {
+        node.setPort(port)
         api.services[ClientDirectory.self]?
             .announce(isSecure: api.tls != nil, host: api.host, port: port, advertised: options.access.advertiseUrl)
     }
 
-    private func apiConfiguration() throws -> HTTPAPIConfiguration {
+    func apiConfiguration() throws -> HTTPAPIConfiguration {
         let data = options.data
         var api = try options.access.configuration(host: options.host, port: options.port)
         api.spoolPath = "\(data)/spool"

@@ -11,6 +11,10 @@ package protocol APIServer: Service {
     /// - Parameter onListening: called with the port that it is bound to.
     func listener(for other: any StreamProtocol, port: Int, onListening: @escaping @Sendable (Int) async -> Void)
         -> any Service
+
+    /// Serves all further requests from another backend with the same routes, also on the ports of other protocols.
+    /// Long waits end as at a shutdown, but the ports and idle connections stay open.
+    func switchTo(_ backend: Backend) async
 }
 
 /// Camunda 8's REST API, the operations API and the console, over HTTP/1.1 and HTTP/2.

@@ -73,6 +73,8 @@ package struct HTTPAPIConfiguration: Sendable {
     package var services = Services()
     /// Each adds to `/metrics`, in the Prometheus text format.
     package var metrics: [@Sendable () -> String] = []
+    /// The topology's `lastCompletedChangeId`: the number of the latest purge in test mode.
+    package var lastChangeID: Int?
 
     package init(
         host: String = "127.0.0.1",

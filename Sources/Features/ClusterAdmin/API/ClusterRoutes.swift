@@ -124,7 +124,7 @@ enum ClusterRoutes {
             let roles = members.compactMap { $0.replicas == nil ? $0.role : $0.replicas?[EngineGroups.instances] }
             writer.member("replicationFactor", max(1, roles.count { $0 != "learner" && $0 != "joining" }))
             writer.member("gatewayVersion", call.backend.configuration.compatibleVersion)
-            writer.member("lastCompletedChangeId", "-1")
+            writer.member("lastCompletedChangeId", String(call.backend.configuration.lastChangeID ?? -1))
         }
     }
 

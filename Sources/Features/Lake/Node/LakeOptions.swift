@@ -50,6 +50,8 @@ package struct LakeOptions: ParsableArguments, Sendable {
 
     package init() {}
 
+    package var isOn: Bool { lake != nil }
+
     package func validate() throws { _ = try settings(clock: NodeClock()) }
 
     /// Nil without `--lake`.

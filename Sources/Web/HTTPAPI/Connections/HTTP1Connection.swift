@@ -70,6 +70,10 @@ final class HTTP1Connection: ServedConnection {
         if let exchange { exchange.stop() } else { self.closeWhenWritten() }
     }
 
+    func interrupt() {
+        if self.exchange != nil { self.stop() }
+    }
+
     func closed() {
         self.phase = .closed
         self.idleness.stop()

@@ -69,6 +69,10 @@ final class HTTP2Connection: ServedConnection, HTTP2SessionDelegate {
     func stop() {
         self.isStopping = true
         self.session.goAway()
+        self.interrupt()
+    }
+
+    func interrupt() {
         for handler in self.handlers.values { handler.stop() }
     }
 

@@ -6,6 +6,13 @@ import Synchronization
 protocol ServedConnection: ByteStreamDelegate {
     /// The server is shutting down: finish the requests in progress, and close.
     func stop()
+
+    /// Ends the long waits of the requests in progress.
+    func interrupt()
+}
+
+extension ServedConnection {
+    func interrupt() {}
 }
 
 /// The open connections of one port.
@@ -25,27 +32,49 @@ final class HTTPConnections: Sendable {
         var open: [ObjectIdentifier: Entry] = [:]
         var isStopping = false
         var stopped: CheckedContinuation<Void, Never>?
+        /// The ports of other protocols.
+        var beside: [HTTPConnections] = []
     }
 
-    let responder: APIResponder
+    let limits: HTTPAPIConfiguration.Limits
     let limiter: ConnectionLimiter
     /// Served in place of REST. Without TLS its clients use HTTP/2 with prior knowledge.
     private let other: (any StreamProtocol)?
     private let state = Mutex(State())
+    private let current: Mutex<APIResponder>
 
     init(responder: APIResponder, limits: HTTPAPIConfiguration.Limits) {
-        self.responder = responder
+        self.current = Mutex(responder)
+        self.limits = limits
         self.limiter = ConnectionLimiter(total: limits.connectionCount, perAddress: limits.connectionsPerAddress)
         self.other = nil
     }
 
     init(for other: any StreamProtocol, beside api: HTTPConnections) {
-        self.responder = api.responder
+        self.current = Mutex(api.responder)
+        self.limits = api.limits
         self.limiter = api.limiter
         self.other = other
+        api.state.withLock { $0.beside.append(self) }
     }
 
-    var limits: HTTPAPIConfiguration.Limits { self.responder.backend.configuration.limits }
+    /// For a new request, which keeps it until it ends.
+    var responder: APIResponder { self.current.withLock { $0 } }
+
+    /// Returns when the requests in progress are interrupted, so that no later one is.
+    func switchTo(_ responder: APIResponder) async {
+        self.current.withLock { $0 = responder }
+        let (open, beside) = self.state.withLock { (Array($0.open.values), $0.beside) }
+        for entry in open {
+            await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
+                entry.perform { stream in
+                    (stream.delegate as? any ServedConnection)?.interrupt()
+                    done.resume()
+                }
+            }
+        }
+        for port in beside { await port.switchTo(responder) }
+    }
 
     /// Called on the stream's loop.
     func accept(_ stream: ByteStream) {

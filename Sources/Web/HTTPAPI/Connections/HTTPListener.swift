@@ -24,6 +24,11 @@ struct HTTPListener: APIServer {
         return HTTPListener(configuration: configuration, connections: connections, onListening: onListening)
     }
 
+    func switchTo(_ backend: Backend) async {
+        let old = self.connections.responder
+        await self.connections.switchTo(APIResponder(table: old.table, backend: backend, logger: old.logger))
+    }
+
     func run() async throws {
         let listener =
             try self.configuration.inheritedSocket.map { try Listener(inherited: $0) }
