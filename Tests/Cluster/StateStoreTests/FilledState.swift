@@ -53,6 +53,7 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(DeferredReplyRecord.blank)
     try state.insert(MissedMessageRecord.blank)
     try state.insert(PollReceiptRecord.blank)
+    try state.insert(RetiredDefinitionRecord.blank)
     try state.insert(AuthorizationDecisionRecord(key: Sample.key(121), processInstanceKey: Sample.key(100)))
     try state.insert(BatchAuthorRecord(operationKey: Sample.key(116)))
     try state.insert(ReentryRecord(elementInstanceKey: Sample.key(101), scopeKey: Sample.key(100)))

@@ -35,6 +35,7 @@ extension CodingSamples {
         ("pollReceiptStored", PollReceiptStored(.make { ($0.key, $0.idempotencyKey) = (key, text) })),
         ("pollReceiptChanged", PollReceiptChanged(.make { ($0.key, $0.receipt) = (key, .made(key)) })),
         ("pollReceiptRemoved", PollReceiptRemoved(key)),
+        ("definitionRetired", DefinitionRetired(.make { ($0.id, $0.processID) = (key, text) })),
         ("typeArrived", TypeArrived(.make { ($0.id, $0.arrivalKey) = (key, key) })),
         (
             "serviceBindingAdded",

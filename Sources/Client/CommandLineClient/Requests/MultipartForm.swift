@@ -15,6 +15,8 @@ package struct MultipartForm: Equatable, Sendable {
 
     package let files: [File]
     package let tenantID: String?
+    /// The ids of the processes that the deployment retires.
+    package var retiring: [String] = []
 
     package init(files: [File], tenantID: String?) {
         self.files = files
@@ -36,6 +38,7 @@ package struct MultipartForm: Equatable, Sendable {
     func encoded(boundary: String) -> (contentType: String, body: [UInt8]) {
         var form = MultipartWriter(boundary: boundary)
         if let tenantID { form.add("tenantId", Array(tenantID.utf8)) }
+        for id in self.retiring { form.add("retire", Array(id.utf8)) }
         for file in self.files {
             form.add("resources", filename: file.name, type: "application/octet-stream", file.content)
         }

@@ -20,6 +20,7 @@ final class WebhookIndex: Sendable {
     /// The webhooks of one version that share a path, in the order of its model.
     struct Version: Sendable {
         let endpoints: [Endpoint]
+        /// False for a retired process too, whose path is free for another.
         let isLatest: Bool
         /// The messages that it may publish. A newer version decides about those that it has, too.
         var messageNames: Set<String>
@@ -28,7 +29,7 @@ final class WebhookIndex: Sendable {
     }
 
     private struct Index {
-        /// The number of definitions and the newest one: any deployment or deletion changes one of them.
+        /// The numbers of definitions and of retired ones, and the newest: any deployment or deletion changes one.
         var stamp: [Int64] = []
         var byDefinition: [Key: [Endpoint]] = [:]
         /// The latest versions, then the older ones from the newest on.
@@ -86,14 +87,22 @@ final class WebhookIndex: Sendable {
         }
         let all = try await search([], limit: 1)
         guard let newest = all.rows.first?.integer("processDefinitionKey", of: view) else { return Index() }
-        var index = Index(stamp: [Int64(all.totalItems), newest])
-        if let known = indexes.withLock({ $0[tenantID] }), known.stamp == index.stamp, !all.hasMoreTotalItems {
+        let retired = try await Self.retired(in: tenantID, limit: 1, call)
+        var index = Index(stamp: [Int64(all.totalItems), Int64(retired.totalItems), newest])
+        if let known = indexes.withLock({ $0[tenantID] }), known.stamp == index.stamp, !all.hasMoreTotalItems,
+            !retired.hasMoreTotalItems
+        {
             return known
         }
-        for isLatest in [true, false] {
-            let filter = view.equals("isLatestVersion", .integer(isLatest ? 1 : 0))
+        let retiredKeys = Set(
+            try await Self.retired(in: tenantID, limit: Self.definitionLimit, call).rows
+                .map { Key($0.integer("processDefinitionKey", of: .retiredDefinition) ?? 0) }
+        )
+        for isNewest in [true, false] {
+            let filter = view.equals("isLatestVersion", .integer(isNewest ? 1 : 0))
             for row in try await search([filter], limit: Self.definitionLimit).rows {
                 let key = Key(row.integer("processDefinitionKey", of: view) ?? 0)
+                let isLatest = isNewest && !retiredKeys.contains(key)
                 var found = indexes.withLock { $0[tenantID]?.byDefinition[key] }
                 if found == nil {
                     found = try await Self.endpoints(of: row, call)
@@ -111,6 +120,15 @@ final class WebhookIndex: Sendable {
         }
         indexes.withLock { $0[tenantID] = index }
         return index
+    }
+
+    /// The newest first.
+    private static func retired(in tenantID: String, limit: Int, _ call: Call) async throws -> SearchPage {
+        let view = View.retiredDefinition
+        let order = SearchSort(field: view.position("processDefinitionKey"), isDescending: true)
+        return try await call.currentPage(
+            SearchRequest(view: view, filter: view.equals("tenantId", .text(tenantID)), sort: [order], limit: limit)
+        )
     }
 
     private static func endpoints(of row: ViewRow, _ call: Call) async throws -> [Endpoint] {

@@ -16,7 +16,8 @@ package struct DeploymentRoutes: Sendable {
     package init(compile: @escaping DeploymentCompiler) { self.compile = compile }
 
     private static let nameLengthLimit = 1024
-    private static let resourceLimit = 500
+    private static let retiredLimit = 500
+    private static let resourceLimit = Command.Deploy.resourceLimit
 
     private static let deployedShape: Shape = [
         "processDefinition": .anyOf([
@@ -55,33 +56,37 @@ package struct DeploymentRoutes: Sendable {
             needs: .oneOf([.deploy]),
             audit: .resource.action("CREATE"),
             body: .multipart,
-            takes: ["resources": [.file], "tenantId?": .tenant],
-            gives: Self.resultShape
-        ) { try await deploy($0) { .deploy(resources: $0, tenantID: $1) } }
+            takes: ["resources": [.file], "tenantId?": .tenant, "retire?": [.name]],
+            gives: Self.resultShape,
+            note: "Each `retire` part names a process to [retire](projects.md#retired-processes) at the same moment"
+        ) { try await deploy($0) }
     }
 
     /// - Parameters:
     ///   - ownPart: the name of the parts that the route has read itself.
-    ///   - command: deploys the files for a tenant.
+    ///   - command: deploys the files for a tenant in the route's own way, which retires nothing.
     package func deploy(
         _ call: Call,
         skipping ownPart: String? = nil,
-        command: ([DeploymentResource], String) -> Command
+        command: (([DeploymentResource], String) -> Command)? = nil
     ) async throws -> Response {
         let contentType = call.request.header("Content-Type")
         let bytes = call.request.body
         let body = try MultipartBody(bytes, contentType: contentType)
         var resources: [DeploymentResource] = []
         var tenantID = defaultTenantID
+        var retiring: [String] = []
         for part in body.parts where part.name != ownPart {
             if part.filename != nil || part.name == "resources" {
                 resources.append(try Self.resource(part, of: body))
             } else if part.name == "tenantId" {
                 tenantID = try RequestObject.checkedTenantID(String(decoding: bytes[part.content], as: UTF8.self))
+            } else if part.name == "retire", command == nil {
+                retiring.append(try Self.processID(Array(bytes[part.content]), after: retiring.count))
             } else {
                 throw Problem.invalid(
-                    "The part \(Problem.quoted(part.name)) is unknown. Send parts with a file name, 'resources' or "
-                        + "'tenantId'"
+                    "The part \(Problem.quoted(part.name)) is unknown. Send parts with a file name, 'resources', "
+                        + "'retire' or 'tenantId'"
                 )
             }
         }
@@ -92,7 +97,8 @@ package struct DeploymentRoutes: Sendable {
         let written = resources
         let warnings: [String]
         (resources, warnings) = try await compile(resources, call)
-        let answer = try await call.submit(command(resources, tenantID))
+        let usual = Command.deploy(resources: resources, tenantID: tenantID, retiring: retiring)
+        let answer = try await call.submit(command?(resources, tenantID) ?? usual)
         guard let deployment = answer.deployment else { throw Call.unexpectedAnswer(Command.Deploy.name) }
         call.note?.set(created: deployment.key, tenantID: deployment.tenantID)
         // The deployment has succeeded even if this query fails.
@@ -120,6 +126,13 @@ package struct DeploymentRoutes: Sendable {
         let check = CheckServices(tenantID: deployment.tenantID, processIDs: processIDs, descriptionIDs: descriptions)
         guard let json = try await call.submitAsNode(check).as(Answer.Evaluation.self)?.value else { return [] }
         return try JSONParser.parse(json).arrayValue?.compactMap(\.stringValue) ?? []
+    }
+
+    private static func processID(_ text: [UInt8], after count: Int) throws(Problem) -> String {
+        guard (1...nameLengthLimit).contains(text.count), text.allSatisfy({ $0 >= 0x20 }), count < retiredLimit else {
+            throw .invalid("Send at most \(retiredLimit) parts named 'retire', each with the id of one process")
+        }
+        return String(decoding: text, as: UTF8.self)
     }
 
     private static func resource(_ part: MultipartBody.Part, of body: MultipartBody) throws(Problem)

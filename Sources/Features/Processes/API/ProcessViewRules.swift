@@ -15,6 +15,7 @@ enum ProcessViewRules {
 
     private static let others: [ViewRule] = [
         ViewRule(.processDefinition) { processes(.readDefinition, $0) },
+        ViewRule(.retiredDefinition) { processes(.readDefinition, $0) },
         ViewRule(.file, needs: .readResource, on: "resourceId"),
         ViewRule(.resourceVersion, needs: .readResource, on: "resourceId"),
         ViewRule(.userTask) { viewer in

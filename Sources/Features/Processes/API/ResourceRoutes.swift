@@ -7,6 +7,13 @@ import ProcessEngine
 enum ResourceRoutes {
     static let routes: [Route] = [
         Route.search("/v2/resources/search", .file, needs: .login, audit: .resource),
+        Route.search(
+            "/thalweg/v1/retired-definitions/search",
+            .retiredDefinition,
+            needs: .login,
+            audit: .resource,
+            note: "Versions that [start no new instances](projects.md#retired-processes), deleted ones included"
+        ),
         Route.row("/v2/resources/{resourceKey}", .file, needs: .login, audit: .resource),
         Route(
             .GET,

@@ -9,6 +9,7 @@ extension Command.Deploy {
     package func authorize(_ access: Access, in state: any GroupState) throws {
         try access.require(tenant: tenantID)
         try access.require(.deploy)
+        for processID in retiredIDs { try access.require(.deleteProcess, on: processID) }
     }
 }
 

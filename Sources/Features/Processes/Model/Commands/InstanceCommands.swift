@@ -16,6 +16,12 @@ extension Command {
         Command(Deploy(resources: resources, tenantID: tenantID))
     }
 
+    /// - Parameter retiring: the ids of processes that start no new instances from then on.
+    package static func deploy(resources: [DeploymentResource], tenantID: String, retiring: [String]) -> Command {
+        let lines = retiring.isEmpty ? nil : retiring.joined(separator: "\n")
+        return Command(Deploy(resources: resources, tenantID: tenantID, retiring: lines))
+    }
+
     package static func createInstance(_ command: CreateInstance) -> Command { Command(command) }
     package static func cancelInstance(_ key: Key) -> Command { Command(CancelInstance(key: key)) }
 
@@ -66,8 +72,14 @@ extension Command {
     }
 
     package struct Deploy: Hashable, Sendable {
+        package static let resourceLimit = 500
+
         package var resources: [DeploymentResource] = []
         package var tenantID = ""
+        /// Ids of processes, one a line.
+        var retiring: String?
+
+        var retiredIDs: [String] { retiring?.split(separator: "\n").map { String($0) } ?? [] }
     }
 
     struct CancelInstance: Hashable, Sendable {
@@ -101,6 +113,7 @@ extension Command.Deploy: EngineCommand, FieldCoded {
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.packed("resources", &resources)
         try visitor.field("tenantId", &tenantID)
+        try visitor.field("retiring", &retiring, since: 4)
     }
 
     package var group: GroupID { EngineGroups.cluster }
@@ -109,7 +122,7 @@ extension Command.Deploy: EngineCommand, FieldCoded {
     package var sizeRefusal: Rejection? { CommandSize.refusal(of: resources) }
 
     package func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.deployments.deploy(resources, tenantID: tenantID, request: request)
+        try execution.deployments.deploy(self, request: request)
     }
 }
 

@@ -173,6 +173,7 @@ extension Conditions {
                     + "first"
             )
         }
+        try state.requireNotRetired(definition)
         let model = try process(definition).model
         return model.elements[0].children.map { model.elements[$0] }.filter { $0.kind == .startEvent }
             .map { ConditionStart(definition: definition, elementID: $0.id) }

@@ -4,7 +4,7 @@ package import Records
 extension EngineEvents {
     static let definitions: [any EventKind.Type] = [
         DefinitionAdded.self, ResourceAdded.self, StartSubscriptionOpened.self, StartSubscriptionClosed.self,
-        ProcessLaidOut.self, DefinitionDeleted.self, FileVersionAdded.self, TypeArrived.self,
+        ProcessLaidOut.self, DefinitionDeleted.self, FileVersionAdded.self, TypeArrived.self, DefinitionRetired.self,
     ]
 }
 

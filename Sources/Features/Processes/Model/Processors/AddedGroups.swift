@@ -48,8 +48,9 @@ struct AddedGroups: EnginePart, EmitsEvents, UsesSharedSettings, UsesSlots, Uses
     /// next that all groups share.
     private func queueDefinitions(for target: GroupID) throws {
         let files = try byDeployment(FileVersionRecord.self, \.deploymentKey).map { Transfer.files($0, resources: []) }
-        let definitions = try byDeployment(DefinitionRecord.self, \.deploymentKey)
-            .map { Transfer.definitions($0, resources: []) }
+        let definitions = try byDeployment(DefinitionRecord.self, \.deploymentKey).map { rows in
+            Transfer.deployment(rows, retiring: try rows.compactMap { try state.retirement(of: $0.key) })
+        }
         let settings = try sharedSettings.allSettings().map { Transfer.setting(SettingChanged($0)) }
         for (place, content) in (settings + files + definitions).enumerated() {
             try emit(TransferQueued(OutboxRecord(targetGroup: target, sequence: Int64(place + 1), content: content)))

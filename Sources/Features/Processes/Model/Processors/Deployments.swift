@@ -8,7 +8,8 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
 
     /// Deploys resources in the cluster group and sends the definitions to the groups of instances. The answer comes
     /// when they have them.
-    func deploy(_ resources: [DeploymentResource], tenantID: String, request: RequestID) throws -> Answer? {
+    func deploy(_ command: Command.Deploy, request: RequestID) throws -> Answer? {
+        let (resources, tenantID) = (command.resources, command.tenantID)
         guard !resources.isEmpty else {
             throw Rejection(.invalidArgument, "A deployment needs at least one resource")
         }
@@ -16,6 +17,8 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
         let (processes, outlines) = try read(resources)
         let files = try deployFiles(outlines, tenantID: tenantID, deployment: deploymentKey)
         let models = try compare(processes, of: resources, beside: files, tenantID: tenantID)
+        let retired = try retirements(of: command.retiredIDs, beside: models, tenantID: tenantID)
+        try retire(retired)
         var deployed: [Answer.DeployedProcess] = []
         var definitions: [DefinitionRecord] = []
         var resourceKeys: [Int: Key] = [:]
@@ -66,8 +69,8 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
         let isNothingOnItsWay =
             try group == EngineGroups.instances
             || state.instanceGroups().allSatisfy { try state.outbox(targetGroup: $0, limit: 1).isEmpty }
-        if definitions.isEmpty, isNothingOnItsWay { return .deployed(result) }
-        return try distribute(definitions, of: result, request: request)
+        if definitions.isEmpty, retired.isEmpty, isNothingOnItsWay { return .deployed(result) }
+        return try distribute(definitions, retiring: retired, of: result, request: request)
     }
 
     /// The processes of a deployment in its order, and which of them are new.
@@ -90,13 +93,14 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
                 // The forms of a definition from an early release stay ignored, so it takes a new version to use them.
                 let hasSameForms = try dataTypes.hasStartForm(model, tenantID: tenantID) == latest?.hasStartForm
                 let hasSameRules = model.connectorRules(at: transaction.featureLevel) == latest?.connectorRules
+                let isRetired = try latest.flatMap { try state.retirement(of: $0.key) } != nil
                 models.append(
                     DeployedModel(
                         resource: index,
                         model: model,
                         latest: latest,
                         isUnchanged: isUnchanged,
-                        keepsVersion: isUnchanged && hasSameForms && hasSameRules
+                        keepsVersion: isUnchanged && hasSameForms && hasSameRules && !isRetired
                     )
                 )
             }
@@ -140,6 +144,7 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
 
     private func distribute(
         _ definitions: [DefinitionRecord],
+        retiring retired: [RetiredDefinitionRecord],
         of deployment: Answer.Deployment,
         request: RequestID
     ) throws -> Answer? {
@@ -163,7 +168,7 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
                 targetGroup: target,
                 sequence: sequence,
                 // The resources are in this group's state: with them in here, too, each would count twice.
-                content: .definitions(definitions, resources: []),
+                content: .deployment(definitions, retiring: retired),
                 awaitingRequest: request,
                 deployment: deployment
             )
@@ -184,7 +189,14 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
     }
 
     /// Adds definitions that come from another group.
-    func takeOver(_ definitions: [DefinitionRecord], from source: GroupID, sequence: Int64) throws {
+    func takeOver(
+        _ definitions: [DefinitionRecord],
+        _ resources: [ResourceRecord],
+        from source: GroupID,
+        sequence: Int64
+    ) throws {
+        // A new version of a file that is here already brings no second copy.
+        for resource in resources where try state.resource(resource.key) == nil { try emit(ResourceAdded(resource)) }
         let isQuarantined = try quarantinedTransfer(sequence, from: source, definitions)
         for definition in definitions {
             let earlier = try state.latestDefinition(processID: definition.processID, tenantID: definition.tenantID)
@@ -231,16 +243,20 @@ extension OutboxRecord {
     package func withResources(from state: any GroupState) throws -> OutboxRecord {
         var complete = self
         complete.content = try content.withVariables(from: state)
-        if case .files(let files, _) = content {
+        func resources(of definitions: [DefinitionRecord]) throws -> [ResourceRecord] {
+            var seen: Set<Key> = []
+            return try definitions.map(\.resourceKey).filter { seen.insert($0).inserted }
+                .compactMap { try state.resource($0) }
+        }
+        switch content {
+        case .files(let files, _):
             complete.content = .files(files, resources: try files.compactMap { try state.resource($0.key) })
-            return complete
+        case .definitions(let definitions, let known) where known.isEmpty:
+            complete.content = .definitions(definitions, resources: try resources(of: definitions))
+        case .succession(let retired, let definitions, _):
+            complete.content = .succession(retired, definitions, resources: try resources(of: definitions))
+        default: break
         }
-        guard case .definitions(let definitions, let resources) = content, resources.isEmpty else { return complete }
-        var keys: [Key] = []
-        for definition in definitions where !keys.contains(definition.resourceKey) {
-            keys.append(definition.resourceKey)
-        }
-        complete.content = .definitions(definitions, resources: try keys.compactMap { try state.resource($0) })
         return complete
     }
 }

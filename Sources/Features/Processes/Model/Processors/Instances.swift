@@ -11,6 +11,8 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
     /// Creates an instance as a client asked.
     func process(_ command: Command.CreateInstance, request: RequestID) throws -> Answer? {
         let definition = try wantedDefinition(command.definition, tenantID: command.tenantID)
+        // A schedule's run has a request of its own.
+        if transaction.request == request { try state.requireNotRetired(definition.key) }
         let process = try process(definition.key)
         let placements = try command.startElementIDs.map {
             Placement(

@@ -44,6 +44,7 @@ struct StartTriggers: EnginePart, CallsBehaviors {
     func openStartTriggers(of definition: DefinitionRecord, replacing earlier: DefinitionRecord?) throws {
         guard group != EngineGroups.cluster else { return }
         let known = try earlier.map { try closeStartTriggers(of: $0.key) } ?? [:]
+        guard try state.retirement(of: definition.key) == nil else { return }
         let triggers: [StartTrigger]
         do {
             triggers = try startTriggers(of: try process(definition.key))

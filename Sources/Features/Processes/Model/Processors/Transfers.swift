@@ -52,11 +52,10 @@ struct Transfers: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations,
             guard transfer.neededLevel <= transaction.featureLevel else { return }
             switch transfer {
             case .definitions(let definitions, let resources):
-                // A new version of a file that is here already brings no second copy.
-                for resource in resources where try state.resource(resource.key) == nil {
-                    try emit(ResourceAdded(resource))
-                }
-                try deployments.takeOver(definitions, from: sourceGroup, sequence: sequence)
+                try deployments.takeOver(definitions, resources, from: sourceGroup, sequence: sequence)
+            case .succession(let retired, let definitions, let resources):
+                try deployments.retire(retired)
+                try deployments.takeOver(definitions, resources, from: sourceGroup, sequence: sequence)
             case .files(let files, let resources):
                 for resource in resources { try emit(ResourceAdded(resource)) }
                 for file in files { try dataTypes.add(file) }

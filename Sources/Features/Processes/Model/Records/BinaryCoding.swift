@@ -3,7 +3,8 @@ package import Records
 extension Transfer: PackedValue {
     package var heldBytes: Int {
         switch self {
-        case .definitions(_, let resources), .files(_, let resources): resources.reduce(0) { $0 + $1.content.count }
+        case .definitions(_, let resources), .succession(_, _, let resources), .files(_, let resources):
+            resources.reduce(0) { $0 + $1.content.count }
         case .message(let message): message.variables.heldBytes
         case .signal(let signal): signal.variables.heldBytes
         case .setting(let change): change.contentBytes
@@ -17,6 +18,11 @@ extension Transfer: PackedValue {
         switch self {
         case .definitions(let definitions, let resources):
             writer.write(UInt8(0))
+            writer.write(list: definitions)
+            writer.write(list: resources)
+        case .succession(let retired, let definitions, let resources):
+            writer.write(UInt8(100))
+            writer.write(list: retired)
             writer.write(list: definitions)
             writer.write(list: resources)
         case .files(let files, let resources):
@@ -67,6 +73,12 @@ extension Transfer: PackedValue {
         switch try reader.byte() {
         case 0:
             self = .definitions(
+                try reader.list { try DefinitionRecord(from: &$0) },
+                resources: try reader.list { try ResourceRecord(from: &$0) }
+            )
+        case 100:
+            self = .succession(
+                try reader.list { try RetiredDefinitionRecord(from: &$0) },
                 try reader.list { try DefinitionRecord(from: &$0) },
                 resources: try reader.list { try ResourceRecord(from: &$0) }
             )

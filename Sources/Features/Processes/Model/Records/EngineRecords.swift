@@ -20,14 +20,14 @@ package enum EngineRecords {
         SlotTableRecord.self, SlotMoveRecord.self, SlotLockRecord.self, WatchedNameRecord.self, TypeArrivalRecord.self,
         DecisionInstanceRecord.self, LeaseSecretRecord.self, UndoRecord.self, UndoValueRecord.self,
         ProviderHealthRecord.self, FailedExpressionRecord.self, MessageLookupRecord.self, PostponedInputRecord.self,
-        DeferredReplyRecord.self, MissedMessageRecord.self, PollReceiptRecord.self,
+        DeferredReplyRecord.self, MissedMessageRecord.self, PollReceiptRecord.self, RetiredDefinitionRecord.self,
     ]
 
     /// The searchable views of these records.
     package static let views: [View] = [
         .processDefinition, .processInstance, .elementInstance, .job, .incident, .variable, .userTask,
         .signalSubscription, .messageSubscription, .correlatedSubscription, .conditionSubscription, .processLayout,
-        .region, .variableLock, .messageLookup,
+        .region, .variableLock, .messageLookup, .retiredDefinition,
         .authorizationDecision, .ruleMigration,
         .batchOperation, .batchItem, .timer, .file, .fileContent, .clusterVariable, .globalListener, .engineOptions,
         .resourceVersion, .decisionRequirements, .decisionDefinition, .decisionInstance, .failedExpression,

@@ -48,6 +48,8 @@ extension OutboxRecord: Record {
 package enum Transfer: Hashable, Sendable {
     /// Definitions with their resource, to be kept by the target as well.
     case definitions([DefinitionRecord], resources: [ResourceRecord])
+    /// The same, with the versions that their deployment retires.
+    case succession([RetiredDefinitionRecord], [DefinitionRecord], resources: [ResourceRecord])
     /// The other files of a deployment; they travel just before its definitions.
     case files([FileVersionRecord], resources: [ResourceRecord])
     /// A definition was deleted.
@@ -83,6 +85,7 @@ extension Transfer {
     var neededLevel: FeatureLevel {
         switch self {
         case .slots(.change(.asks, _)), .slots(.bounce(.asks, _)), .slots(.found): MessageOrder.since
+        case .succession: 4
         case .tickets: 3
         case .setting(let change) where change.setting.isJobLimit: 3
         case .files(let files, _) where files.contains(where: { $0.kind != nil || $0.imports != nil }): 2
