@@ -874,10 +874,11 @@ let targets: [Target] = [
         named: "ProjectsCommands",
         .cold,
         uses: [
-            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "CommandLineClient", "CommandParsing",
-            "DataTypesCommands", "FEELChecking", "Hashing", "Identifiers", "JobLimitsCommands", "JSON", "JSONSchema",
-            "ProcessEngine", "ProcessesCommands", "ProcessKit", "ProjectTesting", "Records", "ResourceFiles",
-            "Schedules", "ServiceDescriptions", "StateMachine", "Subscriptions", "Suggestions",
+            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterState", "CommandLineClient", "CommandParsing",
+            "DataTypesCommands", "DMN", "FEELChecking", "Hashing", "Identifiers", "JobLimitsCommands", "JSON",
+            "JSONSchema", "Objects", "ProcessEngine", "ProcessesCommands", "ProcessesFeature", "ProcessKit",
+            "ProjectTesting", "Records", "ResourceFiles", "Runners", "Schedules", "ServiceDescriptions", "StateMachine",
+            "StateStore", "Subscriptions", "Suggestions", "TimeZones", "XMLReading",
         ]
     ),
     .library(

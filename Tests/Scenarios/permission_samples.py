@@ -62,6 +62,7 @@ BODIES = {
     "/job-limits/connections/{name}": {"concurrency": 1000},
     "/job-limits/job-types/{name}": {"concurrency": 1000},
     "/connections/{name}": {"type": "plain"},
+    "/connections/{name}/check": {"type": "plain"},
     "/services/selection": {"service": "restaurant"},
     "/v1/settings": {"unset": ["console-name"]},
     "/v2/authorizations": GRANT,
@@ -264,6 +265,10 @@ class Site(Nodes):
         body = b"".join(form("resources", *file)[0].removesuffix(b"--part--\r\n") for file in files.items())
         deployed = self.admin.call("POST", "/v2/deployments", body + b"--part--\r\n", form("", "", "")[1])
         self.known["formKey"] = next(item["form"]["formKey"] for item in deployed["deployments"] if item.get("form"))
+        self.admin.deploy({"retired.bundle.yaml": "{name: retired, steps: [{id: a, set: 1}]}"})
+        retirement = b'--part\r\nContent-Disposition: form-data; name="retire"\r\n\r\nretired\r\n'
+        body, content_type = form("resources", "retired.txt", "a")
+        self.admin.call("POST", "/v2/deployments", retirement + body, content_type)
         self.admin.deploy(models())
         webhook = {"secret": "whsec_" + base64.b64encode(HOOK_KEY).decode()}
         self.admin.call("PUT", f"{OWN}/schedules/hooked", {"processDefinitionId": "instant", "webhook": webhook})

@@ -2,9 +2,12 @@
 
 import json
 import subprocess
+import unittest
 
 from change_models import definitions, process
-from harness import TIMEOUT_SECONDS, binary_under_test, temporary_folder
+from harness import TIMEOUT_SECONDS, binary_under_test, start_thalweg, temporary_folder, wait_for
+
+OWN = "/thalweg/v1"
 
 
 def model(name, paths, *elements, roots=""):
@@ -44,3 +47,57 @@ class Folder:
 def run_tests(folder, *options):
     command = [binary_under_test(), "test", str(folder), *map(str, options)]
     return subprocess.run(command, capture_output=True, text=True, timeout=5 * TIMEOUT_SECONDS, check=False)
+
+
+def start_server(add_cleanup, options=()):
+    thalweg = start_thalweg(add_cleanup, options=options, runner=False)
+    wait_for("the feature level", thalweg.api.has_newest_level)
+    return thalweg
+
+
+def decisions(file_id, **values):
+    """A DMN file whose decisions give these values."""
+    parts = "".join(
+        f'<decision id="{name}" name="{name}"><variable name="{name}"/>'
+        f"<literalExpression><text>{value}</text></literalExpression></decision>"
+        for name, value in values.items()
+    )
+    head = f'xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" id="{file_id}" name="a" namespace="urn:{file_id}"'
+    return f"<definitions {head}>{parts}</definitions>"
+
+
+def call(name, process_id):
+    called = f'<zeebe:calledElement processId="{process_id}"/>'
+    return f'<callActivity id="{name}"><extensionElements>{called}</extensionElements></callActivity>'
+
+
+class Case(unittest.TestCase):
+    """Tests of `apply` that share a server."""
+
+    options = ()
+
+    @classmethod
+    def setUpClass(cls):
+        cls.thalweg = start_server(cls.addClassCleanup, cls.options)
+        cls.api = cls.thalweg.api
+
+    def apply(self, folder, *options):
+        """The changes, as texts like 'create schedule a'."""
+        self.result = json.loads(self.thalweg.cli("apply", folder, "--json", *options).stdout)
+        return sorted("{action} {kind} {name}".format(**change) for change in self.result["changes"])
+
+    def differs(self, folder, *options):
+        result = self.thalweg.cli("apply", folder, "--check", *options, check=False)
+        self.assertEqual(result.stderr, "")
+        return result.returncode
+
+    def written(self):
+        """Grows with every change of the server's state that the tests could cause."""
+        searches = ("resource-versions", "schedules", "calendars", "collections", "connections")
+        return [self.api.search(f"{OWN}/{name}") for name in searches] + [self.api.search("/v2/process-definitions")]
+
+    def versions(self, name):
+        return [
+            item["version"]
+            for item in self.api.search("/v2/process-definitions", processDefinitionId=name, state="ACTIVE")
+        ]

@@ -4,14 +4,12 @@ import json
 import random
 import re
 import subprocess
-import unittest
 from unittest import mock
 
 from ceremonies import Ceremonies
-from harness import PROJECT, SEED, TIMEOUT_SECONDS, start_thalweg, wait_for
-from projects import Folder, model, user_task
+from harness import PROJECT, SEED, TIMEOUT_SECONDS, start_thalweg
+from projects import OWN, Case, Folder, model, start_server, user_task
 
-OWN = "/thalweg/v1"
 EXAMPLES = PROJECT / "docs/examples"
 PIECES = [
     "a",
@@ -86,35 +84,6 @@ def everything(name):
     }
 
 
-class Case(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.thalweg = start_thalweg(cls.addClassCleanup, runner=False)
-        cls.api = cls.thalweg.api
-        wait_for("the feature level", lambda: cls.api.send("GET", f"{OWN}/job-limits")[0] == 200)
-
-    def apply(self, folder, *options):
-        """The changes, as texts like 'create schedule a'."""
-        self.result = json.loads(self.thalweg.cli("apply", folder, "--json", *options).stdout)
-        return sorted("{action} {kind} {name}".format(**change) for change in self.result["changes"])
-
-    def differs(self, folder, *options):
-        result = self.thalweg.cli("apply", folder, "--check", *options, check=False)
-        self.assertEqual(result.stderr, "")
-        return result.returncode
-
-    def written(self):
-        """Grows with every change of the server's state that the tests could cause."""
-        searches = ("resource-versions", "schedules", "calendars", "collections", "connections")
-        return [self.api.search(f"{OWN}/{name}") for name in searches] + [self.api.search("/v2/process-definitions")]
-
-    def versions(self, name):
-        return [
-            item["version"]
-            for item in self.api.search("/v2/process-definitions", processDefinitionId=name, state="ACTIVE")
-        ]
-
-
 class Applying(Case):
     def test_the_plan_is_carried_out_once_and_drift_is_noticed(self):
         folder = Folder(self.addCleanup, everything("one"))
@@ -142,6 +111,12 @@ class Applying(Case):
             self.api.search(f"{OWN}/connections", name="one-h")[0]["settings"], {"url": "https://live.example/api"}
         )
         self.assertEqual(self.differs(folder, "--set", "host=live.example", "--set", "parallel=8"), 0)
+
+        after = self.written()
+        forgotten = self.thalweg.cli("apply", folder, check=False)
+        self.assertEqual((forgotten.returncode, self.written()), (1, after))
+        self.assertIn("Add --env live", forgotten.stderr)
+        self.assertEqual(self.apply(folder, "--env", "none"), live)
 
     def test_prune_removes_all_that_the_project_made_and_nothing_else(self):
         self.api.call("PUT", f"{OWN}/calendars/two-c", {"workdays": ["TUE"]})
@@ -210,6 +185,7 @@ class Applying(Case):
         before = self.written()
         refusal = self.thalweg.cli("apply", folder, check=False)
         self.assertEqual((refusal.returncode, self.written()), (2, before))
+        self.assertEqual(self.thalweg.cli("apply", folder, "--dry-run", check=False).stderr, refusal.stderr)
         self.assertIn("THALWEG_SECRET_MY_SHOP_TOKEN", refusal.stderr)
         with mock.patch.dict(self.thalweg.environment, THALWEG_SECRET_MY_SHOP_TOKEN="very secret"):
             self.assertNotIn("very secret", self.thalweg.cli("apply", folder).stdout)
@@ -241,6 +217,8 @@ class Applying(Case):
             ({"connections": {"a": {"secrets": {"token": "abcd"}}}}, "names only"),
             ({"jobTypes": {"a": {"rate": "fast"}}}, "must be like 10/s"),
             ({"variables": {"a": "${missing}"}}, r"uses \${missing}"),
+            ({"variables": {"a b": 1}}, "needs a name"),
+            ({"collections": {"a": {"timeToLive": 90}}}, "means 90 milliseconds"),
             ("schedules: [", "line"),
         ):
             folder = Folder(self.addCleanup, {"six.bpmn": model("six", "start end"), "s.yaml": content})
@@ -248,6 +226,48 @@ class Applying(Case):
             self.assertEqual(result.returncode, 2, content)
             self.assertRegex(result.stderr, pattern)
         self.assertEqual(self.written(), before)
+
+    def test_a_dry_run_refuses_what_the_server_would(self):
+        def schedule(**changes):
+            return {"schedules": {"a": {"processDefinitionId": "seven", **changes}}}
+
+        daily = {"cron": "@daily", "timeZone": "UTC"}
+        before = self.written()
+        for content, pattern in (
+            (schedule(cron="@daily", timeZone="Europe/Berln"), "Europe/Berln"),
+            (schedule(**daily, processDefinitionId="nowhere"), "no process 'nowhere'"),
+            (schedule(**daily, calendar="nowhere"), "no calendar 'nowhere'"),
+            (schedule(at="2001-01-01T00:00", timeZone="UTC"), "in the future"),
+            (schedule(after={"schedule": "nowhere"}), "no schedule 'nowhere'"),
+            (schedule(database={"connection": "nowhere", "table": "a"}), "No connection named 'nowhere'"),
+            ({"collections": {"a": {"type": "nowhere"}}}, "nowhere"),
+            ({"connections": {"a": {"settings": {"ulr": "https://a.example"}}}}, "ulr|url"),
+            ({"subscriptions": {"a": {"filter": "1 +"}}}, "not valid FEEL"),
+            ({"subscriptions": {"-a": {}}}, "begins with a letter"),
+        ):
+            files = {"thalweg.yaml": {"name": "seven"} | content, "seven.bpmn": model("seven", "start end")}
+            result = self.thalweg.cli("apply", Folder(self.addCleanup, files), "--dry-run", check=False)
+            self.assertEqual(result.returncode, 1, content)
+            self.assertRegex(result.stderr, pattern)
+        folder = Folder(self.addCleanup, {"a.schema.json": {"$ref": "nowhere"}, "c.yaml": {"variables": {"seven": 1}}})
+        self.assertIn("Nothing was changed", self.thalweg.cli("apply", folder, check=False).stderr)
+        self.assertEqual(self.written(), before)
+
+    def test_unused_values_and_bare_numbers_are_named(self):
+        manifest = {
+            "name": "eight",
+            "values": {"shopUrl": "a"},
+            "environments": {"live": {"shopURL": "b"}},
+            "variables": {"eight": "${shopUrl}"},
+            "collections": {"eight": {"timeToLive": 3_600_000}},
+        }
+        folder = Folder(self.addCleanup, {"thalweg.yaml": manifest})
+        result = self.thalweg.cli("apply", folder, "--set", "port=1", "--strict", check=False)
+        self.assertEqual(result.returncode, 1)
+        for text in ("'shopURL' of the environment 'live'. Did you mean 'shopUrl'", "'port' of --set", "Write 1h"):
+            self.assertIn(text, result.stderr)
+        self.apply(folder)
+        self.assertEqual(self.api.search(f"{OWN}/collections", name="eight")[0]["timeToLive"], 3_600_000)
 
     def test_the_guide_works_as_written(self):
         guide = (PROJECT / "docs/guides/projects.md").read_text().split("## Run it in CI")[0]
@@ -294,10 +314,11 @@ class Exporting(Case):
             self.api.call("POST", "/v2/cluster-variables/tenants/%3Cdefault%3E", {"name": name, "value": value})
         first, second = Folder(self.addCleanup), Folder(self.addCleanup)
         self.assertEqual(self.thalweg.cli("export", first).stderr, "")
-        self.assertEqual((self.differs(first), self.thalweg.cli("export", first, check=False).returncode), (0, 2))
+        self.assertEqual(self.apply(first, "--check"), [])
+        self.assertIn("the project one has these too", self.result["warnings"][0])
+        self.assertEqual(self.thalweg.cli("export", first, check=False).returncode, 2)
 
-        copy = start_thalweg(self.addCleanup, runner=False)
-        wait_for("the feature level", lambda: copy.api.send("GET", f"{OWN}/job-limits")[0] == 200)
+        copy = start_server(self.addCleanup)
         copy.environment["THALWEG_SECRET_DB_PASSWORD"] = "another"
         copy.cli("apply", first), copy.cli("export", second)
 
@@ -314,6 +335,10 @@ class Exporting(Case):
         for name, value in values.items():
             stored = copy.api.call("GET", f"/v2/cluster-variables/tenants/%3Cdefault%3E/{name}")["value"]
             self.assertEqual(json.loads(stored), value)
+
+        self.apply(first)
+        first.write({"resources/diagram.bpmn": None, "resources/one.txt": None, "thalweg.yaml": {"name": "project"}})
+        self.assertEqual(self.apply(first, "--prune"), ["delete process first", "keep resource one.txt"])
 
     def test_a_file_name_cannot_lead_out_of_the_folder(self):
         server = start_thalweg(self.addCleanup, runner=False)

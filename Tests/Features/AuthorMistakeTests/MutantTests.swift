@@ -74,7 +74,7 @@ private struct Example {
     init(at root: String) async throws {
         let project = try Project(at: root)
         self.root = root
-        self.paths = (project.resourcePaths + project.settingsPaths).filter {
+        self.paths = (project.files.resources + project.files.settings).filter {
             !$0.hasPrefix("..") && !$0.hasSuffix(".schema.json")
         }
         let resources = try project.resources()
@@ -86,7 +86,7 @@ private struct Example {
     func fate(of mutant: Mutant, at path: String, restoring text: String) async throws -> Fate {
         let content = Array(mutant.text.utf8)
         // Most mistakes show in the file alone, which is much quicker to check.
-        if Project.isResource(path) {
+        if ProjectFiles.isResource(path) {
             if !LintCommand.lines(for: content, of: path, isJSON: false).isEmpty { return .refused }
             if !FileWarning.all(in: [(path, content)]).isEmpty { return .warned }
         }
@@ -101,7 +101,7 @@ private struct Example {
         let resources = try project.resources()
         let settings = try project.settings(EnvironmentOptions.parse([]))
         // `apply` names the YAML files in which it finds no settings.
-        guard project.unusedPaths.allSatisfy({ !self.paths.contains($0) }),
+        guard project.files.unused.allSatisfy({ !self.paths.contains($0) }),
             Project.warnings(of: resources, settings).isEmpty
         else { return .warned }
         let behaviour = try await Self.behaviour(of: project, resources, settings)

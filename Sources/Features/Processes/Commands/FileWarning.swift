@@ -20,7 +20,7 @@ package struct FileWarning: Sendable {
         self.placed = placed
     }
 
-    private init(_ text: String, in file: String) {
+    package init(_ text: String, in file: String) {
         self.file = file
         self.text = text
         self.placed = nil

@@ -26,56 +26,93 @@ package struct ApplyCommand: AsyncParsableCommand {
     @Argument(help: "The project's folder.", completion: .directory)
     var folder: String
 
-    @Flag(help: "Print the plan, with the impact of changed data types, and change nothing.")
+    @Flag(help: "Check and print the plan, with the impact of changed data types, and change nothing.")
     var dryRun = false
 
     @Flag(help: "Like --dry-run, but exit with 1 if anything would change.")
     var check = false
 
-    @Flag(help: "Remove what an earlier apply of this project made, and the folder no longer has.")
-    var prune = false
-
+    @OptionGroup var options: PlanOptions
     @OptionGroup var strict: StrictOption
     @OptionGroup var environment: EnvironmentOptions
     @OptionGroup var common: CommonOptions
 
     package init() {}
 
+    private var isApplied: Bool { !dryRun && !check }
+
     package func run() async throws {
         try await common.performOnProject { session in
-            let (project, tenant) = (try Project(at: folder), Tenant(session: session))
-            for path in project.unusedPaths { Console.note(TerminalText.sanitized("ignored: \(path) has no settings")) }
-            for path in project.subprojects {
-                Console.note(TerminalText.sanitized("ignored: \(path) is another project"))
-            }
+            let project = try Project(at: folder)
+            note(project.files.notes() + project.files.notesForApply)
             var plan = try await session.withProgress({ "comparing" }) {
-                try await Plan(project, environment, prunes: prune, in: tenant)
+                try await Plan(project, environment, options, in: Tenant(session: session))
             }
             guard plan.unchangedCount > 0 || !plan.changes.isEmpty || Files.exists("\(folder)/\(Project.manifestName)")
             else {
                 throw ClientFailure.usage("\(folder) has no resources and no settings. Check the path")
             }
-            let warnings = Project.warnings(of: plan.resources, try project.settings(environment))
+            let own = try project.unusedValues(environment) + plan.warnings.map { $0 + "." }
+            let warnings =
+                Project.warnings(of: plan.contents.resources, plan.contents.settings)
+                + own.map { FileWarning("warning: \($0)", in: Project.manifestName) }
             try StrictOption.report(warnings, isStrict: strict.isOn)
-            if dryRun || check {
-                for place in plan.changes.indices {
-                    plan.changes[place].details += try await outlook(plan.changes[place], session)
-                }
-                if !session.isJSON { try Console.lines(plan.changes.flatMap(\.lines).map(TerminalText.sanitized)) }
-            } else {
-                try await execute(&plan, in: tenant)
+            try await rehearse(&plan, session)
+            if !isApplied { try await describe(&plan, session) }
+            // Drift is no error, whatever it would take to repair it.
+            if !check { try checkSecrets(of: plan) }
+            if !session.isJSON {
+                try Console.lines(plan.ownership.adopted.map { TerminalText.sanitized("adopt \($0)") })
             }
-            try summarize(plan, of: project, in: tenant)
+            if isApplied {
+                var run = PlanRun(plan)
+                try await run.run()
+                plan = run.plan
+            }
+            try summarize(plan, of: project, warnings: warnings.map(\.text))
             if check, plan.hasDifferences { throw ExitCode(ClientFailure.Code.refused.rawValue) }
         }
     }
 
-    private func summarize(_ plan: Plan, of project: Project, in tenant: Tenant) throws {
-        let isApplied = !dryRun && !check
-        let count = plan.changes.count { $0.action != .keep }
+    private func note(_ lines: [String]) {
+        for line in lines { Console.note(TerminalText.sanitized(line)) }
+    }
+
+    private func rehearse(_ plan: inout Plan, _ session: Session) async throws {
+        if !plan.inventory.canRetire { try plan.doWithoutRetiring() }
+        guard plan.changes.contains(where: { $0.changesTenant && $0.action != .delete }) else { return }
+        let gaps = try await session.withProgress({ "checking" }) { [plan] in
+            var rehearsal = try Rehearsal(plan)
+            try await rehearsal.run()
+            return rehearsal.gaps
+        }
+        if !isApplied { note(gaps) }
+    }
+
+    private func checkSecrets(of plan: Plan) throws {
+        for case .save(let setting, _) in plan.changes.map(\.work) {
+            guard let variable = Secrets(of: setting).missing.first else { continue }
+            throw ClientFailure.usage(
+                "Nothing was changed, because saving the connection \(setting.name) needs its secrets. "
+                    + "Set \(variable), or save it with 'thalweg connections set' first"
+            )
+        }
+    }
+
+    private func describe(_ plan: inout Plan, _ session: Session) async throws {
+        for place in plan.changes.indices {
+            plan.changes[place].details += try await outlook(plan.changes[place], session)
+        }
+        if !session.isJSON { try Console.lines(plan.changes.flatMap(\.lines).map(TerminalText.sanitized)) }
+    }
+
+    private func summarize(_ plan: Plan, of project: Project, warnings: [String]) throws {
+        let (tenant, count) = (plan.inventory.tenant, plan.changes.count(where: \.changesTenant))
+        let adopted = plan.ownership.adopted.map { JSONFields(texts: ["kind": $0.noun, "name": $0.name]).value }
         let result = JSONValue(members: [
             "project": .string(project.name), "tenantId": .string(tenant.id), "applied": .bool(isApplied),
             "changes": .array(plan.changes.map(\.json)), "unchanged": .integer(plan.unchangedCount),
+            "adopted": .array(adopted), "warnings": .array(warnings.map { .string($0) }),
         ])
         let changes = count == 0 ? "no changes" : "\(count) \(isApplied ? "changed" : "to change")"
         try tenant.session.show(result) {
@@ -108,122 +145,5 @@ package struct ApplyCommand: AsyncParsableCommand {
             }
         default: return []
         }
-    }
-
-    /// The ledger names everything before it is made, so an interruption leaves nothing that could not be pruned.
-    private func execute(_ plan: inout Plan, in tenant: Tenant) async throws {
-        for case .save(let setting, _) in plan.changes.map(\.work) {
-            guard let variable = Secrets(of: setting).missing.first else { continue }
-            throw ClientFailure.usage(
-                "Nothing was changed, because saving the connection \(setting.name) needs its secrets. "
-                    + "Set \(variable), or save it with 'thalweg connections set' first"
-            )
-        }
-        var ledger = plan.ledger
-        if ledger != plan.storedLedger { try await ledger.save(in: tenant) }
-        var isDeployed = false
-        for place in plan.changes.indices {
-            let change = plan.changes[place]
-            if case .deploy = change.work {
-                if !exchange(&isDeployed, with: true) { try await deploy(plan.resources, in: tenant) }
-            } else if change.action != .keep {
-                plan.changes[place] = try await perform(change, &ledger, in: tenant)
-            }
-            if !tenant.session.isJSON { try Console.lines(plan.changes[place].lines.map(TerminalText.sanitized)) }
-        }
-        for kind in SettingKind.allCases
-        where ledger.marks.contains(where: { $0.key[0] == kind.rawValue && $0.value.isEmpty }) {
-            for setting in try await tenant.settings(kind) where ledger.hasMade(setting) {
-                ledger.marks[[kind.rawValue, setting.name]] = [setting.identity]
-            }
-        }
-        if ledger != plan.ledger { try await ledger.save(in: tenant) }
-    }
-
-    /// All files go into one deployment, so that it is atomic and bindings hold. Unchanged ones keep their versions.
-    private func deploy(_ resources: [ProjectResource], in tenant: Tenant) async throws {
-        let contents = Dictionary(resources.map { ($0.path, $0.file.content) }) { $1 }
-        let connection = tenant.session.connection
-        let form = try DeployCommand.form(of: resources.map(\.path), tenantID: connection.tenant) { contents[$0] ?? [] }
-        _ = try await tenant.session.withProgress({ "deploying" }) { try await connection.send(.deploy(form)) }
-    }
-
-    /// - Returns: the change as it has turned out.
-    private func perform(_ change: Change, _ ledger: inout Ledger, in tenant: Tenant) async throws -> Change {
-        var change = change
-        do {
-            switch change.work {
-            case .deploy: break
-            case .save(let setting, let current):
-                let secrets = Secrets(of: setting)
-                if try await tenant.save(secrets.filledIn, replacing: current).member("secret") != nil {
-                    change.details.append(
-                        "Its deliveries are signed with a random key, since \(secrets.variable("webhook")) is not set."
-                    )
-                }
-            case .deleteSetting(let setting):
-                try await tenant.delete(setting)
-                ledger.marks[[setting.kind.rawValue, setting.name]] = nil
-            case .deleteVersions(let item):
-                for version in item.versions {
-                    let subject = "\(change.kind) \(item.id)"
-                    let request = APIRequest(
-                        .post,
-                        "resources",
-                        version.key,
-                        "deletion",
-                        body: JSONFields(),
-                        about: subject
-                    )
-                    _ = try await tenant.session.connection.send(request)
-                }
-                ledger.marks[[item.kind, item.id]] = nil
-            }
-        } catch let failure as ClientFailure where failure.status == 409 && change.action == .delete {
-            (change.action, change.details) = (.keep, [failure.message])
-        } catch let failure as ClientFailure where failure.status == 404 && change.action != .delete {
-            // What is missing is something that the setting refers to.
-            throw ClientFailure.refused(failure.message.replacing("was not found", with: "was refused"))
-        }
-        return change
-    }
-}
-
-/// The secrets of a setting. They come from the environment, never from the project's files.
-private struct Secrets {
-    private let setting: Setting
-    private let names: [String]
-
-    init(of setting: Setting) {
-        self.setting = setting
-        names =
-            setting.kind == .connection
-            ? setting.definition.member("secrets")?.arrayValue?.compactMap(\.stringValue) ?? [] : []
-    }
-
-    /// The environment variables that are needed, but not set.
-    var missing: [String] { names.filter { value($0) == nil }.map(variable) }
-
-    var filledIn: Setting {
-        guard var definition = setting.definition.objectValue else { return setting }
-        if setting.kind == .connection {
-            var secrets = JSONFields()
-            for name in names { secrets[name] = value(name) }
-            definition.set("secrets", secrets.value)
-        } else if setting.kind == .subscription, var webhook = definition["webhook"]?.objectValue,
-            let key = value("webhook")
-        {
-            webhook.set("secret", key)
-            definition.set("webhook", .object(webhook))
-        }
-        return Setting(kind: setting.kind, name: setting.name, definition: .object(definition))
-    }
-
-    func variable(_ name: String) -> String {
-        "THALWEG_SECRET_" + String("\(setting.name)_\(name)".uppercased().map { $0.isLetter || $0.isNumber ? $0 : "_" })
-    }
-
-    private func value(_ name: String) -> JSONValue? {
-        SystemText.environment(variable(name)).flatMap { $0.isEmpty ? nil : .string($0) }
     }
 }

@@ -8,7 +8,8 @@ package struct ExportCommand: AsyncParsableCommand {
         commandName: "export",
         abstract: "Write a tenant's resources and settings to a folder that 'thalweg apply' accepts.",
         discussion: """
-            It has the latest version of each resource, and no secrets, instances or objects.
+            It has the latest version of each resource, and no secrets, instances or objects. Applying it adopts \
+            what no other project has, so that --prune removes what later leaves the folder.
 
             Example:
               thalweg export orders
@@ -29,13 +30,14 @@ package struct ExportCommand: AsyncParsableCommand {
             }
             let tenant = Tenant(session: session)
             var files = try await session.withProgress({ "reading" }) {
-                try await resources(of: tenant) + settings(of: tenant)
+                try await resources(of: Inventory(of: tenant)) + settings(of: tenant)
             }
             try Files.makeFolder(folder)
             var manifest = JSONFields(texts: ["name": try Project(at: folder).name])
             let plain = files.map(\.path).filter {
-                $0.hasPrefix("resources/") && (!Project.isResource($0) || $0.contains("/."))
+                $0.hasPrefix("resources/") && (!ProjectFiles.isResource($0) || $0.contains("/."))
             }
+            manifest["adopt"] = .bool(true)
             manifest["resources"] = plain.isEmpty ? nil : .array(plain.map { .string($0) })
             files.append((Project.manifestName, Array(YAMLWriter.text(manifest.value).utf8)))
             if files.contains(where: { $0.path.hasPrefix("resources/") }) {
@@ -43,7 +45,8 @@ package struct ExportCommand: AsyncParsableCommand {
             }
             for file in files { try Files.write(file.content, to: "\(folder)/\(file.path)") }
             // Files that were deployed separately may not fit into one folder.
-            let plan = try await Plan(Project(at: folder), EnvironmentOptions.parse([]), prunes: false, in: tenant)
+            let environment = try EnvironmentOptions.parse(["--env", EnvironmentOptions.defaults])
+            let plan = try await Plan(Project(at: folder), environment, PlanOptions.parse([]), in: tenant)
             for line in plan.changes.filter({ $0.action != .keep }).flatMap(\.lines) {
                 Console.note(TerminalText.sanitized("applying the folder would: " + line))
             }
@@ -53,10 +56,11 @@ package struct ExportCommand: AsyncParsableCommand {
         }
     }
 
-    private func resources(of tenant: Tenant) async throws -> [(path: String, content: [UInt8])] {
+    private func resources(of inventory: Inventory) async throws -> [(path: String, content: [UInt8])] {
         var files: [(path: String, content: [UInt8])] = []
-        for item in try await tenant.deployedItems() where !item.id.hasSuffix(Ledger.suffix) {
-            let content = try await tenant.source(of: item.latest, kind: item.kind)
+        for item in inventory.items where !Ledger.isLedger(item.id) && item.id.kind != ItemID.decision {
+            guard !item.isRetired else { continue }
+            let content = try await inventory.source(of: item.latest)
             // The name comes from whoever deployed the file, and must not lead out of the folder.
             var name = String(item.latest.fileName.utf8.split { "/\\".utf8.contains($0) }.last ?? "".utf8[...]) ?? ""
             if files.contains(where: { $0 == ("resources/" + name, content) }) { continue }
@@ -75,6 +79,12 @@ package struct ExportCommand: AsyncParsableCommand {
         for kind in SettingKind.allCases {
             for setting in try await tenant.settings(kind) {
                 var entry = Placeholders.escaped(setting.definition)
+                if kind == .collection, var object = entry.objectValue,
+                    let lifetime = object["timeToLive"]?.int64Value.flatMap(SettingKind.withUnit)
+                {
+                    object.set("timeToLive", .string(lifetime))
+                    entry = .object(object)
+                }
                 // A connection's limit is a part of its entry.
                 if var known = sections[kind.section]?[setting.name]?.objectValue {
                     for member in entry.objectValue?.members ?? [] { known.set(member.key, member.value) }

@@ -5,7 +5,13 @@ import ProjectTesting
 
 /// Chooses the values of a project's placeholders.
 struct EnvironmentOptions: ParsableArguments {
-    @Option(name: .customLong("env"), help: ArgumentHelp("An environment in thalweg.yaml.", valueName: "name"))
+    /// Chooses the default values on purpose, unless an environment has this name.
+    static let defaults = "none"
+
+    @Option(
+        name: .customLong("env"),
+        help: ArgumentHelp("An environment in thalweg.yaml, or 'none' for the default values.", valueName: "name")
+    )
     var environment: String?
 
     @Option(name: .customLong("set"), help: ArgumentHelp("The value of a placeholder.", valueName: "name=value"))
@@ -46,6 +52,12 @@ enum Placeholders {
                 match.1 == "$" ? try written.replaced(by: value(of: match.2)).text() : String(match.0.dropFirst())
             }
         )
+    }
+
+    static func names(in value: JSONValue) -> [String] {
+        let parts = value.arrayValue ?? value.objectValue?.members.map(\.value) ?? []
+        guard let text = value.stringValue, text.contains("${") else { return parts.flatMap(names) }
+        return text.matches(of: pattern).filter { $0.1 == "$" }.map { String($0.2) }
     }
 
     static func escaped(_ value: JSONValue) -> JSONValue {

@@ -1,101 +1,111 @@
-import BPMNModel
-import BPMNParsing
 import CommandLineClient
+import CommandParsing
 import JSON
 import ProcessEngine
 import ProjectTesting
 
-/// One line of a plan.
-struct Change {
-    enum Action: String {
-        case create, update, delete
-        /// The project no longer has it, but it stays.
-        case keep
-    }
+/// What `apply` may do beyond creating and updating.
+struct PlanOptions: ParsableArguments {
+    @Flag(name: .customLong("prune"), help: "Remove what this project made and no longer has, unless it is needed.")
+    var prunes = false
 
-    enum Work {
-        case deploy(ProjectResource)
-        case save(Setting, replacing: Setting?)
-        case deleteSetting(Setting)
-        case deleteVersions(DeployedItem)
-    }
+    @Flag(name: .customLong("discard-unread"), help: "With --prune: also remove subscriptions with unread events.")
+    var discardsUnread = false
 
-    var action: Action
-    let kind: String
-    let name: String
-    var details: [String] = []
-    let work: Work
+    @Flag(name: .customLong("adopt"), help: "Make all that the folder has this project's own, whoever made it.")
+    var adopts = false
 
-    var lines: [String] { ["\(action.rawValue) \(kind) \(name)"] + details.map { "    " + $0 } }
-
-    var json: JSONValue {
-        JSONValue(members: [
-            "action": .string(action.rawValue), "kind": .string(kind), "name": .string(name),
-            "details": .array(details.map { .string($0) }),
-        ])
+    func validate() throws {
+        guard prunes || !discardsUnread else { throw ValidationError("--discard-unread needs --prune.") }
     }
 }
 
 /// What has to change so that a tenant matches a project. Making it changes nothing.
 struct Plan {
-    let resources: [ProjectResource]
-    let storedLedger: Ledger
-    /// Includes what is about to be made.
-    private(set) var ledger: Ledger
+    let contents: ProjectContents
+    let inventory: Inventory
+    private(set) var ownership: Ownership
     /// In the order of execution.
     var changes: [Change] = []
     private(set) var unchangedCount = 0
+    private(set) var warnings: [String] = []
+    /// The tenant's settings of the kinds that the project has or had.
+    private let current: [Setting]
+    private let mode: Pruning.Mode
 
-    var hasDifferences: Bool { changes.contains { $0.action != .keep } }
+    var hasDifferences: Bool { changes.contains(where: \.changesTenant) }
 
-    init(_ project: Project, _ options: EnvironmentOptions, prunes: Bool, in tenant: Tenant) async throws {
-        let resources = try project.resources()
-        let (settings, identities) = (try project.settings(options), try Self.identities(of: resources))
-        let items = try await tenant.deployedItems()
-        self.resources = resources
-        storedLedger = try await Ledger(of: project, among: items, in: tenant)
-        ledger = storedLedger
-        var current: [Setting] = []
-        for kind in SettingKind.allCases {
-            let isUsed = settings.contains { $0.kind == kind } || ledger.marks.keys.contains { $0[0] == kind.rawValue }
-            if isUsed { current += try await tenant.settings(kind) }
-        }
-        for setting in settings where !setting.kind.needsResources { compare(setting, with: current) }
-        for (resource, names) in zip(resources, identities) {
-            try await compare(resource, names, with: items, in: tenant)
-        }
-        for setting in Self.followedFirst(settings) where setting.kind.needsResources {
-            compare(setting, with: current)
-        }
-
-        let wanted = Set(identities.joined() + settings.map { [$0.kind.rawValue, $0.name] })
-        let made = Self.followedFirst(current).filter(storedLedger.hasMade)
-        let present = Set(items.map { [$0.kind, $0.id] } + made.map { [$0.kind.rawValue, $0.name] })
-        ledger.marks = ledger.marks.filter { present.contains($0.key) || wanted.contains($0.key) }
-        let pruning = Pruning(
-            settings: made.filter { !wanted.contains([$0.kind.rawValue, $0.name]) },
-            items: items.filter { ledger.marks[[$0.kind, $0.id]] != nil && !wanted.contains([$0.kind, $0.id]) },
-            ledger: ledger
-        )
-        changes += try await pruning.changes(isWanted: prunes, in: tenant)
+    var pruning: Pruning {
+        Pruning(inventory: inventory, ownership: ownership, contents: contents, current: current, mode: mode)
     }
 
-    /// For each file, the kinds and ids under which the server versions it.
-    private static func identities(of resources: [ProjectResource]) throws -> [[[String]]] {
-        let files = resources.map(\.stored)
-        var owners: [[String]: String] = [:]
-        return try resources.map { resource in
-            let names =
-                try resource.stored.identity(beside: files).map { [[$0.kind?.rawValue ?? "resource", $0.id]] }
-                ?? BPMNParser.parse(resource.stored.content, resourceName: resource.path).processes.map {
-                    [DeployedItem.process, $0.id]
-                }
-            for name in names {
-                guard let other = owners.updateValue(resource.path, forKey: name) else { continue }
-                throw ClientFailure.usage("\(other) and \(resource.path) both define '\(name[1])'. Keep one")
+    /// The processes that the deployment retires. That includes those to be deleted, so that no instance gets in first.
+    var retiring: [String] {
+        changes.compactMap { change -> String? in
+            switch change.work {
+            case .retire: change.id.name
+            case .deleteVersions(let item) where item.id.kind == ItemID.process && !item.isRetired: item.id.name
+            default: nil
             }
-            return names
         }
+    }
+
+    init(_ project: Project, _ environment: EnvironmentOptions, _ options: PlanOptions, in tenant: Tenant) async throws
+    {
+        let contents = try ProjectContents(of: project, environment)
+        let inventory = try await Inventory(of: tenant)
+        let ownership = try await Ownership(of: project, wanted: contents.ids, in: inventory)
+        let kinds = Set(contents.ids.union(ownership.stored.claims).union(ownership.stored.marks.keys).map(\.kind))
+        var current: [Setting] = []
+        for kind in SettingKind.allCases where kinds.contains(kind.rawValue) {
+            current += try await inventory.settings(kind)
+        }
+        self.contents = contents
+        self.inventory = inventory
+        self.ownership = ownership
+        self.current = Self.followedFirst(current)
+        mode = options.discardsUnread ? .discardingUnread : options.prunes ? .pruning : .listing
+
+        let choice = EnvironmentChoice(project: project, options: environment, stored: ownership.stored)
+        self.ownership.own.environment = try choice.checked(contents.settings, current: current, warnings: &warnings)
+        self.ownership.inherit(current, in: inventory)
+        if options.adopts || project.adopts {
+            try await self.ownership.adopt(current, in: inventory, fromOthers: options.adopts)
+        }
+        for setting in contents.settings where !setting.kind.needsResources { compare(setting) }
+        for (resource, ids) in zip(contents.resources, contents.identities) { try await compare(resource, ids) }
+        for setting in Self.followedFirst(contents.settings) where setting.kind.needsResources { compare(setting) }
+        if options.prunes { try checkNothingIsSkipped(of: project) }
+        changes += try await pruning.changes()
+        warnings += self.ownership.warnings
+        warnings += try await warningsOfStarts()
+    }
+
+    /// A generated file that is broken must not look as if it had been deleted.
+    private func checkNothingIsSkipped(of project: Project) throws {
+        let used = ownership.stored.generatedPaths
+        guard let skipped = project.files.skipped.first(where: { used.contains($0.path) }) else { return }
+        throw ClientFailure.usage(
+            "Nothing was changed, because the last apply took files from \(skipped.path), which now cannot be used: "
+                + skipped.reason
+        )
+    }
+
+    /// About what has just left the folder, and goes on starting instances beside its successor.
+    private func warningsOfStarts() async throws -> [String] {
+        var lines: [String] = []
+        for id in ownership.stored.claims.subtracting(contents.ids).sorted() where ownership.claimant(of: id) == nil {
+            var starts = id.kind == SettingKind.schedule.rawValue && current.contains { $0.id == id }
+            if let item = inventory.item(id), id.kind == ItemID.process, !item.isRetired {
+                starts = try await inventory.needs(of: item.latest).hasStartEvents
+            }
+            let isOwn = ownership.own.marks[id] != nil
+            guard starts, !isOwn || mode == .listing else { continue }
+            let remedy =
+                isOwn ? "Use --prune" : "The project did not make it, so it takes --adopt with --prune to remove it"
+            lines.append("the \(id) has left the project, but goes on starting instances. \(remedy)")
+        }
+        return lines
     }
 
     /// Puts each schedule behind the one that it runs after.
@@ -108,64 +118,66 @@ struct Plan {
         return settings.filter { $0.kind != .schedule } + zip(schedules, depths).sorted { $0.1 < $1.1 }.map(\.0)
     }
 
-    private mutating func compare(
-        _ resource: ProjectResource,
-        _ names: [[String]],
-        with items: [DeployedItem],
-        in tenant: Tenant
-    )
-        async throws
-    {
+    private mutating func compare(_ resource: ProjectResource, _ ids: [ItemID]) async throws {
         let source = Tenant.source(of: resource.stored.content, named: resource.file.name)
-        let deployed = items.filter { names.contains([$0.kind, $0.id]) }
+        let deployed = ids.compactMap(inventory.item)
         var details: [String] = []
         // The name of a file does not count, so an export may rename files that have the same one.
-        for item in deployed where try await tenant.source(of: item.latest, kind: item.kind) != source {
-            details.append("\(item.id) gets a new version")
+        for item in deployed {
+            if try await inventory.source(of: item.latest) == source {
+                if item.isRetired { details.append("\(item.id.name) is retired, and gets a new version") }
+            } else if item.id.kind != ItemID.decision {
+                details.append("\(item.id.name) gets a new version")
+            } else if item.latest.key != inventory.item(ids[0])?.latest.key {
+                details.append("the \(item.id) was replaced by \(item.latest.fileName), and gets a new version")
+            }
         }
-        guard deployed.count < names.count || !details.isEmpty else {
+        guard deployed.count < ids.count || !details.isEmpty else {
             unchangedCount += 1
             return
         }
-        for name in names { ledger.marks[name, default: []].insert(Ledger.digest(source)) }
+        for id in ids where id.kind != ItemID.decision {
+            ownership.own.marks[id, default: []].insert(Ledger.digest(source))
+        }
         let action: Change.Action = deployed.isEmpty ? .create : .update
         changes.append(
-            Change(action: action, kind: "resource", name: resource.path, details: details, work: .deploy(resource))
+            Change(action: action, id: ItemID(ItemID.file, resource.path), details: details, work: .deploy(resource))
         )
     }
 
-    private mutating func compare(_ setting: Setting, with all: [Setting]) {
-        var setting = setting
-        let current = all.first { $0.kind == setting.kind && $0.name == setting.name }
-        var (wanted, found) = (setting.definition.objectValue, current?.definition.objectValue)
-        if setting.kind == .connection, wanted?["secrets"] == nil, let secrets = found?["secrets"] {
-            // Saving replaces all of a connection, and must not drop secrets that the project is silent about.
-            wanted?.set("secrets", secrets)
-            setting.definition = wanted.map { .object($0) } ?? .null
-        } else if setting.kind == .subscription {
-            // Only a new subscription has a start, and any owner will do unless the project names one.
-            _ = wanted?.remove("from")
-            if wanted?["owner"] != nil, let owner = current?.item.member("owner") { found?.set("owner", owner) }
+    private mutating func compare(_ setting: Setting) {
+        guard let found = current.first(where: { $0.id == setting.id }) else {
+            ownership.own.marks[setting.id] = []
+            return changes.append(Change(action: .create, id: setting.id, work: .save(setting, replacing: nil)))
         }
-        var change = Change(
-            action: .create,
-            kind: setting.kind.rawValue,
-            name: setting.name,
-            work: .save(setting, replacing: current)
-        )
-        let key = [setting.kind.rawValue, setting.name]
-        guard let current else {
-            ledger.marks[key] = []
-            return changes.append(change)
+        let details = setting.differences(from: found)
+        guard !details.isEmpty else {
+            unchangedCount += 1
+            return
         }
-        ledger.marks[key] = ledger.hasMade(current) ? [current.identity] : nil
-        change.action = .update
-        change.details = Self.differences(
-            found.map { .object($0) } ?? current.definition,
-            wanted.map { .object($0) } ?? setting.definition,
-            at: []
-        )
-        if change.details.isEmpty { unchangedCount += 1 } else { changes.append(change) }
+        let work = Change.Work.save(setting.keepingSecrets(of: found), replacing: found)
+        changes.append(Change(action: .update, id: setting.id, details: details, work: work))
+    }
+}
+
+extension Setting {
+    /// Saving replaces all of a connection, and must not drop secrets that the project is silent about.
+    fileprivate func keepingSecrets(of current: Setting) -> Setting {
+        guard kind == .connection, var wanted = definition.objectValue, wanted["secrets"] == nil,
+            let secrets = current.definition.member("secrets")
+        else { return self }
+        wanted.set("secrets", secrets)
+        return Setting(kind: kind, name: name, definition: .object(wanted))
+    }
+
+    /// What saving it would change.
+    func differences(from current: Setting) -> [String] {
+        guard kind == .subscription, var wanted = definition.objectValue, var found = current.definition.objectValue
+        else { return Self.differences(current.definition, keepingSecrets(of: current).definition, at: []) }
+        // Only a new subscription has a start, and any owner will do unless the project names one.
+        _ = wanted.remove("from")
+        if wanted["owner"] != nil, let owner = current.item.member("owner") { found.set("owner", owner) }
+        return Self.differences(.object(found), .object(wanted), at: [])
     }
 
     private static func differences(_ old: JSONValue?, _ new: JSONValue?, at path: [String]) -> [String] {

@@ -1,7 +1,3 @@
-import BPMNModel
-import BPMNParsing
-import BuiltInJobs
-import Bundles
 import CommandLineClient
 import FEELChecking
 import Foundation
@@ -10,50 +6,57 @@ import ProcessEngine
 import ProcessKit
 import ProcessesCommands
 import ProjectTesting
-import ResourceFiles
 import Suggestions
 
 /// A folder with resources, settings and tests (docs/reference/projects.md). Paths are relative to it.
 struct Project {
     static let manifestName = "thalweg.yaml"
-    private static let resourceSuffixes = [
-        ".bpmn", ".dmn", ".form", ".rpa", ".bundle.yaml", ".bundle.yml", ".service.yaml", ".schema.json",
-    ]
 
-    let root: String
     let name: String
-    private(set) var resourcePaths: [String] = []
-    private(set) var testPaths: [String] = []
-    /// Folders with a manifest of their own.
-    private(set) var subprojects: [String] = []
-    /// YAML files that are nothing that a project knows.
-    private(set) var unusedPaths: [String] = []
+    /// False if it only has its folder's name.
+    let isNamed: Bool
+    /// Tells folders of the same name apart.
+    let origin: String
+    /// Whether it adopts what no other project has.
+    let adopts: Bool
+    let environments: [String]
+    let files: ProjectFiles
     private let manifest: YAMLValue?
-    private(set) var settingsPaths: [String] = []
 
-    static func isResource(_ name: String) -> Bool { resourceSuffixes.contains(where: name.lowercased().hasSuffix) }
-    static func isTest(_ name: String) -> Bool { name.hasSuffix(".test.yaml") || name.hasSuffix(".test.yml") }
+    var root: String { files.root }
+    var testPaths: [String] { files.tests }
+    var subprojects: [String] { files.subprojects }
 
     init(at root: String) throws {
         guard Files.exists(root + "/.") else { throw ClientFailure.usage("\(root) is not a folder") }
-        self.root = root
-        let path = "\(root)/\(Self.manifestName)"
-        manifest = Files.exists(path) ? try YAMLValue(contentsOf: path, named: Self.manifestName) : nil
-        try manifest?.allow(["name", "resources", "ignore", "values", "environments"] + SettingKind.sections)
-        name = try manifest?["name"]?.text() ?? String(Files.absolute(root).split(separator: "/").last ?? "project")
+        let (path, absolute) = ("\(root)/\(Self.manifestName)", try Files.absolute(root))
+        let manifest = Files.exists(path) ? try YAMLValue(contentsOf: path, named: Self.manifestName) : nil
+        try manifest?.allow(["name", "resources", "ignore", "adopt", "values", "environments"] + SettingKind.sections)
+        self.manifest = manifest
+        name = try manifest?["name"]?.text() ?? String(absolute.split(separator: "/").last ?? "project")
         guard (1...200).contains(name.utf8.count), !name.contains("/") else {
             throw ClientFailure.usage("The project needs a name of 1 to 200 bytes without '/' in \(Self.manifestName)")
         }
+        isNamed = manifest?["name"] != nil
+        if let adopt = manifest?["adopt"], adopt.json.boolValue == nil { throw adopt.error("must be true or false") }
+        adopts = manifest?["adopt"]?.json.boolValue ?? false
+        environments = try manifest?["environments"]?.object().keys ?? []
+        var listed: [String] = []
         for pattern in manifest?["resources"]?.items ?? [] {
-            let found = matches(of: try pattern.text()).filter { !Files.exists("\(root)/\($0)/.") }
+            let found = Self.matches(of: try pattern.text(), in: root).filter { !Files.exists("\(root)/\($0)/.") }
             guard !found.isEmpty else { throw pattern.error("matches no file") }
-            resourcePaths += found.filter { !resourcePaths.contains($0) }
+            listed += found.filter { !listed.contains($0) }
         }
-        let ignored = try manifest?["ignore"]?.texts().flatMap(matches) ?? []
-        try collect(in: "", except: Set(ignored + resourcePaths + [Self.manifestName]))
+        let ignored = try manifest?["ignore"]?.texts().flatMap { Self.matches(of: $0, in: root) } ?? []
+        let git = GitFolder(at: absolute)
+        origin = git.origin
+        files = try ProjectFiles(in: root, listed: listed, ignoring: ignored, git: git) { files in
+            _ = try ProjectContents.identities(of: Self.resources(of: files))
+            _ = try Self.entries(of: files, beside: manifest, sections: SettingKind.sections)
+        }
     }
 
-    private func matches(of pattern: String) -> [String] {
+    private static func matches(of pattern: String, in root: String) -> [String] {
         let names = pattern.split(separator: "/").map { String($0) }.filter { $0 != "." }
         return names.reduce([""]) { folders, name in
             folders.flatMap { folder in
@@ -64,80 +67,73 @@ struct Project {
         }
     }
 
-    private mutating func collect(in folder: String, except skipped: Set<String>) throws {
-        // An unreadable folder must not look empty, or what it holds would be pruned.
-        guard access("\(root)/\(folder)", R_OK | X_OK) == 0 else {
-            throw SystemFailure.system("read '\(root)/\(folder)'")
+    // MARK: Contents
+
+    func resources() throws -> [ProjectResource] { try Self.resources(of: files) }
+
+    private static func resources(of files: ProjectFiles) throws -> [ProjectResource] {
+        var owners: [String: String] = [:]
+        for path in files.resources {
+            guard let other = owners.updateValue(path, forKey: ProjectFiles.name(of: path)) else { continue }
+            throw ClientFailure.usage(
+                "\(other) and \(path) have the same name. Rename one, or \(ClientFailure.ignoring)"
+            )
         }
-        for name in Files.names(in: "\(root)/\(folder)") where !name.hasPrefix(".") && name != "node_modules" {
-            let path = folder + name
-            if skipped.contains(path) { continue }
-            if Files.exists("\(root)/\(path)/\(Self.manifestName)") {
-                subprojects.append(path)
-            } else if Files.exists("\(root)/\(path)/.") {
-                guard folder.count(where: { $0 == "/" }) < 30 else {
-                    throw ClientFailure.usage("\(path) is nested too deeply. Look for a link to a folder above it")
-                }
-                try collect(in: path + "/", except: skipped)
-            } else if Self.isResource(name) {
-                resourcePaths.append(path)
-            } else if Self.isTest(name) {
-                testPaths.append(path)
-            } else if name.hasSuffix(".yaml") || name.hasSuffix(".yml") {
-                if try hasSettings(path) { settingsPaths.append(path) } else { unusedPaths.append(path) }
+        return try files.resources.map { path in
+            do { return try ProjectResource(path: path, in: files.root) } catch {
+                throw ClientFailure.ofStrayFile(error)
             }
         }
     }
 
-    /// Other programs' YAML may use what is refused here, so only a file that names a section has to be readable.
-    private func hasSettings(_ path: String) throws -> Bool {
-        let keys: [String]
-        do {
-            keys = try YAMLValue(contentsOf: "\(root)/\(path)", named: path).json.objectValue?.keys ?? []
-        } catch {
-            let text = try Files.read("\(root)/\(path)").filter { $0 != 0 }
-            return SettingKind.sections.contains { text.contains("\($0):".utf8) }
+    /// What is written in these sections, by section.
+    private static func entries(of files: ProjectFiles, beside manifest: YAMLValue?, sections: [String]) throws
+        -> [String: [(key: String, value: YAMLValue)]]
+    {
+        var entries: [String: [(key: String, value: YAMLValue)]] = [:]
+        var owners: [[String]: String] = [:]
+        func add(_ file: YAMLValue) throws {
+            for section in sections {
+                for entry in try file[section]?.entries() ?? [] {
+                    if let other = owners.updateValue(file.file, forKey: [section, entry.key]) {
+                        throw entry.value.error("is also in \(other). Keep one")
+                    }
+                    entries[section, default: []].append(entry)
+                }
+            }
         }
-        return keys.contains { SettingKind.sections.contains($0) || SettingKind.sections.contains($0 + "s") }
-    }
-
-    // MARK: Contents
-
-    func resources() throws -> [ProjectResource] {
-        let resources = try resourcePaths.map { try ProjectResource(path: $0, in: root) }
-        for twins in Dictionary(grouping: resources, by: \.file.name).values.sorted(by: { $0[0].path < $1[0].path })
-        where twins.count > 1 {
-            throw ClientFailure.usage("\(twins[0].path) and \(twins[1].path) have the same name. Rename one")
+        if let manifest { try add(manifest) }
+        for path in files.settings {
+            do {
+                let file = try YAMLValue(contentsOf: "\(files.root)/\(path)", named: path)
+                try file.allow(SettingKind.sections)
+                try add(file)
+            } catch {
+                throw ClientFailure.ofStrayFile(error)
+            }
         }
-        return resources
+        return entries
     }
 
     /// The entries of these sections, with the environment's values filled in.
     func settings(_ options: EnvironmentOptions, sections: [String] = SettingKind.sections) throws -> [Setting] {
-        let values = try values(options)
-        let files = try settingsPaths.map { try YAMLValue(contentsOf: "\(root)/\($0)", named: $0) }
-        for file in files { try file.allow(SettingKind.sections) }
+        let (values, entries) = (try values(options), try Self.entries(of: files, beside: manifest, sections: sections))
         var settings: [Setting] = []
-        for kind in SettingKind.allCases where sections.contains(kind.section) {
-            var owners: [String: String] = [:]
-            for file in [manifest].compactMap({ $0 }) + files {
-                for (name, written) in try file[kind.section]?.entries() ?? [] {
-                    if let other = owners.updateValue(file.file, forKey: name) {
-                        throw written.error("is also in \(other). Keep one")
-                    }
-                    let filled = written.replaced(by: try Placeholders.fill(written, with: values))
-                    if let definition = try kind.definition(filled, named: name) {
-                        settings.append(Setting(kind: kind, name: name, definition: definition))
-                    }
-                }
+        for kind in SettingKind.allCases {
+            for (name, written) in entries[kind.section] ?? [] {
+                let filled = written.replaced(by: try Placeholders.fill(written, with: values))
+                guard let definition = try kind.definition(filled, named: name) else { continue }
+                let warnings = try kind.review(filled, named: name)
+                settings.append(Setting(kind: kind, name: name, definition: definition, warnings: warnings))
             }
         }
         return settings
     }
 
-    /// What stops no deployment, in the resources and in the filters of subscriptions and triggers.
+    /// What stops no deployment, in the resources and the settings.
     static func warnings(of resources: [ProjectResource], _ settings: [Setting]) -> [FileWarning] {
-        FileWarning.all(in: resources.map { ($0.path, $0.file.content) })
+        let written = settings.flatMap { setting in setting.warnings.map { FileWarning($0, in: setting.kind.section) } }
+        return FileWarning.all(in: resources.map { ($0.path, $0.file.content) }) + written
             + settings.flatMap { setting -> [FileWarning] in
                 let owner = setting.kind == .schedule ? setting.definition.member("event") : setting.definition
                 guard setting.kind == .schedule || setting.kind == .subscription,
@@ -149,15 +145,32 @@ struct Project {
             }
     }
 
+    // MARK: Values
+
+    /// Names the values that no placeholder takes, in all environments, since a pull request is checked with only one.
+    func unusedValues(_ options: EnvironmentOptions) throws -> [String] {
+        let entries = try Self.entries(of: files, beside: manifest, sections: SettingKind.sections)
+        let used = Set(entries.values.joined().flatMap { Placeholders.names(in: $0.value.json) })
+        var places = [("'values'", try manifest?["values"]?.object().keys ?? [])]
+        for (name, values) in try manifest?["environments"]?.entries() ?? [] {
+            places.append(("the environment '\(name)'", try values.object().keys))
+        }
+        places.append(("--set", options.assignments.map(\.name)))
+        return places.flatMap { place, names in
+            names.filter { !used.contains($0) }.map { name in
+                let hint = NearestWord.hint(for: name, among: used.sorted()) ?? "Remove it, or use it as ${\(name)}."
+                return "no setting uses the value '\(name)' of \(place). \(hint)"
+            }
+        }
+    }
+
     private func values(_ options: EnvironmentOptions) throws -> JSONObject {
         var values = try manifest?["values"]?.object() ?? JSONObject()
-        if let name = options.environment {
-            guard let chosen = manifest?["environments"]?[name] else {
-                let known = try manifest?["environments"]?.object().keys ?? []
-                let hint = NearestWord.hint(for: name, among: known) ?? "Add it under 'environments'."
-                throw ClientFailure.usage("\(root)/\(Self.manifestName) has no environment '\(name)'. \(hint)")
-            }
+        if let name = options.environment, let chosen = manifest?["environments"]?[name] {
             for member in try chosen.object().members { values.set(member.key, member.value) }
+        } else if let name = options.environment, name != EnvironmentOptions.defaults {
+            let hint = NearestWord.hint(for: name, among: environments) ?? "Add it under 'environments'."
+            throw ClientFailure.usage("\(root)/\(Self.manifestName) has no environment '\(name)'. \(hint)")
         }
         for (name, text) in options.assignments {
             values.set(
@@ -166,23 +179,5 @@ struct Project {
             )
         }
         return values
-    }
-}
-
-/// A file to deploy.
-struct ProjectResource {
-    let path: String
-    /// As it is sent.
-    let file: DeploymentResource
-    /// As it is stored: a bundle is compiled.
-    private(set) var stored: DeploymentResource
-
-    init(path: String, in root: String) throws {
-        let name = String(path.split(separator: "/").last ?? "")
-        self.path = path
-        file = DeploymentResource(name: name, content: try FileContents.resource(at: "\(root)/\(path)"))
-        stored = file
-        guard BundleFile.isNamed(name) else { return }
-        stored.content = try CompiledBundle.compile(file.content, fileName: path, jobs: BuiltInJobs.declarations).model
     }
 }

@@ -13,6 +13,16 @@ extension ClientFailure {
         default: return nil
         }
     }
+
+    /// Ends a sentence about a file that may belong to another program.
+    static let ignoring = "list it under 'ignore' in \(Project.manifestName)"
+
+    /// The same error, with the advice for such a file.
+    static func ofStrayFile(_ error: any Error) -> any Error {
+        guard let failure = ClientFailure(ofProject: error) else { return error }
+        let message = failure.message + "\nIf it is no part of the project, \(ignoring)."
+        return ClientFailure(code: failure.code, message: message)
+    }
 }
 
 extension CommonOptions {

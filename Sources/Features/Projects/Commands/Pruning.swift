@@ -1,96 +1,180 @@
-import Bundles
+import CommandLineClient
 import JSON
-import JSONSchema
+import ProcessEngine
+import ProjectTesting
 
 /// Decides which of the things that a project has made, and no longer has, can go.
 struct Pruning {
-    let settings: [Setting]
-    let items: [DeployedItem]
-    let ledger: Ledger
-
-    /// A candidate, and what decides whether a running instance needs it.
-    private struct Candidate {
-        var change: Change
-        /// The names by which models refer to it.
-        let names: [String]
-        /// Its files, which may refer to others in turn.
-        var contents: [[UInt8]] = []
-
-        mutating func keep(because reason: String) { (change.action, change.details) = (.keep, [reason]) }
+    enum Mode {
+        case listing, pruning, discardingUnread
     }
 
-    /// - Parameter isWanted: false lists the candidates, and keeps them all.
-    func changes(isWanted: Bool, in tenant: Tenant) async throws -> [Change] {
-        guard !settings.isEmpty || !items.isEmpty else { return [] }
-        let running = isWanted ? try await tenant.runningDefinitions() : []
-        var candidates = settings.reversed().map { setting in
-            let change = Change(
-                action: .delete,
-                kind: setting.kind.rawValue,
-                name: setting.name,
-                work: .deleteSetting(setting)
-            )
-            var candidate = Candidate(
-                change: change,
-                names: [.schedule, .calendar].contains(setting.kind) ? [] : [setting.name]
-            )
-            if let reason = setting.heldData { candidate.keep(because: reason) }
-            return candidate
+    let inventory: Inventory
+    let ownership: Ownership
+    let contents: ProjectContents
+    /// The tenant's, each schedule behind the one that it follows.
+    let current: [Setting]
+    let mode: Mode
+
+    /// Something that the project has made, and no project has.
+    private struct Leftover {
+        let id: ItemID
+        var setting: Setting?
+        var item: DeployedItem?
+        /// Why it stays even if nothing needs it.
+        var obstacle: String?
+        /// Whether somebody else has deployed its latest version, and so has taken it over.
+        var isTaken = false
+    }
+
+    private var wanted: Set<ItemID> { ownership.own.claims }
+
+    /// In the order of execution. Each call looks at the running instances anew.
+    func changes() async throws -> [Change] {
+        let moved = ownership.stored.claims.subtracting(wanted).sorted().compactMap { id in
+            ownership.claimant(of: id).map { Change(keeping: id, because: "\($0.title) has it") }
         }
-        for item in items { candidates.append(try await candidate(item, running: running, in: tenant)) }
-        var users: [[UInt8]] = []
-        for key in running { users.append(try await tenant.content(key, kind: DeployedItem.process)) }
-        users += candidates.filter { $0.change.action == .keep }.flatMap(\.contents)
-        users += settings.filter { $0.heldData != nil }.map { $0.definition.serialized() }
-        while let user = users.popLast() {
-            for place in candidates.indices where candidates[place].change.action == .delete {
-                guard candidates[place].names.contains(where: { Self.mentions($0, in: user) }) else { continue }
-                candidates[place].keep(because: "a running instance, or something else that is kept, may need it")
-                users += candidates[place].contents
+        let leftovers = try await leftovers()
+        guard mode != .listing, !leftovers.isEmpty else {
+            let reason = "the project no longer has it; --prune removes it"
+            return moved + leftovers.map { Change(keeping: $0.id, because: $0.obstacle ?? reason) }
+        }
+        var usage = try await usageByWhatStays(leftovers)
+        let lasting = usage.reasons
+        let running = try await inventory.tenant.runningDefinitions()
+        let ownKeys = Set(leftovers.flatMap { $0.item?.versions.map(\.key) ?? [] })
+        for key in running {
+            let needs = try await inventory.needs(key, of: ItemID(ItemID.process, ""))
+            let reason = "a running instance may need it"
+            try await usage.add(
+                .init(reason: reason, needs: needs, isInstance: true, isLeftover: ownKeys.contains(key))
+            )
+        }
+        for leftover in leftovers where leftover.obstacle != nil {
+            let needs = try await needs(of: leftover)
+            try await usage.add(.init(reason: "the \(leftover.id) needs it", needs: needs, isLeftover: true))
+        }
+        var changes = moved
+        for leftover in leftovers {
+            let isRunning = leftover.item?.versions.contains { running.contains($0.key) } ?? false
+            let reason =
+                lasting[leftover.id] ?? (isRunning ? "it has running instances" : leftover.obstacle)
+                ?? usage.reasons[leftover.id]
+            changes.append(try await change(of: leftover, keptBecause: reason, isLasting: lasting[leftover.id] != nil))
+        }
+        return changes
+    }
+
+    private func change(of leftover: Leftover, keptBecause reason: String?, isLasting: Bool) async throws -> Change {
+        guard let reason else {
+            let work = leftover.item.map(Change.Work.deleteVersions) ?? leftover.setting.map(Change.Work.deleteSetting)
+            return Change(action: .delete, id: leftover.id, work: work ?? .nothing)
+        }
+        var change = Change(keeping: leftover.id, because: reason)
+        if let schedule = leftover.setting, schedule.kind == .schedule, !isLasting {
+            let ended = schedule.ended
+            if !ended.definition.isEquivalent(to: schedule.definition) {
+                change.work = .save(ended, replacing: schedule)
             }
+            change.details.append("it takes no new runs")
         }
-        for place in candidates.indices where !isWanted && candidates[place].change.action == .delete {
-            candidates[place].keep(because: "the project no longer has it; --prune removes it")
-        }
-        return candidates.map(\.change)
+        guard let item = leftover.item, item.id.kind == ItemID.process, !leftover.isTaken else { return change }
+        let hasStartEvents = try await needs(of: leftover).hasStartEvents
+        guard item.isRetired || hasStartEvents || !isLasting && inventory.canRetire else { return change }
+        if !item.isRetired { change.work = .retire(isEssential: hasStartEvents) }
+        change.details.append("it is retired: neither events nor clients start it")
+        return change
     }
 
-    /// A resource goes with all its versions or not at all, since an older version would take over.
-    private func candidate(_ item: DeployedItem, running: [String], in tenant: Tenant) async throws -> Candidate {
-        var (contents, isOwn) = ([[UInt8]](), true)
-        for version in item.versions {
-            contents.append(try await tenant.content(version.key, kind: item.kind))
-            let digest = Ledger.digest(Tenant.source(of: contents[contents.count - 1], named: version.fileName))
-            if ledger.marks[[item.kind, item.id]]?.contains(digest) != true { isOwn = false }
-        }
-        let kind = item.kind == "decisionRequirements" ? "decisions" : item.kind
-        let change = Change(action: .delete, kind: kind, name: item.id, work: .deleteVersions(item))
-        var candidate = Candidate(change: change, names: [item.id] + contents.flatMap { Self.names(in: $0, of: item) })
-        candidate.contents = contents
-        if item.versions.contains(where: { running.contains($0.key) }) {
-            candidate.keep(because: "it has running instances")
-        } else if !isOwn {
-            candidate.keep(because: "it has a version that this project did not deploy")
-        }
-        return candidate
+    private func needs(of leftover: Leftover) async throws -> Needs {
+        if let item = leftover.item { return try await inventory.needs(of: item.latest) }
+        return leftover.setting.map { Needs(of: $0) } ?? Needs()
     }
 
-    private static func names(in content: [UInt8], of item: DeployedItem) -> [String] {
-        switch item.kind {
-        case "decisionRequirements":
-            let text = String(decoding: content, as: UTF8.self)
-            return text.matches(of: /<(?:\w+:)?decision\s[^>]*?\bid=["']([^"']+)/).map { String($0.1) }
-        case "service":
-            let document = try? YAMLDocument.json(content, byteLimit: content.count, valueLimit: content.count)
-            return [document?.objectValue?["service"]?.stringValue].compactMap { $0 }
-        default: return [TypeName(fileName: item.id)?.name].compactMap { $0 }
+    private func leftovers() async throws -> [Leftover] {
+        func isUnclaimed(_ id: ItemID) -> Bool { !wanted.contains(id) && ownership.claimant(of: id) == nil }
+        var found = current.reversed().filter { isUnclaimed($0.id) && ownership.own.hasMade($0) }.map {
+            Leftover(id: $0.id, setting: $0, obstacle: $0.heldData(sparingUnread: mode != .discardingUnread))
         }
+        for item in inventory.items where isUnclaimed(item.id) && ownership.own.marks[item.latest.whole] != nil {
+            // A decision is a leftover of its own only if its file stays.
+            guard item.id.kind != ItemID.decision || !isUnclaimed(item.latest.whole) else { continue }
+            var areOwn: [Bool] = []
+            for version in item.versions {
+                areOwn.append(ownership.own.hasDeployed(version, try await inventory.source(of: version)))
+            }
+            // It goes with all its versions or not at all, since an older version would take over.
+            let obstacle = areOwn.contains(false) ? "it has a version that this project did not deploy" : nil
+            let leftover = Leftover(id: item.id, item: item, obstacle: obstacle, isTaken: areOwn.last == false)
+            if item.id.kind != ItemID.decision || !leftover.isTaken && isSuperseded(item) { found.append(leftover) }
+        }
+        return found
     }
 
-    /// Models name what they use in attributes and expressions, so a whole quoted name counts. A name that is computed
-    /// is missed.
-    private static func mentions(_ name: String, in content: [UInt8]) -> Bool {
-        ["\"\(name)\"", "'\(name)'", "&quot;\(name)&quot;", "&#34;\(name)&#34;", "\"\(name)@", "env.\(name)"]
-            .contains { content.contains($0.utf8) }
+    /// Whether the files with this decision are older versions, or will be after the deployment.
+    private func isSuperseded(_ decision: DeployedItem) -> Bool {
+        let file = decision.latest.whole
+        // Files of two projects may have one id, and an older ledger does not list the decisions in them.
+        guard ownership.others.allSatisfy({ $0.isComplete || !$0.claims.contains(file) }) else { return false }
+        return wanted.contains(file) || inventory.item(file)?.latest.key != decision.latest.key
+    }
+
+    /// What the project's folder needs, and everything in the tenant that is no leftover.
+    private func usageByWhatStays(_ leftovers: [Leftover]) async throws -> Usage {
+        var settings = current.filter { !SettingKind.referring.contains($0.kind) }
+        for kind in SettingKind.referring { settings += try await inventory.settings(kind) }
+        let ids = Set(leftovers.map(\.id))
+        let files = zip(contents.resources, contents.identities.map { $0.first ?? ItemID(ItemID.process, "") })
+        let services = files.filter { $1.kind == Needs.service }.flatMap { Needs.services(in: $0.file.content, id: $1) }
+        var usage = try await Usage(
+            inventory,
+            settings: settings,
+            wanted: wanted,
+            leftovers: ids,
+            services: Set(services)
+        )
+        for (resource, id) in files {
+            let needs = Needs(ofFile: resource.stored.content, id)
+            try await usage.add(.init(reason: "\(resource.path) needs it", needs: needs))
+        }
+        for setting in contents.settings + settings.filter({ !wanted.contains($0.id) && !ids.contains($0.id) }) {
+            try await usage.add(.init(reason: "the \(setting.id) needs it", needs: Needs(of: setting)))
+        }
+        let taken = Set(leftovers.filter(\.isTaken).map(\.id))
+        for item in inventory.items where !wanted.contains(item.id) && !item.isRetired {
+            guard !ids.contains(item.id) && !ids.contains(item.latest.whole) || taken.contains(item.id) else {
+                continue
+            }
+            try await usage.add(.init(reason: "the \(item.id) needs it", needs: inventory.needs(of: item.latest)))
+        }
+        for other in ownership.others {
+            let decisions = Needs(names: other.claims.filter { $0.kind == ItemID.decision })
+            try await usage.add(.init(reason: "\(other.title) has one of its decisions", needs: decisions))
+        }
+        return usage
+    }
+}
+
+extension Setting {
+    /// The data that would be lost with it.
+    fileprivate func heldData(sparingUnread: Bool) -> String? {
+        let counts = [("objectCount", "objects"), ("deadLetters", "dead letters"), ("queuedRuns", "queued runs")]
+        if let held = counts.first(where: { item.member($0.0)?.integerValue ?? 0 > 0 }) { return "it has \(held.1)" }
+        let lag = item.member("lagSeconds")?.integerValue
+        guard kind == .subscription, sparingUnread, lag != 0 else { return nil }
+        return "it \(lag == nil ? "may have" : "has") unread events; --discard-unread removes it all the same"
+    }
+
+    /// The schedule without its times or its trigger. Its queued runs still start, which a pause would prevent.
+    fileprivate var ended: Setting {
+        var fields = JSONFields(texts: ["cron": "@yearly", "timeZone": "UTC", "endsAt": "2000-01-01T00:00"])
+        let isTimed = ["cron", "every", "at"].contains { definition.member($0) != nil }
+        fields["overlap"] = isTimed ? nil : .string("allow")
+        let kept = "processDefinitionId processDefinitionVersion variables overlap maxRunning keepRuns onFailure"
+        for key in kept.split(separator: " ").map({ String($0) }) {
+            if let value = definition.member(key) { fields[key] = value }
+        }
+        fields["description"] = .string("Its project no longer has it. Only its queued runs still start.")
+        return Setting(kind: kind, name: name, definition: fields.value)
     }
 }

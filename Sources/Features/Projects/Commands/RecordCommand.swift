@@ -76,7 +76,7 @@ struct RecordCommand: AsyncParsableCommand {
             )
         }
         for definition in Set(history.events.map { $0.detail("processDefinitionKey") }) where !definition.isEmpty {
-            let xml = try await Tenant(session: session).content(definition, kind: DeployedItem.process)
+            let xml = try await Tenant(session: session).content(definition, kind: ItemID.process)
             history.models[definition] = try BPMNParser.parse(xml, resourceName: "model.bpmn", isDeployed: true)
                 .processes
         }

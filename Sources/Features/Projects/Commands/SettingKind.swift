@@ -14,15 +14,12 @@ struct Setting {
     var definition: JSONValue
     /// The server's item; null for that of a project.
     var item = JSONValue.null
+    /// About how it is written.
+    var warnings: [String] = []
 
+    var id: ItemID { ItemID(kind, name) }
     /// Tells it from one of the same name that was deleted before. Empty if the server keeps nothing of the kind.
     var identity: String { item.text(kind == .subscription ? "creationDate" : kind.rawValue + "Key") }
-
-    /// The data that would be lost with it.
-    var heldData: String? {
-        let counts = [("objectCount", "objects"), ("deadLetters", "dead letters"), ("queuedRuns", "queued runs")]
-        return counts.first { item.member($0.0)?.integerValue ?? 0 > 0 }.map { "it has \($0.1)" }
-    }
 }
 
 /// The kinds of settings, in the order in which they are applied.
@@ -33,6 +30,8 @@ enum SettingKind: String, CaseIterable {
     case collection, calendar, subscription, schedule
 
     static let sections = allCases.filter { $0 != .connectionLimit }.map(\.section)
+    /// Those that can need something else. Any login may search them.
+    static let referring: [SettingKind] = [.variable, .connection, .collection, .schedule]
     private static let limitKeys = ["concurrency", "rate"]
     private static let connectionKeys = ["type", "settings", "secrets", "processes"]
 
@@ -89,6 +88,34 @@ enum SettingKind: String, CaseIterable {
         return fields.value
     }
 
+    /// The checks that apply only to what people write.
+    ///
+    /// - Returns: warnings.
+    func review(_ entry: YAMLValue, named name: String) throws -> [String] {
+        switch self {
+        case .variable where !name.contains(/^[a-zA-Z0-9_~@.+-]{1,256}$/):
+            throw entry.error("needs a name of 1 to 256 letters, digits or '_~@.+-'")
+        case .connectionLimit where !JobConnections.isName(name):
+            throw entry.error("needs a name of 1 to 64 letters, digits, '.', '-' and '_'")
+        case .jobTypeLimit where !(1...256).contains(name.utf8.count):
+            throw entry.error("needs a name of 1 to 256 bytes")
+        case .collection:
+            guard let given = entry["timeToLive"], let number = given.json.int64Value else { return [] }
+            let meaning = "has no unit, so it means \(number) milliseconds"
+            guard number >= 1_000 else { throw given.error("\(meaning). Add the unit, as in \(number)d or \(number)s") }
+            let advice = Self.withUnit(number).map { ". Write \($0) if you mean that" } ?? ""
+            return ["warning: " + given.error(meaning + advice).message + "."]
+        default: return []
+        }
+    }
+
+    /// Nil if a file could not state it so.
+    static func withUnit(_ milliseconds: Int64) -> String? {
+        let (duration, day) = (DurationArgument(milliseconds: milliseconds), Int64(86_400_000))
+        let days = milliseconds.isMultiple(of: day) ? "\(milliseconds / day)d" : nil
+        return duration.milliseconds == milliseconds ? duration.description : days
+    }
+
     /// The definition of an item that the server has listed.
     func definition(ofItem item: JSONValue) throws -> JSONValue {
         func pick(_ keys: [String], of value: JSONValue) -> JSONObject {
@@ -132,13 +159,18 @@ enum SettingKind: String, CaseIterable {
         for key in texts { fields[key] = try entry[key].map { .string(try $0.text()) } }
         fields["lagAlarm"] = try duration(entry["lagAlarm"], unless: standard.lagAlarm)
         guard let given = entry["webhook"] else { return fields.value }
-        try given.allow(["url", "concurrency", "maxAttempts", "retryDelay", "timeout"])
+        try given.allow(["url", "concurrency", "maxAttempts", "retryDelay", "timeout", "headers", "onClientError"])
         guard let url = try given["url"]?.text() else { throw given.error("needs a 'url'") }
         var webhook = JSONFields(texts: ["url": url])
         webhook["concurrency"] = try number(given["concurrency"], unless: standard.concurrency)
         webhook["maxAttempts"] = try number(given["maxAttempts"], unless: standard.maxAttempts)
         webhook["retryDelay"] = try duration(given["retryDelay"], unless: standard.retryDelay)
         webhook["timeout"] = try duration(given["timeout"], unless: standard.timeout)
+        var headers = JSONFields()
+        for (name, value) in try given["headers"]?.entries() ?? [] { headers[name] = .string(try value.text()) }
+        webhook["headers"] = headers.isEmpty ? nil : headers.value
+        let action = try given["onClientError"]?.text() ?? "RETRY"
+        webhook["onClientError"] = action == "RETRY" ? nil : .string(action)
         fields["webhook"] = webhook.value
         return fields.value
     }

@@ -6,19 +6,6 @@ import ProcessKit
 import Records
 import StateMachine
 
-/// A process or another resource on the server, with the versions that are not deleted.
-struct DeployedItem {
-    static let process = "process"
-
-    /// `process`, a `ResourceKind`, or `resource` for a plain file or a data type.
-    let kind: String
-    let id: String
-    /// Oldest first, and never empty.
-    let versions: [(key: String, fileName: String)]
-
-    var latest: (key: String, fileName: String) { versions[versions.count - 1] }
-}
-
 /// Reads and changes a tenant through the public API.
 struct Tenant {
     let session: Session
@@ -36,34 +23,56 @@ struct Tenant {
 
     // MARK: Resources
 
+    /// Sorted by id.
     func deployedItems() async throws -> [DeployedItem] {
-        func items(_ rows: [JSONValue], id: String, key: String, kind: (JSONValue) -> String) -> [DeployedItem] {
-            Dictionary(grouping: rows) { [kind($0), $0.text(id)] }.map { name, rows in
-                let sorted = rows.sorted {
-                    $0.member("version")?.integerValue ?? 0 < $1.member("version")?.integerValue ?? 0
-                }
-                return DeployedItem(
-                    kind: name[0],
-                    id: name[1],
-                    versions: sorted.map { ($0.text(key), $0.text("resourceName")) }
-                )
+        func version(_ row: JSONValue, key: String, of whole: ItemID) -> DeployedItem.Version {
+            DeployedItem.Version(
+                key: row.text(key),
+                fileName: row.text("resourceName"),
+                number: row.member("version")?.integerValue ?? 0,
+                whole: whole,
+                imports: row.member("imports")?.stringValue
+            )
+        }
+        var versions: [ItemID: [DeployedItem.Version]] = [:]
+        for row in try await search("/process-definitions/search", root: APIRequest.standardRoot)
+        where row.text("state") != "DELETED" {
+            let id = ItemID(ItemID.process, row.text("processDefinitionId"))
+            versions[id, default: []].append(version(row, key: "processDefinitionKey", of: id))
+        }
+        let rows = try await search("/resource-versions/search")
+            .filter { $0.member("deletedAt") == nil && $0.text("kind") != "embeddedForm" }
+            .sorted { Int64($0.text("resourceKey")) ?? 0 < Int64($1.text("resourceKey")) ?? 0 }
+        // The keys of decisions follow that of their file.
+        var file: DeployedItem.Version?
+        for row in rows {
+            let id = ItemID(row.member("kind")?.stringValue ?? ItemID.file, row.text("resourceId"))
+            var found = version(row, key: "resourceKey", of: id)
+            if id.kind == ItemID.decisionFile { file = found }
+            if id.kind == ItemID.decision {
+                guard let file, file.fileName == found.fileName else { continue }
+                found.key = file.key
+                found.whole = file.whole
             }
+            versions[id, default: []].append(found)
         }
-        let processes = try await search("/process-definitions/search", root: APIRequest.standardRoot)
-            .filter { $0.text("state") != "DELETED" }
-        let files = try await search("/resource-versions/search").filter {
-            $0.member("deletedAt") == nil && !["decision", "embeddedForm"].contains($0.text("kind"))
+        return versions.map { DeployedItem(id: $0, versions: $1.sorted { $0.number < $1.number }) }
+            .sorted { $0.id < $1.id }
+    }
+
+    /// Their keys; nil if the server is too old to retire any.
+    func retiredDefinitions() async throws -> Set<String>? {
+        do {
+            return Set(try await search("/retired-definitions/search").map { $0.text("processDefinitionKey") })
+        } catch let failure as ClientFailure where failure.status == 404 {
+            return nil
         }
-        let all =
-            items(processes, id: "processDefinitionId", key: "processDefinitionKey") { _ in DeployedItem.process }
-            + items(files, id: "resourceId", key: "resourceKey") { $0.member("kind")?.stringValue ?? "resource" }
-        return all.sorted { ($0.kind, $0.id) < ($1.kind, $1.id) }
     }
 
     /// A version as it is stored.
     func content(_ key: String, kind: String) async throws -> [UInt8] {
         let request =
-            kind == DeployedItem.process
+            kind == ItemID.process
             ? APIRequest(.get, "process-definitions", key, "xml", about: "process definition \(key)")
             : APIRequest(.get, "resource-versions", key, "content", root: APIRequest.ownRoot, about: "resource \(key)")
         return try await session.connection.response(to: request).body
@@ -74,8 +83,13 @@ struct Tenant {
         name.hasSuffix(".yaml") || name.hasSuffix(".yml") ? CompiledBundle.source(in: stored) ?? stored : stored
     }
 
-    func source(of version: (key: String, fileName: String), kind: String) async throws -> [UInt8] {
-        Self.source(of: try await content(version.key, kind: kind), named: version.fileName)
+    /// It may be gone already, with another decision of its file.
+    func delete(_ version: DeployedItem.Version) async throws {
+        let subject = version.whole.description
+        let request = APIRequest(.post, "resources", version.key, "deletion", body: JSONFields(), about: subject)
+        do {
+            try await session.connection.send(request)
+        } catch let failure as ClientFailure where failure.status == 404 {}
     }
 
     /// The keys of the process definitions that have running instances.
@@ -124,6 +138,23 @@ struct Tenant {
     }
 
     func delete(_ setting: Setting) async throws { _ = try await send(.delete, setting, nil) }
+
+    /// Has the server check a connection or a subscription, without saving it.
+    ///
+    /// - Returns: why that was not possible.
+    func check(_ setting: Setting) async throws -> String? {
+        let path = "/\(setting.kind.section)/\(setting.name.percentEncoded)/check"
+        do {
+            try await session.connection.send(
+                session.request(.post, path: path, setting.definition, about: "\(setting.id)")
+            )
+            return nil
+        } catch let failure as ClientFailure where failure.status == 403 {
+            return "the \(setting.id) is not fully checked: \(failure.message)"
+        } catch let failure as ClientFailure where failure.status == 404 {
+            return "the \(setting.id) is not fully checked, since the server is of an earlier release"
+        }
+    }
 
     private func send(_ method: APIRequest.Method, _ setting: Setting, _ body: JSONValue?) async throws -> JSONValue {
         let (name, subject) = ("/" + setting.name.percentEncoded, "\(setting.kind.rawValue) \(setting.name)")

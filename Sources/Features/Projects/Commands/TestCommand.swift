@@ -98,6 +98,7 @@ package struct TestCommand: AsyncParsableCommand {
             var subprojects: [String] = []
             do {
                 let project = try Project(at: root)
+                for note in project.files.notes(prefix: prefix) { Console.note(TerminalText.sanitized(note)) }
                 subprojects = only == nil ? project.subprojects : []
                 let paths = project.testPaths.filter { $0 == only ?? $0 }
                 if !paths.isEmpty { try await test(paths, of: project, prefix: prefix, into: &report) }

@@ -15,6 +15,11 @@ enum ConnectionRoutes {
     private static let path = "/thalweg/v1/connections/{name}"
     private static let keeper = RouteNeed.oneOf([.updateSystem])
 
+    private static let shape: Shape = [
+        "type": .anyOf([.words(ConnectionForm.types), .matching("^[a-z][a-z0-9_]*[.][a-z][A-Za-z0-9_]*$")]),
+        "settings? secrets?": .variables, "processes?": [.text],
+    ]
+
     static let routes: [Route] = [
         Route.search(
             "/thalweg/v1/connections/search",
@@ -29,14 +34,28 @@ enum ConnectionRoutes {
             "Create a connection, or replace all of it",
             needs: keeper,
             audit: .resource,
-            takes: [
-                "type": .anyOf([.words(ConnectionForm.types), .matching("^[a-z][a-z0-9_]*[.][a-z][A-Za-z0-9_]*$")]),
-                "settings? secrets?": .variables, "processes?": [.text],
-            ],
+            takes: shape,
             query: .inTenantBasedOn,
             note: "With `basedOn`, 409 unless that is its `updatedAt`, or `none` and it is new",
             handler: save
         ),
+        Route(
+            .POST,
+            path + "/check",
+            "Check a connection's definition without saving it",
+            needs: .oneOf([.updateSystem, .listConnection]),
+            audit: .resource.readOnly,
+            takes: shape,
+            query: .inTenant
+        ) { call in
+            let (name, tenantID) = (try name(call), try call.queriedTenantID())
+            try call.authorize { access in
+                try access.require(tenant: tenantID)
+                if !access.allows(.updateSystem) { try access.require(.listConnection, on: name) }
+            }
+            _ = try await row(in: tenantID, call)
+            return .done()
+        },
         Route(.DELETE, path, "Remove a connection", needs: keeper, audit: .resource, query: .inTenant) {
             try await $0.perform(Command(RemoveConnection(name($0), tenantID: $0.queriedTenantID())))
         },
@@ -78,10 +97,17 @@ enum ConnectionRoutes {
 
     @Sendable
     private static func save(_ call: Call) async throws -> Response {
+        let query = try call.conditionalQuery()
+        let row = try await row(in: query.tenantID, call)
+        // Sealed anew each time, so a repetition would not match its receipt; and it needs none.
+        _ = try await call.submitFurther(Command(SaveConnection(row, basedOn: query.basedOn)))
+        return .done()
+    }
+
+    private static func row(in tenantID: String, _ call: Call) async throws -> ConnectionRecord {
         var row = ConnectionRecord.blank
         row.name = try name(call)
-        let query = try call.conditionalQuery()
-        row.tenantID = query.tenantID
+        row.tenantID = tenantID
         let body = try call.object()
         let form = try ConnectionForm(body)
         try await form.check(asTypeOfPlugin: call)
@@ -97,9 +123,7 @@ enum ConnectionRoutes {
                 context: context(of: row)
             )
         }
-        // Sealed anew each time, so a repetition would not match its receipt; and it needs none.
-        _ = try await call.submitFurther(Command(SaveConnection(row, basedOn: query.basedOn)))
-        return .done()
+        return row
     }
 
     @Sendable

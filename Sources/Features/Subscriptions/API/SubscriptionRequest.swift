@@ -31,7 +31,16 @@ enum SubscriptionRequest {
     ]
 
     @Sendable
-    static func save(_ call: Call) async throws -> Response {
+    static func save(_ call: Call) async throws -> Response { try await handle(call, saves: true) }
+
+    @Sendable
+    static func checkOnly(_ call: Call) async throws -> Response {
+        let tenantID = try call.queriedTenantID()
+        try call.authorize { try $0.require(tenant: tenantID) }
+        return try await handle(call, saves: false)
+    }
+
+    private static func handle(_ call: Call, saves: Bool) async throws -> Response {
         let address = try call.subscriptionAddress()
         let body = try call.object(isRequired: false)
         let webhook = try body.object("webhook")
@@ -51,6 +60,7 @@ enum SubscriptionRequest {
             command.secret = try call.secretBox().seal(key, context: context, isRepeatable: true)
             command.keepsSecret = given == nil
         }
+        guard saves else { return .done() }
         let answer = try await call.subscriptions(command)
         var result = JSONObject()
         result.set("name", .string(address.name))

@@ -46,6 +46,16 @@ enum SubscriptionRoutes {
             handler: SubscriptionRequest.save
         ),
         Route(
+            .POST,
+            "\(one)/check",
+            "Check a subscription's settings without saving them",
+            needs: .eventReader,
+            audit: .resource.readOnly,
+            takes: SubscriptionRequest.shape,
+            query: .inTenant,
+            handler: SubscriptionRequest.checkOnly
+        ),
+        Route(
             .GET,
             one,
             "Get one subscription",
@@ -229,7 +239,9 @@ enum SubscriptionRoutes {
                 let page = try await feed.read(after: cursor, as: call.access, limit: 100)
                 let now = Int64(Date().timeIntervalSince1970 * 1_000)
                 let isKnown = !page.events.isEmpty || !page.hasMore && page.unavailableGroups.isEmpty
-                if isKnown { lag = .int((SubscriptionFeed.lag(of: page, now: now) + 999) / 1_000) }
+                // 0 means that nothing waits, even if the clocks differ.
+                let seconds = max((SubscriptionFeed.lag(of: page, now: now) + 999) / 1_000, page.events.isEmpty ? 0 : 1)
+                if isKnown { lag = .int(seconds) }
             }
         } catch EventStreamError.expired {
             (state, failure) = ("EXPIRED", EventSubscriptionRecord.expiryAdvice)

@@ -216,6 +216,8 @@ def walk_services():
     call("POST", "/v2/deployments", files=[("resources", ("faulty.bundle.yaml", faulty))])
     call("POST", "/v2/process-instances", {"processDefinitionId": "faulty"})
     assert step("POST /thalweg/v1/failed-expressions/search", {})["items"]
+    call("POST", "/v2/deployments", files=[("resources", ("a.service.yaml", service)), ("retire", (None, "faulty"))])
+    assert step("POST /thalweg/v1/retired-definitions/search", {})["items"]
 
 
 def walk_inbox():
@@ -268,6 +270,7 @@ def walk_as_runner():
         call("POST", "/v2/deployments", files=[("resources", ("built-in.bpmn", model.read()))])
     step("PUT /thalweg/v1/connections/{name}", {"type": "plain", "settings": {"a": "b"}})
     step("POST /thalweg/v1/connections/{name}/test")
+    step("POST /thalweg/v1/connections/{name}/check", {"type": "plain"})
     for kind in ["lock", "alarm"]:
         variables = {"kind": kind, "arguments": {"connection": "a"}}
         step("POST /v2/process-instances", {"processDefinitionId": "built-in", "variables": variables})
@@ -349,6 +352,7 @@ def walk_types():
 def walk_subscriptions():
     one = "/thalweg/v1/subscriptions/{name}"
     step(f"PUT {one}", {"types": ["a", "thalweg.instance.*"], "from": "earliest"})
+    step(f"POST {one}/check", {"types": ["a"]})
     step("POST /thalweg/v1/events", {"type": "a", "data": {"a": 1}})
     step(f"POST {one}/acknowledgement", {"cursor": step(f"POST {one}/pull", {"limit": 1})["cursor"]})
     for action in ["replay", "deletion"]:

@@ -1,3 +1,5 @@
+package import StateMachine
+
 /// Checks definitions as far as that is possible without a cluster.
 package enum DefinitionCheck {
     /// - Throws: a rejection for an invalid name or definition.
@@ -12,5 +14,12 @@ package enum DefinitionCheck {
         let stored = try ICalendar.importing(definition)
         _ = try WorkCalendar(stored)
         return stored
+    }
+
+    /// The row of a schedule that exists elsewhere, for a state in which changes are tried out. It is never due.
+    package static func standIn(_ definition: [UInt8], at address: ScheduleAddress, key: Key) -> ScheduleRecord {
+        var row = ScheduleRecord(key: key, name: address.name, tenantID: address.tenantID, definition: definition)
+        row.source = (try? ScheduleDefinition(definition))?.trigger?.source
+        return row
     }
 }
