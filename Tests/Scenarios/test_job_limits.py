@@ -166,6 +166,17 @@ class OneServer(Case):
         self.thalweg.cli("limits", "delete", "--job-type", self.kind)
         self.assertEqual(len(self.take()), 2)
 
+    def test_a_new_rate_applies_to_the_starts_so_far(self):
+        self.limit(rate="2/d")
+        for _ in range(4):
+            self.start()
+        self.assertEqual(len(self.take()), 2)
+        self.limit(rate="2/h")
+        self.assertEqual(self.take(), [])
+        self.limit(rate="1/100ms")
+        self.take_one()
+        self.take_one()
+
     def test_invalid_limits(self):
         for body in ({}, {"concurrency": 0}, {"rate": "10"}, {"rate": "0/s"}, {"rate": "1/1ms"}, {"rate": "1/40d"}):
             self.assertEqual(self.api.send("PUT", f"{LIMITS}/job-types/a", body)[0], 400, body)

@@ -191,6 +191,12 @@ struct JobRateRecord: Record, Hashable {
         forget(through: now)
     }
 
+    /// Takes each start to be as late as its bucket allows, so that the new rate is never exceeded.
+    mutating func changePeriod(from old: Int64, to new: Int64, at now: GroupTime) {
+        ends = ends.map { GroupTime(min($0.rawValue - old, now.rawValue) + new) }
+        forget(through: now)
+    }
+
     mutating func forget(through now: GroupTime) {
         let kept = zip(ends, counts).filter { $0.0 > now }
         (ends, counts) = (kept.map(\.0), kept.map(\.1))

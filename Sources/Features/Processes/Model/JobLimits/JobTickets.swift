@@ -76,6 +76,15 @@ struct JobTickets: EnginePart, EmitsEvents, UsesTransaction, UsesJobAdmission, U
         return true
     }
 
+    /// Runs before a limit is replaced: the starts so far count for the new period instead of the old one.
+    func prepare(for limit: JobLimitRecord) throws {
+        guard let old = try state.rows(JobLimitRecord.self).get(limit.id), old.period != limit.period,
+            var rate = try state.rows(JobRateRecord.self).get(limit.id)
+        else { return }
+        rate.changePeriod(from: old.period, to: limit.period, at: now)
+        try emit(JobRateSaved(rate))
+    }
+
     /// Applies a change of a limit that has reached this group.
     func takeOver(_ limit: JobLimitRecord, isRemoved: Bool) throws {
         limitCache.isInUse = true

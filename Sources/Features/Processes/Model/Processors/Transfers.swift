@@ -67,6 +67,7 @@ struct Transfers: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations,
                 }
             case .groups(let counts, _): try messages.takeOver(counts)
             case .setting(let change):
+                if case .limit(let limit) = change.setting { try jobTickets.prepare(for: limit) }
                 try emit(change)
                 if case .limit(let limit) = change.setting {
                     try jobTickets.takeOver(limit, isRemoved: change.isRemoved)
