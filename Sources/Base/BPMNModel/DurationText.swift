@@ -5,15 +5,21 @@ package enum DurationText {
     /// 365 days in milliseconds, far from any overflow.
     package static let longest: Int64 = 365 * 86_400_000
 
+    /// How long something can be kept: 36,500 days.
+    package static let longestLifetime = 100 * longest
+
     /// Nil when `text` is no duration, or longer than ``longest``.
-    package static func milliseconds(_ text: String) -> Int64? {
+    package static func milliseconds(_ text: String) -> Int64? { lifetime(text).flatMap { $0 <= longest ? $0 : nil } }
+
+    /// The same up to ``longestLifetime``.
+    package static func lifetime(_ text: String) -> Int64? {
         let bytes = Array(text.utf8)
         guard bytes.count <= 64 else { return nil }
         let first = bytes.first ?? 0
         let parsed =
             first == UInt8(ascii: "P") || first == UInt8(ascii: "p")
             ? Self.parseISO(bytes.dropFirst()) : Self.parseShort(bytes[...])
-        return parsed.flatMap { $0 <= Self.longest ? $0 : nil }
+        return parsed.flatMap { $0 <= Self.longestLifetime ? $0 : nil }
     }
 
     /// `1h30m`, `500ms`: number and unit pairs from the largest unit to the smallest, each unit at most once.
@@ -60,7 +66,7 @@ package enum DurationText {
             else { return nil }
             unitsLeft = unitsLeft[(index + 1)...]
             let (sum, overflow) = total.addingReportingOverflow(value)
-            guard !overflow, sum <= Self.longest else { return nil }
+            guard !overflow, sum <= Self.longestLifetime else { return nil }
             total = sum
         }
         return total
@@ -72,7 +78,7 @@ package enum DurationText {
         guard parts.count <= 2, let whole = parts.first, !whole.isEmpty, whole.count <= 15 else { return nil }
         guard let value = Int64(String(decoding: whole, as: UTF8.self)) else { return nil }
         let (product, overflow) = value.multipliedReportingOverflow(by: unit)
-        guard !overflow, product <= Self.longest else { return nil }
+        guard !overflow, product <= Self.longestLifetime else { return nil }
         guard parts.count == 2 else { return product }
         let fraction = parts[1]
         guard !fraction.isEmpty, fraction.count <= 9 else { return nil }

@@ -145,9 +145,9 @@ package struct JobArguments: Sendable {
     package func flag(_ name: String) throws -> Bool { try read(name, "true or false") { $0.boolValue } ?? false }
 
     package func duration(_ name: String) throws -> Duration? {
-        try read(name, "a duration like PT10M") { value in
-            let milliseconds = value.int64Value ?? value.stringValue.flatMap(DurationText.milliseconds)
-            return milliseconds.map { .milliseconds(min(max($0, 0), DurationText.longest)) }
+        try read(name, "a duration like PT10M or 3650d") { value in
+            let milliseconds = value.int64Value ?? value.stringValue.flatMap(DurationText.lifetime)
+            return milliseconds.map { .milliseconds(min(max($0, 0), DurationText.longestLifetime)) }
         }
     }
 

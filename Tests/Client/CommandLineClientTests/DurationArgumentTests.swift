@@ -24,6 +24,12 @@ import Testing
         #expect(DurationArgument(parsing: text) == nil)
     }
 
+    @Test func `a lifetime may be up to a hundred years`() throws {
+        #expect(try DurationArgument.lifetime("3650d").description == "3650d")
+        #expect(try DurationArgument.lifetime("P36500D").milliseconds == 3_153_600_000_000)
+        #expect(throws: (any Error).self) { try DurationArgument.lifetime("36500d1s") }
+    }
+
     @Test(
         arguments: [
             (0, "0s"), (250, "250ms"), (45_000, "45s"), (5_400_000, "1h30m"), (90_061_001, "1d1h1m1s1ms"),

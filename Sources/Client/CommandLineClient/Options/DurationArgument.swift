@@ -11,17 +11,14 @@ package struct DurationArgument: Equatable, Sendable {
     /// What was expected, in one sentence, for usage errors.
     package static let expectation = "Use a duration like 500ms, 30s, 5m, 1h or PT30S"
 
-    /// Longer than any deadline a command takes.
-    static let millisecondsLimit = DurationText.longest
-
     package init(milliseconds: Int64) {
-        self.milliseconds = min(max(milliseconds, 0), Self.millisecondsLimit)
+        self.milliseconds = min(max(milliseconds, 0), DurationText.longestLifetime)
     }
 
     /// The length as a standard library duration.
     package var duration: Duration { .milliseconds(self.milliseconds) }
 
-    /// Reads `text`, or returns nil if it is not a duration or longer than ``millisecondsLimit``.
+    /// Reads `text`, or returns nil if it is not a duration or longer than 365 days.
     package init?(parsing text: String) {
         guard let parsed = DurationText.milliseconds(text) else { return nil }
         self.milliseconds = parsed
@@ -33,6 +30,14 @@ extension DurationArgument {
     package static func argument(_ text: String) throws -> DurationArgument {
         guard let duration = DurationArgument(parsing: text) else { throw ValidationError(Self.expectation) }
         return duration
+    }
+
+    /// Reads how long something is kept, which may be many years.
+    package static func lifetime(_ text: String) throws -> DurationArgument {
+        guard let milliseconds = DurationText.lifetime(text) else {
+            throw ValidationError("Use a duration like 12h, 30d or P30D, up to 36500d. Write years in days")
+        }
+        return DurationArgument(milliseconds: milliseconds)
     }
 }
 

@@ -177,7 +177,7 @@ extension ObjectsCommand {
 
         @Option(
             help: ArgumentHelp("Delete new objects after this time.", valueName: "duration"),
-            transform: DurationArgument.argument
+            transform: DurationArgument.lifetime
         )
         var timeToLive: DurationArgument?
 

@@ -69,7 +69,7 @@ struct ObjectsCommand: AsyncParsableCommand {
 
         @Option(
             help: ArgumentHelp("Delete it after this time.", valueName: "duration"),
-            transform: DurationArgument.argument
+            transform: DurationArgument.lifetime
         )
         var timeToLive: DurationArgument?
 

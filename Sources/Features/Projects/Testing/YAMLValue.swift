@@ -1,3 +1,4 @@
+import BPMNModel
 import Bundles
 package import CommandLineClient
 package import JSON
@@ -82,10 +83,10 @@ package struct YAMLValue: Sendable {
 
     /// In milliseconds.
     package func duration() throws -> Int64 {
-        guard let duration = DurationArgument(parsing: try text()) else {
-            throw error("must be a duration like 30s, 5m, 2d or PT1H, of at most 365 days")
+        guard let milliseconds = DurationText.lifetime(try text()) else {
+            throw error("must be a duration like 30s, 5m, 2d or PT1H, of at most 36500d")
         }
-        return duration.milliseconds
+        return milliseconds
     }
 }
 
