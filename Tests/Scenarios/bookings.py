@@ -10,7 +10,22 @@ import json
 from dataclasses import dataclass
 from xml.sax.saxutils import escape
 
-from regions import Block, access, body, extensions, flow, model, node, on, parallel, script, sequence, tag, undone_by
+from regions import (
+    Block,
+    access,
+    body,
+    cancel,
+    extensions,
+    flow,
+    model,
+    node,
+    on,
+    parallel,
+    script,
+    sequence,
+    tag,
+    undone_by,
+)
 
 ISOLATIONS = ["none", "readCommitted", "snapshot", "serializable", "exclusive"]
 READS, WRITES = "path approved amount", "booking note"
@@ -83,11 +98,11 @@ class Generator:
     def id(self, role):
         return f"{role}_{next(self.numbers)}"
 
-    def job(self, role, read, write="", *more, is_held=True, **attributes):
+    def job(self, role, read, write="", *more, is_held=True, loop="", **attributes):
         """A task with a fixed job type. `read` is None if it has no lists of its own."""
         parts = [tag("z:taskDefinition", type=self.name, retries=1), tag("t:serviceNode") if is_held else "", *more]
         parts.append("" if read is None else access(read, write))
-        return node("serviceTask", extensions(*parts), self.id(role), **attributes)
+        return node("serviceTask", extensions(*parts) + loop, self.id(role), **attributes)
 
     def blocks(self, depth, **place):
         return [self.block(depth, **place) for _ in range(self.random.choice([1, 2, 2]))]
@@ -101,10 +116,13 @@ class Generator:
 
     # Work
 
-    def undoable(self, block, is_root):
+    def undoable(self, block, is_root, lists=()):
+        """The handler may loop over one of the lists, which have an item for each iteration of the block."""
         if is_root:
             self.tasks.append(block.first)
-        return undone_by(block, self.job("undo", "booking ticket path", isForCompensation="true"))
+        over = self.random.choice([None, *lists])
+        loop = each(self.random.random() < 0.3, inputCollection=over, inputElement="undone") if over else ""
+        return undone_by(block, self.job("undo", "booking ticket path", loop=loop, isForCompensation="true"))
 
     def service_node(self, is_listed, *beside, loop="", **attributes):
         name = self.id("call")
@@ -124,7 +142,11 @@ class Generator:
 
     def booking(self, _depth, is_listed, is_root, **_):
         ticket = mappings({"ticket": "uuid()"})
-        match self.random.randrange(4):
+        match self.random.randrange(5):
+            case 4:
+                loop = each(self.random.random() < 0.3, inputCollection="=[1, 2]", inputElement="item")
+                block = self.job("plain", READS, WRITES, ticket, is_held=False, loop=loop)
+                return self.undoable(block, is_root, ["=[1, 2]"] * 2)
             case 0:
                 block = self.job("held", None if is_listed else READS, WRITES, ticket)
             case 1:
@@ -147,7 +169,8 @@ class Generator:
                 generic = tag("t:genericNode", pool=self.name, selectionVar="wishes")
                 block = self.service_node(is_listed, generic, loop=each(sequential, **results))
         wishes = json.dumps([room, f"{self.name}_band"])
-        return scope(self.undoable(block, is_root), self.job("report", "results"), results="null", wishes=wishes)
+        block = self.undoable(block, is_root, ["=results"])
+        return scope(block, self.job("report", "results"), results="null", wishes=wishes)
 
     # Scopes
 
@@ -157,7 +180,10 @@ class Generator:
 
     def region(self, depth, is_listed, **place):
         has_lists = self.random.random() < 0.5
-        inside = self.blocks(depth, is_listed=is_listed or has_lists, **place) + [self.job("gate", "")]
+        gate = self.job("gate", "")
+        if self.random.random() < 0.5:
+            gate = on(gate, tag("errorEventDefinition"), cancel())
+        inside = [*self.blocks(depth, is_listed=is_listed or has_lists, **place), gate]
         settings = {"order": self.random.choice(["reverse", "parallel"]), "retry": 1}
         settings |= {
             "isolation": self.random.choice(ISOLATIONS),
@@ -239,7 +265,12 @@ class Ledger:
         elif role == "notice":
             assert variables == {"approved": 300}, variables
         elif role == "undo":
-            assert set(variables) == {"booking", "ticket", "path"}, variables
+            assert set(variables) - {"undone", "loopCounter"} == {"booking", "ticket", "path"}, variables
+            item = variables.get("undone")
+            if isinstance(item, list):
+                assert item[:2] == [variables["ticket"], variables["booking"]], variables
+            elif item:
+                assert item == variables["loopCounter"], variables
 
     def undo(self, variables):
         booking = self.bookings[variables["booking"]]

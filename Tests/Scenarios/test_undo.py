@@ -200,6 +200,63 @@ class Cancellation(Case):
         self.ended(key, "TERMINATED")
 
 
+class LoopHandlers(Case):
+    """A plain model whose own compensation event would run the handler of a loop once."""
+
+    def book(self, name, count, over=None):
+        loop = marker(inputCollection="=guests", inputElement="guest", outputCollection="all", outputElement="=booking")
+        book = task("book", f"{name}-book").replace("</serviceTask>", loop + "</serviceTask>")
+        undo = handler("book", f"{name}-release")
+        if over:
+            undo = undo.replace("</serviceTask>", marker(inputCollection=over, inputElement="one") + "</serviceTask>")
+        throw = tag("intermediateThrowEvent", tag("compensateEventDefinition"), id="regret")
+        self.deploy(chain(name, task("plan", f"{name}-plan"), book, task("wait", f"{name}-wait"), throw, more=undo))
+        key = self.start(name, guests=["a", "b", "c"])
+        self.complete(self.job(key, f"{name}-plan"))
+        jobs = {job["variables"]["guest"]: job for job in (self.job(key, f"{name}-book") for _ in range(3))}
+        for guest in "cab"[:count]:
+            self.complete(jobs[guest], booking=f"R-{guest}")
+        return key
+
+    def test_a_handler_that_repeats_the_list_undoes_each_completed_iteration_once(self):
+        for name, over, count, told in [
+            ("l1", "=guests", 3, [["b", 2], ["a", 1], ["c", 3]]),
+            ("l2", "= all", 2, [["R-a", 1], ["R-c", 3]]),
+        ]:
+            key = self.book(name, count, over)
+            self.thalweg.cli("cancel", key, "--compensate")
+            self.assertEqual([self.release(key, f"{name}-release", "one", "loopCounter") for _ in told], told)
+            self.ended(key, "TERMINATED")
+
+    def test_another_handler_runs_once_and_sees_the_results_so_far(self):
+        for name, count, results in [("l3", 3, ["R-a", "R-b", "R-c"]), ("l4", 2, ["R-a", None, "R-c"])]:
+            key = self.book(name, count)
+            self.thalweg.cli("cancel", key, "--compensate")
+            self.assertEqual(self.release(key, f"{name}-release", "all", "guest"), [results, None])
+            self.ended(key, "TERMINATED")
+
+    def test_a_rewind_out_of_an_unfinished_loop(self):
+        for name, over, told in [("l5", "=guests", [["a"], ["c"]]), ("l6", None, [[None]])]:
+            key = self.book(name, 2, over)
+            self.thalweg.cli("rewind", key, "--to", "plan", "--compensate")
+            self.assertEqual([self.release(key, f"{name}-release", "one") for _ in told], told)
+            self.job(key, f"{name}-plan")
+
+
+class Migration(Case):
+    def test_it_warns_of_what_an_open_region_will_no_longer_undo(self):
+        content = task("book", "m1-book") + task("pay", "m1-pay") + handler("book", "m1-release")
+        self.deploy(in_region("m1", "book", "pay", content=content), in_region("m2", "book", "pay", content=content))
+        key = self.start("m1")
+        self.complete(self.job(key, "m1-book"))
+        (target,) = self.search("/v2/process-definitions", processDefinitionId="m2")
+        plan = ["--to", target["processDefinitionKey"], "--map", "trip", "--map", "pay"]
+        warning = "Warning: 'book' has completed in an open region"
+        self.assertNotIn("Warning", self.thalweg.cli("migrate", key, *plan, "--map", "book", "--dry-run").stdout)
+        self.assertIn(warning, self.thalweg.cli("migrate", "--process", "m1", *plan, "--dry-run").stdout)
+        self.assertIn(warning, self.thalweg.cli("migrate", key, *plan).stderr)
+
+
 class Failover(Case):
     def test_an_invalid_answer_is_undone_before_the_next_provider_is_called(self):
         book = node("book", own("selection", failover="invalidAnswer"), description="f1")

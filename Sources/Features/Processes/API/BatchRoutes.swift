@@ -22,7 +22,7 @@ enum BatchRoutes {
     ])
     private static let forecastShape: Shape = [
         "dryRun hasMoreTotalItems": .boolean, "batchOperationType": .text, "operationsTotalCount triedCount": .integer,
-        "failures": [["itemKey processInstanceKey": .key, "errorMessage": .text]],
+        "failures": [["itemKey processInstanceKey": .key, "errorMessage": .text]], "warnings": [.text],
     ]
     private static let resultShape = Shape.anyOf([createdShape, .named("BatchOperationForecast", forecastShape)])
 

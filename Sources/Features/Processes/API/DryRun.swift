@@ -26,6 +26,7 @@ extension Call {
                 writer.member("errorMessage", incident.message)
             }
             writer.member("endsProcessInstance", forecast.endsInstance)
+            writer.stringsMember("warnings", forecast.warnings)
         }
     }
 
@@ -37,11 +38,14 @@ extension Call {
     ) async throws -> Response {
         let tried = items.prefix(Self.triedItems)
         var failures: [(item: BatchItem, reason: String)] = []
+        var warnings: Set<String> = []
         for item in tried {
             let options = RequestOptions(timeout: self.limits.commandTimeout)
             let command = self.signed(.rehearse(.init(item.key, operation)))
             let outcome = await self.backend.commands.submit(command, options: options)
-            if case .rejected(let rejection) = try Self.answer(outcome) { failures.append((item, rejection.reason)) }
+            let answer = try Self.answer(outcome)
+            if case .rejected(let rejection) = answer { failures.append((item, rejection.reason)) }
+            warnings.formUnion(answer.forecast?.warnings ?? [])
         }
         return .object { writer in
             writer.member("dryRun", true)
@@ -55,6 +59,16 @@ extension Call {
                 writer.keyMember("processInstanceKey", item.processInstanceKey)
                 writer.member("errorMessage", reason)
             }
+            writer.stringsMember("warnings", warnings.sorted())
+        }
+    }
+}
+
+extension Answer.ChangeForecast {
+    fileprivate var warnings: [String] {
+        (lostUndo?.elementIDs ?? []).map {
+            "'\($0)' has completed in an open region, whose abort will no longer undo it. To keep that, map it to an "
+                + "activity with a compensation handler"
         }
     }
 }

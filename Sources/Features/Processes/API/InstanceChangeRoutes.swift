@@ -31,7 +31,7 @@ enum InstanceChangeRoutes {
     ]
     /// With `?dryRun=true`.
     private static let forecast = Route.Success.json([
-        "dryRun endsProcessInstance": .boolean, "activated terminated": [.text], "migrated": mappingsShape,
+        "dryRun endsProcessInstance": .boolean, "activated terminated warnings": [.text], "migrated": mappingsShape,
         "incidents": [["elementId errorMessage": .text]],
     ])
 

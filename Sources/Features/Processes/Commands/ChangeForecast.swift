@@ -16,6 +16,12 @@ enum ChangeForecast {
         }
         if forecast.member("endsProcessInstance")?.boolValue == true { lines.append("  the instance ends") }
         if lines.count == 1 { lines = ["nothing would change in process instance \(key)"] }
-        return lines.map { TerminalText.sanitized($0) }
+        return lines.map { TerminalText.sanitized($0) } + warnings(forecast)
+    }
+
+    static func warnings(_ forecast: JSONValue) -> [String] {
+        (forecast.member("warnings")?.arrayValue ?? []).compactMap(\.stringValue).map {
+            "Warning: \(TerminalText.sanitized($0))"
+        }
     }
 }

@@ -86,7 +86,11 @@ extension Session {
         guard forecast.member("operationsTotalCount")?.integerValue != 0 else {
             return try self.show(forecast) { ["no \(change.noun) to be \(change.result)"] }
         }
-        if !many.isConfirmed { try self.confirm(forecast, change) }
+        if many.isConfirmed {
+            for warning in ChangeForecast.warnings(forecast) { Console.note(warning) }
+        } else {
+            try self.confirm(forecast, change)
+        }
         let answer = try await self.withProgress({ "beginning" }) { try await self.connection.send(request("")) }
         try await self.follow(answer.text("batchOperationKey"), change)
     }
@@ -145,7 +149,7 @@ enum BatchText {
                 TerminalText.sanitized("  \($0.text("itemKey")): \($0.text("errorMessage"))")
             }
         }
-        return lines
+        return lines + ChangeForecast.warnings(forecast)
     }
 
     /// Whether the count is only a lower bound.

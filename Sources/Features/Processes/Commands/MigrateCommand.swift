@@ -83,14 +83,19 @@ struct MigrateCommand: AsyncParsableCommand {
                 return try await session.change(self.many, change, isDryRun: self.isDryRun)
             }
             try await session.forEach(self.keys) { key in
-                let request = APIRequest(
-                    method: .post,
-                    path: "/process-instances/\(key)/migration\(self.isDryRun ? "?dryRun=true" : "")",
-                    body: .json(content),
-                    subject: "process instance \(key)"
-                )
-                let answer = try await session.connection.send(request)
-                if self.isDryRun { return try session.show(answer) { ChangeForecast.lines(answer, of: key) } }
+                func request(_ query: String) -> APIRequest {
+                    APIRequest(
+                        method: .post,
+                        path: "/process-instances/\(key)/migration\(query)",
+                        body: .json(content),
+                        subject: "process instance \(key)"
+                    )
+                }
+                // The migration's own response has no body, and so no warnings.
+                let forecast = try await session.connection.send(request("?dryRun=true"))
+                if self.isDryRun { return try session.show(forecast) { ChangeForecast.lines(forecast, of: key) } }
+                _ = try await session.connection.send(request(""))
+                for warning in ChangeForecast.warnings(forecast) { Console.note(warning) }
                 try session.confirm("processInstanceKey", key, "migrated", "process instance \(key) migrated")
             }
         }

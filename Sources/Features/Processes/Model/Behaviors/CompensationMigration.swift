@@ -70,3 +70,24 @@ extension Compensations {
         }
     }
 }
+
+extension Compensations {
+    /// The completed work that the open regions among these active elements would undo.
+    func undoableWork(inRegionsOf elements: [ElementInstanceRecord]) throws -> [CompensationRecord] {
+        guard let first = elements.first else { return [] }
+        let process = try instance(first.processInstanceKey).process
+        var scopes = try elements.filter { element in
+            try scopeChain(element).contains { try state.region($0)?.isActive == true }
+        }.map(\.key)
+        var work: [CompensationRecord] = []
+        while process.regions != nil, let scope = scopes.popLast() {
+            for record in try state.compensations(scope: scope) {
+                scopes.append(record.elementInstanceKey)
+                let hasHandler =
+                    record.hasHandler && process.model.index(of: record.elementID).map(process.hasHandler) == true
+                if hasHandler || record.calledInstanceKey != nil { work.append(record) }
+            }
+        }
+        return work
+    }
+}

@@ -53,6 +53,8 @@ extension Command.RehearseChange: CommandKind, FieldCoded {
         let incident = operation.kind == .resolveIncident ? key : nil
         let instance = try incident.flatMap { try state.incident($0)?.processInstanceKey } ?? key
         let before = try Execution(transaction).placements.activeElements(of: instance).records
+        let isMigration = operation.kind == .migrate && transaction.featureLevel >= 4
+        let undoable = isMigration ? try Execution(transaction).compensations.undoableWork(inRegionsOf: before) : []
         try Execution.run(in: transaction, isRehearsal: true) { execution in
             if let modification {
                 try execution.authorization.authorize(modification)
@@ -62,7 +64,12 @@ extension Command.RehearseChange: CommandKind, FieldCoded {
             }
         }
         let after = try Execution(transaction).placements.activeElements(of: instance).records
-        let forecast = try Answer.ChangeForecast(from: before, to: after, in: state)
+        var forecast = try Answer.ChangeForecast(from: before, to: after, in: state)
+        if !undoable.isEmpty {
+            let kept = Set(try Execution(transaction).compensations.undoableWork(inRegionsOf: after).map(\.key))
+            let ids = Set(undoable.filter { !kept.contains($0.key) }.map(\.elementID)).sorted()
+            forecast.lostUndo = ids.isEmpty ? nil : .init(elementIDs: Array(ids.prefix(Answer.ChangeForecast.limit)))
+        }
         throw Rehearsal(.content(forecast), work: transaction.work)
     }
 }
@@ -73,7 +80,7 @@ extension Answer {
     /// What would be different in an instance after a change: its elements, by their ids.
     package struct ChangeForecast: Hashable, Sendable {
         /// The maximum length of each list.
-        private static let limit = 1_000
+        fileprivate static let limit = 1_000
 
         package struct Incident: Hashable, Sendable {
             package var elementID: String
@@ -85,12 +92,18 @@ extension Answer {
             }
         }
 
+        /// Completed activities that an open region would undo now, but not after a migration.
+        package struct LostUndo: Hashable, Sendable {
+            package var elementIDs: [String]
+        }
+
         package var activated: [String] = []
         package var terminated: [String] = []
         package var migrated: [MappingInstruction] = []
         package var incidents: [Incident] = []
         /// Whether nothing would be active any more.
         package var endsInstance = false
+        package var lostUndo: LostUndo?
 
         package init() {}
     }
@@ -133,6 +146,8 @@ extension Answer.ChangeForecast: AnswerKind {
         writer.write(list: migrated)
         writer.write(list: incidents)
         writer.write(endsInstance)
+        var lostUndo = lostUndo
+        writer.field("lostUndo", &lostUndo, since: 4)
     }
 
     package init(from reader: inout ByteReader) throws {
@@ -141,7 +156,14 @@ extension Answer.ChangeForecast: AnswerKind {
         migrated = try reader.list { try MappingInstruction(from: &$0) }
         incidents = try reader.list { try Incident(from: &$0) }
         endsInstance = try reader.bool()
+        try reader.field("lostUndo", &lostUndo, since: 4)
     }
+}
+
+extension Answer.ChangeForecast.LostUndo: PackedValue {
+    package func write(to writer: inout ByteWriter) { writer.write(elementIDs) }
+
+    package init(from reader: inout ByteReader) throws { self.init(elementIDs: try reader.strings()) }
 }
 
 extension Answer.ChangeForecast.Incident: BinaryCodable {

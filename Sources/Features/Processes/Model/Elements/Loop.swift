@@ -64,12 +64,16 @@ private struct LoopInput {
 
 /// Runs standard and multi-instance loops.
 struct Loops: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressions, UsesLifecycle,
-    UsesOutputCollections, UsesServiceNodes, UsesVariables
+    UsesOutputCollections, UsesServiceNodes, UsesUndoLog, UsesVariables
 {
     let core: Core<Self>
 
     fileprivate func evaluateInput(_ loop: LoopDefinition, in active: ActiveElement, chain: [Key]) throws -> LoopInput {
         let limits = environment.limits
+        let undone = try undoLog.iteration(undoneBy: active)
+        if let item = undone?.item {
+            return try input(of: [try expressions.evaluate(item, in: active, chain: chain)], for: active)
+        }
         switch loop.repetition {
         case .cardinality(let expression):
             let count = try expressions.evaluateInteger(expression, "the loop cardinality", in: active, chain: chain)
@@ -79,7 +83,7 @@ struct Loops: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressi
                     message: "'\(active.element.id)' can be done 0 to \(limits.loopInstances) times, not \(count)"
                 )
             }
-            return LoopInput(count: count)
+            return LoopInput(count: undone == nil ? count : 1)
         case .condition(let condition, let isTestedBefore, let maximum):
             if isTestedBefore, let condition {
                 let counter = [TextID("loopCounter"): FEELValue.number(Decimal(Int64(0)))]
@@ -97,7 +101,8 @@ struct Loops: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressi
                 )
             }
             try serviceNodes.checkPool(of: active, has: items)
-            return try input(of: items, for: active)
+            guard let undone else { return try input(of: items, for: active) }
+            return try input(of: [items.dropFirst(Int(undone.loopCounter) - 1).first ?? .null], for: active)
         }
     }
 
@@ -151,7 +156,8 @@ struct Loops: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesExpressi
         }
         set(definition.output?.variable, Array("null".utf8))
         set(definition.inputElement, try item(loop.created, of: key) ?? Array("null".utf8))
-        set("loopCounter", Array("\(loop.created + 1)".utf8))
+        let counter = try undoLog.iteration(undoneBy: body)?.loopCounter ?? loop.created + 1
+        set("loopCounter", Array("\(counter)".utf8))
         if definition.output == nil {
             try emit(LoopAdvanced(key: key, position: loop.created))
         } else {

@@ -152,7 +152,9 @@ struct Compensations: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesR
             || (isAbort || process.isAdaptive(place)) && undoLog.hasCurrentRules(thrower.instance)
         let events = thrower.model.elements[place].boundaryEvents
         if let event = events.first(where: { thrower.model.elements[$0].isCompensationEvent }) {
-            if hasOwnValues {
+            if try state.elementInstance(next.scopeKey)?.kind == .multiInstanceBody {
+                try undo.beginHandler(behind: event, undoingIteration: next, at: place, in: thrower)
+            } else if hasOwnValues {
                 try undo.beginHandler(behind: event, undoing: next.elementInstanceKey, in: thrower)
             } else {
                 try lifecycle.complete(

@@ -71,6 +71,22 @@ struct Undo: EnginePart, EmitsEvents, QueuesSteps, UsesCompensations, UsesInstan
         try lifecycle.activate(lifecycle.newElement(place, scope: event.key, instance: instance, consumedFlows: 0))
     }
 
+    /// The same for an iteration of a loop. A handler for the whole loop undoes the other iterations with it.
+    func beginHandler(
+        behind index: Int,
+        undoingIteration iteration: CompensationRecord,
+        at place: Int,
+        in host: ActiveElement
+    ) throws {
+        guard host.instance.process.undoesWholeLoop(place) else {
+            return try beginHandler(behind: index, undoing: iteration.elementInstanceKey, in: host)
+        }
+        for other in try state.compensations(scope: iteration.scopeKey) where other.hasHandler {
+            try emit(CompensationBegan(other.key))
+        }
+        try beginHandler(behind: index, undoing: iteration.scopeKey, in: host)
+    }
+
     /// Undoes an ended instance that an element has called. A new instance of the same definition runs the handlers,
     /// with the variables that the first ended with, and is then terminated.
     ///

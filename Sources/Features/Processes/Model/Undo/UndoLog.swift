@@ -5,8 +5,8 @@ import Records
 
 /// Records what an abort needs beyond plain BPMN: the inputs and outputs of each completion, each iteration of a loop,
 /// and the work inside interrupted scopes and called instances.
-struct UndoLog: EnginePart, EmitsEvents, UsesTransaction, UsesCompensations, UsesMappings, UsesServiceNodes,
-    UsesVariables
+struct UndoLog: EnginePart, EmitsEvents, UsesTransaction, UsesCompensations, UsesMappings, UsesOutputCollections,
+    UsesServiceNodes, UsesVariables
 {
     let core: Core<Self>
 
@@ -80,6 +80,11 @@ struct UndoLog: EnginePart, EmitsEvents, UsesTransaction, UsesCompensations, Use
     /// or was refused.
     func keepFinishedWork(of active: ActiveElement) throws {
         let process = active.instance.process
+        if active.record.kind == .multiInstanceBody, process.undoesWholeLoop(active.index),
+            let results = try outputCollections.resultsSoFar(of: active)
+        {
+            try store([results], for: active.key)
+        }
         guard process.hasCompensationEvent(active.index), active.record.kind.traits.role == .activity,
             active.record.kind != .multiInstanceBody, active.regionDefinition == nil,
             !active.isLoopInstance || !active.model.isBundle,

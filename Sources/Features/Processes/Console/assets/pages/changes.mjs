@@ -9,7 +9,7 @@ import { choice, dialog } from '../parts.mjs';
 import { t } from '../text.mjs';
 
 /** What the engine says that a change comes to, in the names of the model. */
-function forecastText({ activated, terminated, migrated, incidents, endsProcessInstance }, model) {
+function forecastText({ activated, terminated, migrated, incidents, endsProcessInstance, warnings = [] }, model) {
     const names = ids => ids.map(id => model?.elements.get(id)?.name ?? id).join(', ');
     const isSame = activated.length + terminated.length + migrated.length + incidents.length === 0;
     const line = (key, ids) => ids.length > 0 && h('li', { key }, t(key), ' ', h('strong', null, names(ids)));
@@ -24,6 +24,7 @@ function forecastText({ activated, terminated, migrated, incidents, endsProcessI
         ),
         isSame && h('li', { key: 'same' }, t('change.same')),
         incidents.map(incident => h('li', { key: incident.elementId, class: 'late' }, incident.errorMessage)),
+        warnings.map(warning => h('li', { key: warning, class: 'late' }, warning)),
         endsProcessInstance && h('li', { key: 'end', class: 'late' }, t('change.ends')),
     );
 }
