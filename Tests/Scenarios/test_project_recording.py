@@ -56,6 +56,7 @@ class Recording(unittest.TestCase):
         for key in keys:
             result = self.thalweg.cli("test", "record", key, "--output", folder.path / f"{key}.test.yaml")
             self.assertIn("real data", result.stderr)
+            self.assertIn("it passes", result.stdout, result.stderr)
         result = run_tests(folder)
         failed = [key for key in keys if f"PASS {key}" not in result.stdout]
         return result.returncode, result.stdout + "".join(
@@ -155,6 +156,12 @@ class Recording(unittest.TestCase):
         code, text = self.replay(key, files=files)
         self.assertEqual(code, 0, text)
         self.assertIn("1 passed", text)
+
+    def test_a_test_that_fails_its_replay_says_so(self):
+        self.api.deploy({"lucky.bundle.yaml": '{"name": "lucky", "steps": [{"id": "ticket", "set": "=uuid()"}]}'})
+        result = self.thalweg.cli("test", "record", self.start("lucky"))
+        self.assertRegex(result.stderr, "(?s)fails when it is replayed.*variable ticket")
+        self.assertRegex(result.stdout, "(?m)^# This test fails")
 
     def test_an_instance_that_a_message_started(self):
         started = self.api.call("POST", "/v2/messages/correlation", {"name": "mail", "variables": {"a": 1}})

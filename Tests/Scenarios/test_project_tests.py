@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 import shutil
 import socket
 import unittest
@@ -27,6 +28,7 @@ WAITING = model(
     user_task("review", '<zeebe:formDefinition formId="review"/>'),
     roots=message("paid"),
 )
+ERROR = "<errorEventDefinition/>"
 FORM = {"id": "review", "components": [{"type": "textfield", "key": "reason", "validate": {"required": True}}]}
 
 
@@ -204,6 +206,131 @@ class Running(Case):
         test = {"process": "fee", "expect": {"variables": {"fee": 5}}}
         folder = Folder(self.addCleanup, {"thalweg.yaml": manifest, "fee.bundle.yaml": bundle, "t/fee.test.yaml": test})
         self.assertEqual([run_tests(folder, *options).returncode for options in ([], ["--env", "live"])], [1, 0])
+
+
+def bundle(name, *steps):
+    return {f"{name}.bundle.yaml": {"name": name, "steps": steps}}
+
+
+class LikeARun(Case):
+    def test_the_errors_that_the_manual_calls_final_are_not_retried(self):
+        steps = {
+            "shell": {"command": ["true"], "exitCodes": {"3": "fail"}},
+            "http": {"url": "https://shop.example"},
+            "file": {"action": "delete", "path": "a"},
+            "transform": {"from": {"file": "a.csv"}, "to": {"file": "b.csv"}},
+            "sql": {"connection": "erp", "query": "select 1"},
+            "mail": {"connection": "smtp", "to": "ada@example.com", "subject": "a", "text": "b"},
+            "object": {"action": "get", "collection": "a", "name": "b"},
+        }
+        rules = [("http", f"HTTP_{status}", status in (301, 404)) for status in (301, 404, 408, 429, 503)]
+        rules += [("shell", "EXIT_3", True), ("shell", "EXIT_4", False), ("object", "NOT_FOUND", True)]
+        rules += [("mail", "SMTP_550", True), ("mail", "SMTP_451", False)]
+        for section in (PROJECT / "docs/reference/jobs.md").read_text().split("\n## "):
+            kind = section.split()[0].strip("`")
+            for code, final in re.findall(r"(?m)^\| `([A-Z_]+)` \| (yes|no) \|", section):
+                rules.append((kind if kind in steps else "http", code, final == "yes"))
+        # Only a sync's is final.
+        rules = [rule for rule in rules if rule != ("http", "INCOMPLETE", True)]
+        self.assertGreater(len(rules), 50)
+        files, cases = {}, []
+        for kind, arguments in steps.items():
+            files |= bundle(kind, {"id": "work", kind: arguments, "retry": 2})
+        for kind, code, is_final in rules:
+            expect = {"incident": {"message": code}, "sent": {"work": 1 if is_final else 2}}
+            cases.append(({"process": kind, "jobs": {"work": {"fail": f"{code}: no"}}, "expect": expect}, None))
+        self.expect(files, *cases)
+
+    def test_an_answered_job_has_its_arguments_and_its_result_checked(self):
+        files = {}
+        for kind, arguments in {
+            "http": {"url": "=given.url", "method": "=given.method", "accept": [410]},
+            "mail": {"connection": "smtp", "to": "=given.to", "subject": "a", "text": "b"},
+        }.items():
+            steps = [{"id": "work", kind: arguments}]
+            files[f"{kind}.bundle.yaml"] = {"name": kind, "inputs": {"given": "object"}, "steps": steps}
+
+        def test(kind, status=200, **given):
+            return {"process": kind, "start": {"given": given}, "jobs": {"work": {"result": {"status": status}}}}
+
+        url = "https://shop.example"
+        self.expect(
+            files,
+            (test("http", url=url), None),
+            (test("http", url=None), "incident at work.*url"),
+            (test("http", url=url, method="FETCH"), "INVALID: 'FETCH' is not an HTTP method"),
+            (test("http", url="shop.example"), "INVALID: 'with.url' must be like"),
+            (test("http", 404, url=url), "HTTP_404"),
+            (test("http", 410, url=url), None),
+            (test("mail", to="ada@example.com"), None),
+            (test("mail", to="ada"), "INVALID: .*not one address"),
+        )
+
+    def test_names_must_exist_and_own_answers_come_first(self):
+        files = bundle("pay", {"id": "charge", "job": "charge-card"}) | {"waiting.bpmn": WAITING, "review.form": FORM}
+        test = {"process": "pay", "jobs": {"charge": {}}}
+        self.expect(
+            files,
+            (test | {"jobs": {"charge": {}, "charge_card": {}}}, "no job 'charge_card'. Did you mean 'charge-card'"),
+            (test | {"tasks": {"reviev": {}}}, "no user task 'reviev'"),
+            (test | {"processes": {"pai": {}}}, "no process 'pai'"),
+            (test | {"decisions": {"risk": {"result": 1}}}, "no decision 'risk'"),
+        )
+        own = {"jobs": {"charge-card": {"error": "DECLINED"}}, "expect": {"incident": "charge"}}
+        result = run_tests(Folder(self.addCleanup, files | {"a.test.yaml": test | {"tests": [{}, own]}}))
+        self.assertEqual(result.returncode, 0, result.stdout)
+        computed = {"order.bpmn": ORDER.replace('type="check-stock"', 'type="=kind"')}
+        test = {"process": "order", "start": {"kind": "sms"}}
+        self.expect(
+            computed, (test | {"jobs": {"sms": {}}}, None), (test | {"jobs": {"sms": {}, "fax": {}}}, "no job 'fax'")
+        )
+
+    def test_a_connector_runs_its_expressions_on_a_response(self):
+        rest = """<serviceTask id="get"><extensionElements><zeebe:taskDefinition type="io.camunda:http-json:1" retries="2"/>
+            <zeebe:ioMapping><zeebe:input source="=address" target="url"/><zeebe:input source="GET" target="method"/>
+            </zeebe:ioMapping><zeebe:taskHeaders><zeebe:header key="resultExpression" value="={total: body.sum}"/>
+            <zeebe:header key="errorExpression" value='=if error.code = "404" then bpmnError("GONE", "") else null'/>
+            </zeebe:taskHeaders></extensionElements></serviceTask>"""
+        files = {"shop.bpmn": model("shop", "start get end, gone end_gone", rest, boundary("gone", "get", ERROR))}
+
+        def test(answer, address="https://shop.example", **expect):
+            return {"process": "shop", "start": {"address": address}, "jobs": {"get": answer}, "expect": expect}
+
+        found = {"response": {"body": {"sum": 5}}}
+        self.expect(
+            files | {"order.bpmn": ORDER},
+            (test(found, variables={"total": 5}), None),
+            (test({"variables": {"total": 6}}, variables={"total": 6}), None),
+            (test({"response": {"status": 404}}, path=["gone"]), None),
+            (test({"fail": "HTTP_404: no"}, path=["gone"]), None),
+            (test([{"response": {"status": 400}}, found], sent={"get": 2}), None),
+            (test(found, address=None), "INVALID: The input 'url' is missing"),
+            (test({"response": {"sum": 5}}), "unknown key 'sum'"),
+            ({"process": "order", "jobs": {"check-stock": found}}, "is no connector"),
+        )
+
+    def test_a_start_before_an_element_and_stand_ins(self):
+        call = """<callActivity id="call"><extensionElements><zeebe:calledElement processId="order"
+            bindingType="deployment"/></extensionElements></callActivity>"""
+        files = {
+            "order.bpmn": ORDER,
+            "markup.dmn": (EXAMPLES / "databases/markup.dmn").read_text(),
+            "outer.bpmn": model("outer", "start work call end, failed end_failed", call, boundary("failed", "call", ERROR)),
+        }
+        files |= bundle("far", {"id": "a", "call": "elsewhere"}, {"id": "b", "decide": {"decision": "markup"}})
+        outer, odd = {"process": "outer", "startBefore": "call", "start": {"n": 1}}, ['"<ä>\\\n', 1.5, None]
+        expect = {"variables": {"paid": True}, "skipped": ["work", "check-stock"], "sent": {"process:order": {"n": 1}}}
+        far = {"process": "far", "processes": {"elsewhere": {"outputs": {"n": 2}}}}
+        self.expect(
+            files,
+            (outer | {"processes": {"order": {"variables": {"paid": True}}}, "expect": expect}, None),
+            (outer | {"processes": {"order": {"error": "NO"}}, "expect": {"path": ["failed"]}}, None),
+            (outer | {"processes": {"order": "wait"}, "expect": {"waitingAt": "call"}}, None),
+            (outer, "The job 'check-stock' at 'check-stock' has no answer"),
+            (outer | {"startBefore": "cal"}, "no element 'cal'"),
+            (far | {"decisions": {"markup": {"result": odd}}, "expect": {"variables": {"a.n": 2, "b": odd}}}, None),
+            (far | {"processes": {"elsewhere": {"error": "NO"}}, "expect": {"incident": "a"}}, None),
+        )
 
 
 class Results(Case):

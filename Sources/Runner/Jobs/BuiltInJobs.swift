@@ -106,19 +106,30 @@ package struct BuiltInJobs: Sendable {
         _ attempt: Attempt,
         cluster: ClusterAccess? = nil
     ) async throws -> JSONValue {
-        let name = Self.variants.first { $0.name == name }?.kind ?? name
-        guard let place = Self.declarations.firstIndex(where: { $0.name == name }) else {
+        guard let kind = Self.kind(named: name) else {
             throw JobFailure.unsupported("The job '\(name)' is not supported by this version of Thalweg")
         }
-        let with = try JobArguments(value, declared: Self.declarations[place].arguments)
+        let with = try Self.arguments(value, of: kind)
         if let cluster, with.namesConnection { attempt.use(try await cluster.namedConnection()) }
         for name in try with.sideConnections() {
             if let cluster { attempt.use(try await cluster.namedConnection(name), named: name) }
         }
-        let result = try await Self.kinds[place].run(with, JobContext(attempt, resources, cluster: cluster))
+        let result = try await kind.run(with, JobContext(attempt, resources, cluster: cluster))
         let masked = attempt.masked(result)
         guard masked.serialized().count <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }
         return masked
+    }
+
+    static func kind(named name: String) -> (any BuiltInJob.Type)? {
+        let name = variants.first { $0.name == name }?.kind ?? name
+        return declarations.firstIndex { $0.name == name }.map { kinds[$0] }
+    }
+
+    /// - Throws: `JobFailure` for arguments that no attempt could work with.
+    static func arguments(_ value: JSONValue, of kind: any BuiltInJob.Type) throws -> JobArguments {
+        let with = try JobArguments(value, declared: kind.declaration.arguments)
+        try (kind as? any JobRules.Type)?.check(with)
+        return with
     }
 
     /// What a connector or a plug-in works with.

@@ -235,7 +235,7 @@ extension OutboundResponse {
 
     /// The failure that this status is.
     package func failure(_ code: String, _ text: String) -> JobFailure {
-        var failure = JobFailure(code, text, isFinal: status < 500 && ![408, 425, 429].contains(status))
+        var failure = JobFailure(code, text, isFinal: JobFailure.isFinal(httpStatus: status))
         failure.backoff = retryAfter ?? .zero
         return failure
     }

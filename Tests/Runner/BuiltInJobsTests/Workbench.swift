@@ -37,7 +37,13 @@ struct Workbench {
 
     @discardableResult
     func run(_ kind: String, _ with: String, _ attempt: Attempt? = nil) async throws -> JSONValue {
-        try await jobs.perform(kind, with: JSONParser.parse(with), attempt ?? Self.attempt())
+        var value = try JSONParser.parse(with)
+        // On a runner, an attempt has a connection because the arguments name one.
+        if kind == "http", attempt?.connection != nil, var arguments = value.objectValue {
+            arguments.set("connection", .string("shop"))
+            value = .object(arguments)
+        }
+        return try await jobs.perform(kind, with: value, attempt ?? Self.attempt())
     }
 
     /// The failure of a job that has to fail.

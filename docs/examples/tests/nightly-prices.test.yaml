@@ -7,6 +7,7 @@ jobs:
   upload: {result: {body: {id: 7}}}
   activate: {result: {}}
   send-report: {}
+  thalweg:http: {result: {}}
 
 tests:
   - name: small changes are sent without a review
@@ -18,7 +19,6 @@ tests:
   - name: a list that cannot be activated is deleted again
     jobs:
       activate: {fail: "HTTP_409: The list is incomplete"}
-      thalweg:http: {result: {}}
     expect:
       incident: {message: HTTP_409}
       sent:

@@ -11,7 +11,7 @@ struct RecordCommand: AsyncParsableCommand {
         abstract: "Write a test that replays a real process instance.",
         discussion: """
             The test gives the answers that workers and people gave, in their order, and expects what happened. It \
-            holds the instance's real data.
+            holds the instance's real data. It is replayed against the server's files, with a warning if it fails.
 
             Example:
               thalweg test record 2251799813685249 --output incident.test.yaml
@@ -36,15 +36,37 @@ struct RecordCommand: AsyncParsableCommand {
             let history = try await session.withProgress({ "reading the history" }) { try await self.history(session) }
             var recording = Recording(history)
             let test = recording.test()
-            let notes = [Self.warning] + recording.warnings
-            let text = notes.map { "# \(TerminalText.sanitized($0))\n" }.joined() + YAMLWriter.text(test)
+            let yaml = YAMLWriter.text(test)
+            let replay = await session.withProgress({ "replaying it" }) {
+                await Self.replay(yaml, history, session)
+            }
+            let notes = [Self.warning] + recording.warnings + replay.notes
+            let lines = notes.flatMap { $0.split(whereSeparator: \.isNewline) }.map {
+                TerminalText.sanitized(String($0))
+            }
+            let text = lines.map { "# \($0)\n" }.joined() + yaml
             if let output {
                 try Files.write(text.utf8, to: output)
-                try session.show(JSONFields(texts: ["file": output]).value) { ["wrote \(output)"] }
+                try session.show(JSONFields(texts: ["file": output, "replay": replay.outcome]).value) {
+                    ["wrote \(output)" + (replay.notes.isEmpty ? "; it passes" : "")]
+                }
             } else {
                 try Console.output(session.isJSON ? test.compactText + "\n" : text)
             }
-            for note in notes { Console.note("Warning: " + TerminalText.sanitized(note)) }
+            for note in notes { Console.note("Warning: " + TerminalText.sanitizedLines(note)) }
+        }
+    }
+
+    private static func replay(_ test: String, _ history: InstanceHistory, _ session: Session) async
+        -> (outcome: String, notes: [String])
+    {
+        do {
+            let lines = try await Replay.failure(of: test, from: history, session)
+            let note = "This test fails when it is replayed. Correct it before you rely on it:"
+            return lines.isEmpty ? ("PASS", []) : ("FAIL", [([note] + lines).joined(separator: "\n  ")])
+        } catch {
+            let reason = ClientFailure(ofProject: error)?.message ?? "\(error)"
+            return ("UNKNOWN", ["This test could not be replayed, so it may fail: \(reason)"])
         }
     }
 

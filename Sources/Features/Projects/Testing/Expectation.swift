@@ -60,7 +60,7 @@ struct Expectation: Sendable {
             if calls.isEmpty {
                 let jobs = elements.flatMap { [$0.job].compactMap { $0 } + $0.listeners.map(\.job) }
                 let types = jobs.compactMap { if case .literal(let type) = $0.type { type } else { nil } }
-                try bench.require(member.key, among: ids + types, as: "job type or element")
+                try bench.require(member.key, among: ids + types + workers.standInTypes, as: "job type or element")
             }
             lines += Self.differences(inCalls: calls, of: member.key, member.value)
         }

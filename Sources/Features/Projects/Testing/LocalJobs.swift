@@ -58,7 +58,8 @@ final class LocalJobs {
         let type = try with.objectValue?["type"]?.stringValue.flatMap {
             try bench.sandbox.state.dataType(named: $0, tenantID: defaultTenantID)
         }
-        let (decisions, zones) = (bench.decisionFiles, bench.sandbox.environment.timeZoneRules)
+        let decisions = StandIns(test).decisionFiles + bench.decisionFiles
+        let zones = bench.sandbox.environment.timeZoneRules
         return try await BuiltInJobs.with(allowances, zones: zones) { jobs in
             kind == "transform"
                 ? try await jobs.transform(with: with, attempt, decisions: decisions, type: type)

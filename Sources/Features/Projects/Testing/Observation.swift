@@ -10,13 +10,26 @@ struct Observation {
     private let instance: ProcessInstanceRecord?
     /// In the order in which they were entered.
     private let elements: [ElementInstanceRecord]
+    private let standIns: Set<Key>
     let incidents: [IncidentRecord]
 
     init(_ sandbox: Sandbox, root: Key?) throws {
         self.sandbox = sandbox
         instance = try root.flatMap { try sandbox.state.processInstance($0) }
-        elements = try sandbox.all(ElementInstanceRecord.self).filter { $0.kind != .process }
-        incidents = try sandbox.all(IncidentRecord.self).filter { !$0.isResolved }
+        let all = try sandbox.all(ElementInstanceRecord.self).filter { $0.kind != .process }
+        // What happens in a stand-in shows at its caller.
+        var callers: [Key: ElementInstanceRecord] = [:]
+        for task in all where task.elementID == StandIns.taskID {
+            let caller = try sandbox.state.processInstance(task.processInstanceKey)?.parentElementInstanceKey
+            callers[task.processInstanceKey] = try caller.flatMap { try sandbox.state.elementInstance($0) }
+        }
+        standIns = Set(callers.keys)
+        elements = all.filter { callers[$0.processInstanceKey] == nil }
+        incidents = try sandbox.all(IncidentRecord.self).filter { !$0.isResolved }.map { incident in
+            var incident = incident
+            incident.elementID = callers[incident.processInstanceKey]?.elementID ?? incident.elementID
+            return incident
+        }
     }
 
     var state: String { instance.map { "\($0.state)".uppercased() } ?? "" }
@@ -29,7 +42,9 @@ struct Observation {
     var waiting: [ElementInstanceRecord] {
         let active = elements.filter { !$0.state.isFinal }
         let scopes = Set(active.compactMap(\.scopeKey))
-        return active.filter { !scopes.contains($0.key) && ($0.kind != .callActivity || $0.waitsFor == nil) }
+        return active.filter {
+            !scopes.contains($0.key) && ($0.kind != .callActivity || $0.waitsFor.map(standIns.contains) ?? true)
+        }
     }
 
     /// Where the instance has stopped, and how it got there.

@@ -1,6 +1,7 @@
 import BPMNModel
 import BuiltInJobs
 import ClusterState
+import FEEL
 import Identifiers
 import JSON
 import ProcessEngine
@@ -29,6 +30,7 @@ final class Sandbox {
     let failedExpressions = FailedExpressions()
     private(set) var now = GroupTime(TestCase.standardTime)
     private let machine: GroupMachine
+    private let models = ParsedModels(bpmnModelReader)
     private var keyCounter: Int64 = 0
     private var requestCount: UInt64 = 0
     private var work = 0
@@ -38,7 +40,7 @@ final class Sandbox {
     init(_ resources: [DeploymentResource], variables: JSONObject) throws {
         let catalogue = Catalogue([.processEngine, .services, .clusterState])
         var modules = ModuleEnvironment()
-        var engine = EngineEnvironment(modelReader: ParsedModels(bpmnModelReader), timeZoneRules: SystemTimeZones())
+        var engine = EngineEnvironment(modelReader: models, timeZoneRules: SystemTimeZones())
         engine.requiredArguments = BuiltInJobs.requiredArguments
         engine.onFailedExpression = { [failedExpressions] in failedExpressions.add($0, source: $1) }
         environment = engine
@@ -62,11 +64,17 @@ final class Sandbox {
     }
 
     /// Undoes the last test.
-    func reset(to time: Int64) throws {
+    func reset(to time: Int64, standIns: StandIns) throws {
         try state.rollback()
+        models.standIns.withLock { $0 = standIns }
         try machine.reload(from: state)
         try state.begin()
         (now, keyCounter, work) = (GroupTime(time), state.position.keyCounter, 0)
+        for resource in standIns.resources { try send(.deploy(resources: [resource], tenantID: defaultTenantID)) }
+    }
+
+    var expressionEnvironment: FEELEnvironment {
+        FEELEnvironment(nowEpochMilliseconds: now.rawValue, timeZoneRules: environment.timeZoneRules, randomSeed: 1)
     }
 
     /// - Throws: `Rejection`, after which the state is of no further use to the test.
@@ -110,16 +118,20 @@ final class Sandbox {
 
 /// Parses each model once, although the engine forgets them after every test.
 private final class ParsedModels: ModelReader {
+    /// Those of the running test.
+    let standIns = Mutex(StandIns())
     private let reader: any ModelReader
     private let known = Mutex<[String: [ProcessModel]]>([:])
 
     init(_ reader: any ModelReader) { self.reader = reader }
 
     func models(in content: [UInt8], resourceName: String) throws(Rejection) -> [ProcessModel] {
-        if let models = known.withLock({ $0[resourceName] }) { return models }
-        let models = try reader.models(in: content, resourceName: resourceName)
-        known.withLock { $0[resourceName] = models }
-        return models
+        var models = known.withLock { $0[resourceName] }
+        if models == nil {
+            models = try reader.models(in: content, resourceName: resourceName)
+            known.withLock { $0[resourceName] = models }
+        }
+        return (models ?? []).map(standIns.withLock { $0 }.redirecting)
     }
 
     func document(inYAML content: [UInt8], resourceName: String) throws(Rejection) -> JSONValue {

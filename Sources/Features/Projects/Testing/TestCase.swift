@@ -8,8 +8,8 @@ package struct TestCase: Sendable {
     static let standardTime: Int64 = 1_799_053_200_000
 
     private static let keys = [
-        "name", "description", "process", "decision", "start", "with", "businessId", "now", "files", "jobs", "tasks",
-        "steps", "expect",
+        "name", "description", "process", "decision", "start", "startBefore", "with", "businessId", "now", "files",
+        "jobs", "tasks", "processes", "decisions", "steps", "expect",
     ]
 
     package let name: String
@@ -19,19 +19,24 @@ package struct TestCase: Sendable {
     let isDecision: Bool
     /// The variables of the new instance, or the decision's inputs.
     let input: JSONObject?
+    /// The elements at which the instance begins, instead of its start event.
+    let startElements: [String]
     let businessID: String?
     let now: Int64
     /// Further files for jobs, by the path under which those find them.
     let files: [(path: String, source: String)]
     let jobs: [String: Replies]
     let tasks: [String: Replies]
+    /// The stand-ins for called processes, and the results of those for decisions.
+    let processes: [String: Replies]
+    let decisions: [(id: String, result: JSONValue)]
     let steps: [TestStep]
     let expectation: Expectation
 
     /// The tests of a file. Those in its list `tests` inherit the other keys, and add to their mappings.
     package static func all(in file: YAMLValue, folder: String) throws -> [TestCase] {
         try file.allow(keys + ["tests"])
-        guard let list = file["tests"] else { return [try TestCase(file, name: "", folder: folder)] }
+        guard let list = file["tests"] else { return [try TestCase(file, own: file, name: "", folder: folder)] }
         guard list.json.arrayValue?.isEmpty == false else { throw list.error("must be a list of at least one test") }
         return try list.items.enumerated().map { place, test in
             try test.allow(keys)
@@ -45,21 +50,32 @@ package struct TestCase: Sendable {
                 for member in added.members { shared.set(member.key, member.value) }
                 merged.set(key, .object(shared))
             }
-            return try TestCase(test.replaced(by: .object(merged)), name: "test \(place + 1)", folder: folder)
+            return try TestCase(
+                test.replaced(by: .object(merged)),
+                own: test,
+                name: "test \(place + 1)",
+                folder: folder
+            )
         }
     }
 
-    private init(_ test: YAMLValue, name: String, folder: String) throws {
+    /// - Parameter own: the test without what it inherits.
+    private init(_ test: YAMLValue, own: YAMLValue, name: String, folder: String) throws {
         guard let subject = test["process"] ?? test["decision"] else {
             throw test.error("names nothing to test. Add 'process: ID' or 'decision: ID'")
         }
         isDecision = test["process"] == nil
-        let foreign = isDecision ? ["start", "businessId", "files", "jobs", "tasks", "steps"] : ["decision", "with"]
+        let ofProcess = [
+            "start", "startBefore", "businessId", "files", "jobs", "tasks", "processes", "decisions", "steps",
+        ]
+        let foreign = isDecision ? ofProcess : ["decision", "with"]
         if let other = foreign.lazy.compactMap({ test[$0] }).first {
             throw other.error("does not apply to the test of a \(isDecision ? "decision" : "process"). Remove it")
         }
-        func replies(_ key: String) throws -> [String: Replies] {
-            let all = try test[key]?.entries().map { ($0.key, try Replies($0.value, isForTask: key == "tasks")) }
+        func replies(_ key: String, for recipient: Reply.Recipient) throws -> [String: Replies] {
+            let all = try test[key]?.entries().map { name, value in
+                (name, try Replies(value, for: recipient, isInherited: own[key]?[name] == nil))
+            }
             return Dictionary(all ?? []) { $1 }
         }
         (self.name, self.folder, self.subject) = (try test["name"]?.text() ?? name, folder, try subject.text())
@@ -67,68 +83,18 @@ package struct TestCase: Sendable {
         businessID = try test["businessId"]?.text()
         now = try test["now"]?.time() ?? Self.standardTime
         files = try test["files"]?.entries().map { ($0.key, try $0.value.text()) } ?? []
-        (jobs, tasks) = (try replies("jobs"), try replies("tasks"))
+        startElements = try test["startBefore"].flatMap { $0.json.isNull ? nil : try $0.texts() } ?? []
+        jobs = try replies("jobs", for: .job)
+        tasks = try replies("tasks", for: .task)
+        processes = try replies("processes", for: .process)
+        decisions = try (test["decisions"]?.entries() ?? []).map { id, answer in
+            guard let result = answer["result"] else { throw answer.error("must be like {result: VALUE}") }
+            try answer.allow(["result"])
+            return (id, result.json)
+        }
         steps = try test["steps"]?.items.map(TestStep.init) ?? []
         expectation = try Expectation(test["expect"] ?? test.replaced(by: .null), isFinal: true, isDecision: isDecision)
     }
-}
-
-/// What a worker or a person does with a job or user task.
-enum Reply: Sendable {
-    case complete(JSONObject)
-    case submitForm(JSONObject)
-    case fail(message: String, retries: Int?, JSONObject)
-    case throwError(code: String, message: String, JSONObject)
-    case wait
-
-    /// - Parameter others: further keys that the mapping may have.
-    init(_ value: YAMLValue, isForTask: Bool, others: [String]) throws {
-        if value.json == .string("wait") {
-            self = .wait
-            return
-        }
-        let kinds = isForTask ? ["form"] : ["result", "fail", "error"]
-        let details = value["fail"] != nil ? ["retries"] : value["error"] != nil ? ["message"] : []
-        try value.allow(["variables"] + kinds + details + others)
-        let given = kinds.filter { value[$0] != nil }
-        let clash =
-            given + (value["variables"] != nil && (value["form"] ?? value["result"]) != nil ? ["variables"] : [])
-        guard clash.count < 2 else { throw value.error("has both '\(clash[0])' and '\(clash[1])'. Keep one") }
-        let variables = try value["variables"]?.object() ?? JSONObject()
-        if let message = value["fail"] {
-            self = .fail(
-                message: try message.text(),
-                retries: try value["retries"]?.integer(in: 0...1 << 30),
-                variables
-            )
-        } else if let code = value["error"] {
-            self = .throwError(code: try code.text(), message: try value["message"]?.text() ?? "", variables)
-        } else if let form = value["form"] {
-            self = .submitForm(try form.object())
-        } else {
-            self = .complete(
-                value["result"].flatMap { JSONValue(members: ["result": $0.json]).objectValue } ?? variables
-            )
-        }
-    }
-}
-
-/// One reply for every time, or a list of replies that are given in turn.
-struct Replies: Sendable {
-    private let list: [Reply]
-    private let isRepeated: Bool
-
-    init(_ value: YAMLValue, isForTask: Bool) throws {
-        let isList = value.json.arrayValue != nil
-        isRepeated = !isList
-        list = try value.items.flatMap { item in
-            let reply = try Reply(item, isForTask: isForTask, others: isList ? ["times"] : [])
-            return repeatElement(reply, count: try item["times"]?.integer(in: 1...100_000) ?? 1)
-        }
-    }
-
-    /// Nil when the list is used up.
-    subscript(turn: Int) -> Reply? { isRepeated ? list.first : list.dropFirst(turn).first }
 }
 
 /// Something that happens once the instance has come to rest.
@@ -158,7 +124,7 @@ enum TestStep: Sendable {
         let position = try step["position"]?.integer(in: 1...1_000_000) ?? 1
         switch kind {
         case "job", "task":
-            let reply = try Reply(step, isForTask: kind == "task", others: [kind, "position"])
+            let reply = try Reply(step, for: kind == "task" ? .task : .job, others: [kind, "position"])
             self = .reply(to: try value.text(), isTask: kind == "task", position: position, reply)
         case "message":
             try step.allow([kind, "correlationKey", "timeToLive", "variables"])

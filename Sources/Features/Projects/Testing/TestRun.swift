@@ -52,8 +52,10 @@ final class TestRun {
         try bench.require(test.subject, among: bench.processes.map(\.model.id), as: "process")
         guard let process = bench.processes.first(where: { $0.model.id == test.subject }) else { return }
         definitionKey = process.definitionKey
-        let startsByMessage = test.input == nil && test.steps.first.map(process.model.isStarted) == true
-        let isCreated = test.input != nil || process.model.noneStartEvent(of: 0) != nil && !startsByMessage
+        for id in test.startElements { try bench.require(id, among: process.model.elements.map(\.id), as: "element") }
+        let isAsked = test.input != nil || !test.startElements.isEmpty
+        let startsByMessage = !isAsked && test.steps.first.map(process.model.isStarted) == true
+        let isCreated = isAsked || process.model.noneStartEvent(of: 0) != nil && !startsByMessage
         let timers = sandbox.state.rows(TimerRecord.self)
         var isWanted = !isCreated && !startsByMessage
         for var timer in try timers.scan(TimerRecord.start) {
@@ -67,6 +69,7 @@ final class TestRun {
         let command = Command.CreateInstance(
             definition: .key(definitionKey),
             variables: variables,
+            startElementIDs: test.startElements,
             businessID: test.businessID
         )
         root = try sandbox.send(.createInstance(command))?.createdInstance?.processInstanceKey

@@ -1,4 +1,4 @@
-import FEEL
+import CommandLineClient
 import Forms
 import Identifiers
 import JSON
@@ -12,7 +12,10 @@ final class TestWorkers {
     private static let lease: Int64 = 100 * 365 * 86_400_000
 
     private let test: TestCase
-    private let sandbox: Sandbox
+    private let bench: TestBench
+    private var sandbox: Sandbox { bench.sandbox }
+    /// The answers to jobs, including those of stand-ins.
+    private let jobs: [String: Replies]
     let files: LocalJobs
     /// Every attempt at a job, in order.
     private(set) var attempts: [Answer.ActivatedJob] = []
@@ -25,7 +28,10 @@ final class TestWorkers {
     private var preparingTasks: [Key] = []
 
     init(_ test: TestCase, on bench: TestBench) {
-        (self.test, sandbox, files) = (test, bench.sandbox, LocalJobs(test, on: bench))
+        self.test = test
+        self.bench = bench
+        files = LocalJobs(test, on: bench)
+        jobs = test.jobs.merging(test.processes.map { (StandIns.jobType(of: $0.key), $0.value) }) { $1 }
     }
 
     /// Takes the jobs and tasks that have appeared, oldest first.
@@ -42,10 +48,13 @@ final class TestWorkers {
         )
         for job in try sandbox.send(.activateJobs(activation))?.activatedJobs ?? [] where try isOpen(job) {
             attempts.append(job)
-            try give(try await reply(to: job), to: job)
+            let runner = try TestRunner(job, on: bench)
+            try give(try runner.report(for: await reply(to: job, refusal: runner.refusal)), to: job)
         }
         return true
     }
+
+    var standInTypes: [String] { test.processes.keys.sorted().map(StandIns.jobType) }
 
     /// When the first failed job is offered again.
     func nextRetry() throws -> GroupTime? {
@@ -61,7 +70,7 @@ final class TestWorkers {
             let which = position == 1 ? "" : " at position \(position)"
             throw TestFailure("No \(isTask ? "user task" : "job") '\(name)' waits for an answer\(which).")
         }
-        try give(reply, to: job)
+        try give(try TestRunner(job, on: bench).report(for: reply), to: job)
     }
 
     private func isOpen(_ job: Answer.ActivatedJob) throws -> Bool {
@@ -76,19 +85,25 @@ final class TestWorkers {
 
     /// Nil if none is declared, or the list is used up.
     private func next(of replies: [String: Replies], _ names: [String]) -> Reply? {
-        guard let name = names.first(where: { replies[$0] != nil }) else { return nil }
+        guard let name = replies.answered(among: names) else { return nil }
         defer { turns[name, default: 0] += 1 }
         return replies[name]?[turns[name, default: 0]]
     }
 
-    private func reply(to job: Answer.ActivatedJob) async throws -> Reply {
+    private func reply(to job: Answer.ActivatedJob, refusal: Reply?) async throws -> Reply {
         if isLeftToStep(job.names) { return .wait }
-        if let reply = next(of: test.jobs, job.names) { return reply }
+        let name = jobs.answered(among: job.names)
+        if let refusal {
+            // It has reached nobody, so it uses up no answer.
+            guard let name, case .wait? = jobs[name]?[turns[name, default: 0]] else { return refusal }
+        }
+        if let reply = next(of: jobs, job.names) { return reply }
         // It is a user task too, and is answered as one.
         if job.type == Self.userTaskType { return .wait }
         let subject = "The job '\(job.type)' at '\(job.elementID)'"
-        if let name = job.names.first(where: { test.jobs[$0] != nil }) {
-            throw TestFailure("\(subject) has no answer for its call \(turns[name] ?? 1). Add one to 'jobs.\(name)'.")
+        if let name {
+            let place = test.jobs[name] == nil ? "processes.\(name.drop { $0 != ":" }.dropFirst())" : "jobs.\(name)"
+            throw TestFailure("\(subject) has no answer for its call \(turns[name] ?? 1). Add one to '\(place)'.")
         }
         if let reply = try await files.run(job) { return reply }
         let sent = JSONValue.object(try job.variables.object())
@@ -100,15 +115,19 @@ final class TestWorkers {
         switch reply {
         case .complete(let variables):
             try sandbox.send(.completeJob(job.key, variables: VariableDocument(variables), lease: nil))
-        case .fail(let message, let retries, let variables):
-            let left = retries.map { Int32($0) } ?? job.retries - 1
-            let failure = Command.FailJob(retries: left, errorMessage: message, variables: VariableDocument(variables))
+        case .fail(let message, let retries, let variables, let backoff):
+            let failure = Command.FailJob(
+                retries: retries.map { Int32($0) } ?? job.retries - 1,
+                errorMessage: message,
+                retryBackOffMilliseconds: Int64(backoff.wholeMilliseconds),
+                variables: VariableDocument(variables)
+            )
             try sandbox.send(.failJob(job.key, failure, lease: nil))
         case .throwError(let code, let message, let variables):
             let document = VariableDocument(variables)
             let error = Command.ThrowJobError(errorCode: code, errorMessage: message, variables: document)
             try sandbox.send(.throwJobError(job.key, error, lease: nil))
-        case .submitForm, .wait: break
+        case .submitForm, .respond, .wait: break
         }
         activity = nil
     }
@@ -138,7 +157,7 @@ final class TestWorkers {
             switch reply {
             case .complete(let variables): variables
             case .submitForm(let values): try submission(of: values, for: task)
-            case .fail, .throwError, .wait: nil
+            case .respond, .fail, .throwError, .wait: nil
             }
         if let variables {
             try sandbox.send(.completeUserTask(task.key, variables: VariableDocument(variables), action: nil))
@@ -151,15 +170,10 @@ final class TestWorkers {
         guard let schema = try task.formKey.flatMap({ try sandbox.state.rows(ResourceRecord.self).get($0) }) else {
             throw TestFailure("The user task '\(task.elementID)' has no form file. Answer it with 'variables'.")
         }
-        let environment = FEELEnvironment(
-            nowEpochMilliseconds: sandbox.now.rawValue,
-            timeZoneRules: sandbox.environment.timeZoneRules,
-            randomSeed: 1
-        )
         let form = try Form(schema.content, needsID: false).resolve(
             variables: try sandbox.variables(visibleFrom: task.elementInstanceKey),
             entered: values,
-            environment: environment
+            environment: sandbox.expressionEnvironment
         )
         let ignored = values.keys.filter { form.variables[$0] == nil }.map {
             "  \($0): there is no such field to fill in"

@@ -7,7 +7,9 @@ package import JobKit
 /// Every mode only finds the keys of rows that may differ. `Reconciler` then makes these rows equal to what the other
 /// side has *now*, under a lock that all jobs of the sync share. Work that is repeated or reordered is therefore
 /// harmless.
-package enum SyncJob: BuiltInJob {
+package enum SyncJob: JobRules {
+    package static func isFinal(_ code: String, _ with: JobArguments) -> Bool? { code == "INCOMPLETE" ? true : nil }
+
     package static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
         let definition = try await Definition(with, job: context.cluster.checkpoint().jobName, context)
         return try await onDatabaseThread(context.attempt) {

@@ -3,7 +3,7 @@ package import JobKit
 package import JobSchema
 
 /// `thalweg:sql`.
-package enum SQLJob: BuiltInJob {
+package enum SQLJob: JobRules {
     package static let parameters = JobArgument(
         "parameters",
         .map(.any),
@@ -28,10 +28,13 @@ package enum SQLJob: BuiltInJob {
         ]
     )
 
-    package static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
+    package static func check(_ with: JobArguments) throws {
         guard ["query", "statement", "statements"].count(where: { with[$0] != nil }) == 1 else {
             throw JobFailure.invalid("Give exactly one of 'query', 'statement' and 'statements'")
         }
+    }
+
+    package static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
         let database = try Database(in: with, context)
         let name = try with.flag("once") ? try await context.cluster.checkpoint().jobName : nil
         return try await onDatabaseThread(context.attempt) {

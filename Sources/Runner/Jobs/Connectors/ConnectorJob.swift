@@ -1,4 +1,3 @@
-import BPMNModel
 package import CommandLineClient
 package import ConnectorKit
 import FEEL
@@ -24,96 +23,72 @@ struct ConnectorError: Error {
     var variables = JSONValue.object(JSONObject())
 }
 
+extension OutboundConnector {
+    /// Checks the inputs, and reaches nothing yet.
+    func request(_ values: JSONValue, _ attempt: Attempt) throws -> any ConnectorRequest {
+        switch self {
+        case .rest: try RESTRequest(values)
+        case .graphQL: try RESTRequest(graphQL: values)
+        case .sql: try SQLRequest(values, attempt)
+        case .mail: try MailRequest(values)
+        }
+    }
+}
+
 /// One attempt at a job of an outbound connector.
 package struct ConnectorJob {
-    /// Camunda retries every other failure, so models rely on that.
-    private static let finalCodes = ["INVALID", "NOT_ALLOWED", "NOT_SUPPORTED", "TOO_LARGE", "SECRET"]
-
     private let connector: OutboundConnector
     private let context: JobContext
     private let cluster: ClusterAccess
-    private let headers: ConnectorExpressions
+    private let headers: ConnectorHeaders
 
     package init(_ connector: OutboundConnector, _ context: JobContext) throws {
         (self.connector, self.context, cluster) = (connector, context, try context.cluster)
-        let members = cluster.job.customHeaders.objectValue?.members ?? []
-        headers = ConnectorExpressions(
-            Dictionary(members.map { ($0.key, $0.value.stringValue ?? "") }) { first, _ in first },
-            environment: FEELEnvironment(
-                nowEpochMilliseconds: Int64(time(nil)) * 1_000,
-                timeZoneRules: context.zones,
-                randomSeed: .random(in: 0...UInt64.max)
-            )
+        let environment = FEELEnvironment(
+            nowEpochMilliseconds: Int64(time(nil)) * 1_000,
+            timeZoneRules: context.zones,
+            randomSeed: .random(in: 0...UInt64.max)
         )
+        // Before the request has had its effect.
+        headers = try ConnectorHeaders(cluster.job.customHeaders, environment: environment)
     }
 
     /// - Throws: `JobFailure`.
     package func run() async throws -> JobOutcome {
+        let inputs = try await ConnectorInputs(connector, cluster)
+        let ending: Result<JSONValue, ConnectorError>
         do {
-            // Before the request has had its effect.
-            try headers.check(["resultExpression", "errorExpression"])
-            let backoff = try Self.duration(headers["retryBackoff"], "retryBackoff")
-            let inputs = try await ConnectorInputs(connector, cluster)
-            var (scope, variables, failure) = (JSONObject(), JSONObject(), JobFailure?.none)
-            do {
-                let result = try await perform(inputs)
-                variables = try headers.variables(of: result)
-                scope = result.objectValue ?? JSONObject()
-                for variable in variables.members { scope.set(variable.key, variable.value) }
-                scope.set("response", result)
-            } catch let error as ConnectorError {
-                try context.attempt.check()
-                let shown = JSONValue(members: [
-                    "code": .string(error.code), "type": .string(error.failure.code),
-                    "message": .string(context.attempt.secrets.masked(error.message)),
-                    "variables": context.attempt.masked(error.variables),
-                ])
-                scope.set("error", shown)
-                failure = error.failure
-            }
-            scope.set("job", JSONValue(members: ["retries": .count(cluster.job.retries)]))
-            if let outcome = try handled(scope) { return outcome }
-            guard let failure else { return .completed(variables: .object(variables)) }
-            var retried = JobFailure(failure.code, failure.text, isFinal: Self.finalCodes.contains(failure.code))
-            retried.backoff = max(failure.backoff, backoff)
-            throw retried
-        } catch let fault as ConnectorExpressions.Fault {
-            throw JobFailure.invalid(fault.text)
+            ending = .success(try await perform(inputs))
+        } catch let error as ConnectorError {
+            try context.attempt.check()
+            ending = .failure(error)
         }
+        return try headers.outcome(of: ending, retries: cluster.job.retries, context.attempt)
     }
 
     /// The result has no secret in it.
     private func perform(_ inputs: ConnectorInputs) async throws -> JSONValue {
         do {
             let values = try await prepared(inputs)
-            let request: any ConnectorRequest =
-                switch connector {
-                case .rest: try RESTRequest(values)
-                case .graphQL: try RESTRequest(graphQL: values)
-                case .sql: try SQLRequest(values, context.attempt)
-                case .mail: try MailRequest(values)
-                }
+            let request = try connector.request(values, context.attempt)
             try inputs.checkDestination(of: request, values)
             let result = try await request.run(context)
             return context.attempt.masked(result)
         } catch let failure as JobFailure {
-            throw ConnectorError(failure: failure, code: code(of: failure, inputs), message: failure.text)
+            throw headers.error(for: failure, of: connector, caught: inputs.errorCodes)
         }
-    }
-
-    /// Camunda's code for a request that got no response, or no token. A model that expects the built-in job's code
-    /// gets that one.
-    private func code(of failure: JobFailure, _ inputs: ConnectorInputs) -> String {
-        let status = ["TIMEOUT", "NETWORK"].contains(failure.code) ? 408 : failure.loginStatus
-        guard let status, connector == .rest || connector == .graphQL else { return failure.code }
-        let isExpected = headers.expects(failure.code, insteadOf: String(status), caught: inputs.errorCodes)
-        return isExpected ? failure.code : String(status)
     }
 
     /// The inputs with their secrets, defaults, functions and documents.
     private func prepared(_ inputs: ConnectorInputs) async throws -> JSONValue {
         var values = try inputs.resolved()
-        for finding in connector.findings(values, of: inputs.mappings, headers: headers, isCurrent: inputs.isCurrent) {
+        let expressions = headers.expressions
+        for finding in connector.findings(
+            values,
+            of: inputs.mappings,
+            headers: expressions,
+            isCurrent: inputs.isCurrent
+        ) {
             guard !finding.isUnsupported else { throw JobFailure.unsupported(finding.text) }
             context.attempt.note(finding.text + ".")
         }
@@ -130,43 +105,6 @@ package struct ConnectorJob {
             }
         }
         return connector.table.applied(to: values, isCurrent: inputs.isCurrent)
-    }
-
-    /// What `errorExpression` asks for; nil for nothing.
-    private func handled(_ scope: JSONObject) throws -> JobOutcome? {
-        guard let value = try headers.value(of: "errorExpression", in: scope), !value.isNull,
-            value.objectValue?.isEmpty != true
-        else { return nil }
-        let message = value.input("message") ?? value.input("errorMessage") ?? ""
-        let variables = value.member("variables")
-        if value.input("errorType") == "ignoreError" {
-            guard variables?.isObject != false else {
-                throw JobFailure.invalid("The variables of ignoreError must be a context, like {total: 1}")
-            }
-            context.attempt.note("'errorExpression' completes the job.")
-            return .completed(variables: variables)
-        }
-        if value.input("errorType") == "jobError" {
-            context.attempt.note("'errorExpression' fails the job: \(message)")
-            return .failed(
-                retries: min(max(value.member("retries")?.integerValue ?? 0, 0), Int(Int32.max)),
-                message: TerminalText.sanitizedLines(message),
-                backoff: try Self.duration(value.input("retryBackoff"), "jobError"),
-                variables: variables?.isObject == true ? variables : nil
-            )
-        }
-        guard let code = value.input("code") ?? value.input("errorCode") else {
-            throw JobFailure.invalid("'errorExpression' must give null, or call bpmnError, jobError or ignoreError")
-        }
-        return .threw(code: code, message: message, variables: variables)
-    }
-
-    private static func duration(_ text: String?, _ name: String) throws -> Duration {
-        guard let text else { return .zero }
-        guard let milliseconds = DurationText.milliseconds(text) else {
-            throw JobFailure.invalid("'\(name)' has \(quoted(text)). Give a duration like PT30S")
-        }
-        return .milliseconds(milliseconds)
     }
 }
 

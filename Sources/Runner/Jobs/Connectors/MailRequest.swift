@@ -82,7 +82,9 @@ struct MailRequest: ConnectorRequest {
         }
         if !files.isEmpty { arguments["attachments"] = .array(files) }
         // Not against the job's declaration, which has no headers.
-        let result = try await MailJob.run(JobArguments(arguments.value, path: "data.smtpAction"), context)
+        let with = try JobArguments(arguments.value, path: "data.smtpAction")
+        try MailJob.check(with)
+        let result = try await MailJob.run(with, context)
         return JSONValue(members: [
             "subject": arguments["subject"] ?? .null, "sent": .bool(true),
             "messageId": result.member("messageId") ?? .null,

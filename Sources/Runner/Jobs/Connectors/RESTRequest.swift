@@ -197,19 +197,31 @@ struct RESTRequest: ConnectorRequest {
             let (values, isList) = (response.headers[name], groupsCookies && name.lowercased() == "set-cookie")
             headers.set(name, isList ? .array(values.map { .string($0) }) : .string(values.joined(separator: ", ")))
         }
-        let (status, reason) = (response.status, StatusCode.reason(for: response.status))
         let type = response.headers.first(name: "Content-Type")
-        let body = try self.body(bytes, type: type, format: status < 300 ? format : nil)
+        let body = try self.body(bytes, type: type, format: response.status < 300 ? format : nil)
+        do {
+            return try Self.result(response.status, .object(headers), body, document: document, context.attempt)
+        } catch {
+            var error = error
+            error.failure.backoff = response.retryAfter ?? .zero
+            throw error
+        }
+    }
+
+    /// The result of a response, as Camunda's connector shapes it.
+    static func result(_ status: Int, _ headers: JSONValue, _ body: JSONValue, document: JSONValue, _ attempt: Attempt)
+        throws(ConnectorError) -> JSONValue
+    {
+        let reason = StatusCode.reason(for: status)
         let result = JSONValue(members: [
-            "status": .count(status), "reason": .string(reason), "headers": .object(headers), "body": body,
-            "document": document,
+            "status": .count(status), "reason": .string(reason), "headers": headers, "body": body, "document": document,
         ])
         guard status >= 400 else { return result }
         // Masked before it is cut.
-        let masked = context.attempt.secrets.masked(String(decoding: body.contentBytes, as: UTF8.self))
+        let masked = attempt.secrets.masked(String(decoding: body.contentBytes, as: UTF8.self))
         let said = body.isNull ? "" : ": " + String(decoding: masked.utf8.prefix(500), as: UTF8.self)
         throw ConnectorError(
-            failure: response.failure("HTTP_\(status)", "The request was answered with \(status)\(said)"),
+            failure: JobFailure("HTTP_\(status)", "The request was answered with \(status)\(said)"),
             code: String(status),
             message: reason,
             variables: JSONValue(members: ["response": result])

@@ -33,25 +33,10 @@ struct HTTPJob {
         self.with = with
         (web, files, attempt) = (context.shared(WebClient.self), context.files, context.attempt)
         start = try Self.address(with, attempt.connection).setting(with.pairs("query"))
-        let bodies = RequestBody.arguments.filter { with[$0] != nil }
-        guard bodies.count <= 1 else {
-            throw JobFailure.invalid("A request has one body. Give either '\(bodies[0])' or '\(bodies[1])'")
-        }
-        method = try with.text("method")?.uppercased() ?? (bodies.isEmpty ? "GET" : "POST")
-        guard ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"].contains(method) else {
-            throw JobFailure.invalid("\(quoted(method)) is not an HTTP method. Use one like GET or POST")
-        }
+        method = try Self.method(with)
         accepted = try with.texts("accept") ?? []
-        headers = HeaderList(try with.pairs("headers"))
-        for (name, value) in headers {
-            let isToken =
-                !name.isEmpty && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
-            guard isToken, !Self.ownHeaders.contains(name.lowercased()), value.utf8.allSatisfy({ $0 >= 32 }) else {
-                throw JobFailure.invalid(
-                    "The header \(quoted(name)) may not be set by a job, or its value is not on one line"
-                )
-            }
-        }
+        headers = try Self.headers(with)
+        let bodies = RequestBody.arguments.filter { with[$0] != nil }
         let make: @Sendable () throws -> RequestBody? = { try RequestBody.make(with, context.files, context.attempt) }
         body = if bodies == ["bodyFile"] || bodies == ["multipart"] { try await onOwnThread(make) } else { try make() }
         if let body, !headers.contains(name: "Content-Type") {
@@ -64,6 +49,40 @@ struct HTTPJob {
         if !headers.contains(name: "User-Agent") { headers.add(name: "User-Agent", value: "Thalweg") }
     }
 
+    private static func method(_ with: JobArguments) throws -> String {
+        let bodies = RequestBody.arguments.filter { with[$0] != nil }
+        guard bodies.count <= 1 else {
+            throw JobFailure.invalid("A request has one body. Give either '\(bodies[0])' or '\(bodies[1])'")
+        }
+        let method = try with.text("method")?.uppercased() ?? (bodies.isEmpty ? "GET" : "POST")
+        guard ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"].contains(method) else {
+            throw JobFailure.invalid("\(quoted(method)) is not an HTTP method. Use one like GET or POST")
+        }
+        return method
+    }
+
+    private static func headers(_ with: JobArguments) throws -> HeaderList {
+        let headers = HeaderList(try with.pairs("headers"))
+        for (name, value) in headers {
+            let isToken =
+                !name.isEmpty && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
+            guard isToken, !Self.ownHeaders.contains(name.lowercased()), value.utf8.allSatisfy({ $0 >= 32 }) else {
+                throw JobFailure.invalid(
+                    "The header \(quoted(name)) may not be set by a job, or its value is not on one line"
+                )
+            }
+        }
+        return headers
+    }
+
+    private static func checkBelowConnection(_ text: String) throws {
+        let path = text.prefix { $0 != "?" }
+        let segments = (path.removingPercentEncoding ?? String(path)).utf8.split { "/\\;".utf8.contains($0) }
+        guard !path.contains("://"), !segments.contains(where: { $0.elementsEqual("..".utf8) }) else {
+            throw JobFailure.invalid("'with.url' must be a path below the connection's address")
+        }
+    }
+
     private static func address(_ with: JobArguments, _ connection: Connection?) throws -> URL {
         var text = try connection == nil ? with.required("url") : with.text("url") ?? ""
         if let connection {
@@ -71,10 +90,7 @@ struct HTTPJob {
                 throw JobFailure("CONNECTION", "The connection must have the type 'http'", isFinal: true)
             }
             let path = text.prefix { $0 != "?" }
-            let segments = (path.removingPercentEncoding ?? String(path)).utf8.split { "/\\;".utf8.contains($0) }
-            guard !path.contains("://"), !segments.contains(where: { $0.elementsEqual("..".utf8) }) else {
-                throw JobFailure.invalid("'with.url' must be a path below the connection's address")
-            }
+            try checkBelowConnection(text)
             text =
                 path.isEmpty ? base + text : "\(base.dropLast(base.hasSuffix("/") ? 1 : 0))/\(text.drop { $0 == "/" })"
         }
@@ -276,5 +292,29 @@ struct HTTPJob {
                 return (response, url)
             }
         }
+    }
+}
+
+extension HTTPJob: JobRules {
+    static func check(_ with: JobArguments) throws {
+        if with.namesConnection {
+            try checkBelowConnection(with.text("url") ?? "")
+        } else {
+            let start = try address(with, nil).setting(with.pairs("query"))
+            guard start.origin != nil, start.user == nil else {
+                throw JobFailure.invalid("'with.url' must be like https://api.example.com/orders, without a login")
+            }
+            _ = try with.object("paging").map { try Paging($0, from: start) }
+        }
+        _ = try method(with)
+        _ = try headers(with)
+    }
+
+    static func failure(insteadOf result: JSONValue, _ with: JobArguments) throws -> JobFailure? {
+        guard let status = result.objectValue?["status"]?.int64Value.map({ Int($0) }), !(200..<300).contains(status),
+            try with.texts("accept")?.contains(String(status)) != true
+        else { return nil }
+        let isFinal = JobFailure.isFinal(httpStatus: status)
+        return JobFailure("HTTP_\(status)", "The request was answered with \(status)", isFinal: isFinal)
     }
 }

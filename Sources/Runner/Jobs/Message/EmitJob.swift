@@ -4,7 +4,7 @@ import JobKit
 import JobSchema
 
 /// `thalweg:emit`.
-enum EmitJob: BuiltInJob {
+enum EmitJob: JobRules {
     static let declaration = JobDeclaration(
         "emit",
         "Publishes an event to subscriptions and triggers.",
@@ -19,17 +19,20 @@ enum EmitJob: BuiltInJob {
         ]
     )
 
+    static func check(_ with: JobArguments) throws {
+        for member in with["extensions"]?.objectValue?.members ?? [] {
+            guard !declaration.publicArguments.contains(where: { $0.name == member.key }) else {
+                throw JobFailure.invalid("'\(member.key)' is no extension. Give it as an argument of its own")
+            }
+        }
+    }
+
     static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
         var event = JSONFields(texts: [
             "type": try with.required("type"), "subject": try with.scalar("subject"), "source": try with.text("source"),
             "dataschema": try with.text("dataschema"),
         ])
-        for member in with["extensions"]?.objectValue?.members ?? [] {
-            guard !declaration.publicArguments.contains(where: { $0.name == member.key }) else {
-                throw JobFailure.invalid("'\(member.key)' is no extension. Give it as an argument of its own")
-            }
-            event[member.key] = member.value
-        }
+        for member in with["extensions"]?.objectValue?.members ?? [] { event[member.key] = member.value }
         event["data"] = with["data"]
         let cluster = try context.cluster
         let tenant = cluster.job.tenantID == "<default>" ? "" : "?tenantId=\(cluster.job.tenantID)"

@@ -29,7 +29,6 @@ struct ObjectJob {
             self.address.collection = try self.with.required("collection")
             guard self.action != "query" else { return }
             self.address.name = try self.with.scalar("name") ?? ""
-            guard !self.address.name.isEmpty else { throw self.with.mismatch("name", expected: "a name") }
         }
     }
 
@@ -61,9 +60,6 @@ struct ObjectJob {
 
     private func put() async throws -> JSONValue {
         let (job, path, text) = (self.cluster.job, try self.with.text("path"), try self.with.text("text"))
-        guard ["value", "text", "path"].count(where: { self.with[$0] != nil }) == 1 else {
-            throw JobFailure.invalid("Give exactly one of value, text and path in 'with'")
-        }
         let plainPath = try path.map { try ObjectPath($0)?.plain ?? $0 }
         let usual =
             plainPath.map(ObjectTransfer.contentType)
@@ -173,4 +169,21 @@ struct ObjectJob {
             return JSONValue(members: ["deleted": .bool(false)])
         }
     }
+}
+
+extension ObjectJob: JobRules {
+    static func check(_ with: JobArguments) throws {
+        let action = try with.word("action")
+        if with["document"] == nil {
+            _ = try with.required("collection")
+            guard try action == "query" || with.scalar("name")?.isEmpty == false else {
+                throw with.mismatch("name", expected: "a name")
+            }
+        }
+        guard action != "put" || ["value", "text", "path"].count(where: { with[$0] != nil }) == 1 else {
+            throw JobFailure.invalid("Give exactly one of value, text and path in 'with'")
+        }
+    }
+
+    static func isFinal(_ code: String, _ with: JobArguments) throws -> Bool? { code == "NOT_FOUND" ? true : nil }
 }

@@ -18,17 +18,9 @@ struct ShellJob {
 
     init(_ with: JobArguments, _ allowances: Allowances) throws {
         let (commands, folders) = (AllowedCommands(allowances.commands), AllowedFolders(allowances.folders))
-        let script = try with.text("script").map { [AllowedCommands.shell, "-c", $0, "sh"] }
-        let command = try with.texts("command")
-        guard let words = script ?? command, script == nil || command == nil, words.first?.isEmpty == false else {
-            throw JobFailure.invalid("Give either a list for 'with.command' or a text for 'with.script'")
-        }
-        let arguments = words + (try with.texts("arguments") ?? [])
+        let arguments = try Self.commandLine(with)
         variables = try with.pairs("env")
-        guard !(arguments + variables.map(\.value)).contains(where: { $0.utf8.contains(0) }) else {
-            throw JobFailure.invalid("The command and its environment must not contain a NUL character")
-        }
-        let path = try commands.path(of: words[0])
+        let path = try commands.path(of: arguments[0])
         for variable in variables { try Self.check(variable.name, commands) }
         program = KeptProgram(
             path: path,
@@ -49,11 +41,27 @@ struct ShellJob {
         }
     }
 
-    /// Variables like `LD_PRELOAD` make an allowed program run any other, and no list of them is ever complete.
-    private static func check(_ name: String, _ commands: AllowedCommands) throws {
-        guard !name.isEmpty, name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }) else {
+    /// Never empty.
+    private static func commandLine(_ with: JobArguments) throws -> [String] {
+        let script = try with.text("script").map { [AllowedCommands.shell, "-c", $0, "sh"] }
+        let command = try with.texts("command")
+        guard let words = script ?? command, script == nil || command == nil, words.first?.isEmpty == false else {
+            throw JobFailure.invalid("Give either a list for 'with.command' or a text for 'with.script'")
+        }
+        let arguments = words + (try with.texts("arguments") ?? [])
+        let variables = try with.pairs("env")
+        guard !(arguments + variables.map(\.value)).contains(where: { $0.utf8.contains(0) }) else {
+            throw JobFailure.invalid("The command and its environment must not contain a NUL character")
+        }
+        for (name, _) in variables
+        where name.isEmpty || !name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }) {
             throw JobFailure.invalid("The name \(quoted(name)) in 'with.env' may have only letters, digits and '_'")
         }
+        return arguments
+    }
+
+    /// Variables like `LD_PRELOAD` make an allowed program run any other, and no list of them is ever complete.
+    private static func check(_ name: String, _ commands: AllowedCommands) throws {
         guard commands.allowsAll || name.hasPrefix("JOB_") else {
             throw JobFailure.notAllowed("The name \(quoted(name)) in 'with.env' must begin with JOB_")
         }
@@ -108,12 +116,8 @@ struct ShellJob {
         case .signaled(let number): throw JobFailure("SIGNAL_\(number)", "the program was killed\(details)")
         case .exited(let code):
             let meaning = meanings[String(code)] ?? "retry"
-            guard meaning != "retry", meaning != "fail" else {
-                throw JobFailure(
-                    "EXIT_\(code)",
-                    "the program ended with \(ending)\(details)",
-                    isFinal: meaning == "fail"
-                )
+            if let failure = Self.failure(Int(code), meaning, "the program ended with \(ending)\(details)") {
+                throw failure
             }
             if capture.dataMask.hasMasked, format != "none" { attempt.noteMaskedResult() }
             return JSONValue(members: [
@@ -189,5 +193,25 @@ struct ShellJob {
         mutating func finish() {
             for outlet in KeptProgram.Outlet.allCases { receive([], from: outlet, isLast: true) }
         }
+    }
+}
+
+extension ShellJob: JobRules {
+    static func check(_ with: JobArguments) throws {
+        _ = try commandLine(with)
+        _ = try meanings(with)
+    }
+
+    static func failure(insteadOf result: JSONValue, _ with: JobArguments) throws -> JobFailure? {
+        guard let code = result.objectValue?["exitCode"]?.int64Value.map({ Int($0) }) else { return nil }
+        return failure(code, try meanings(with)[String(code)] ?? "retry", "the program ended with exit code \(code)")
+    }
+
+    static func isFinal(_ code: String, _ with: JobArguments) throws -> Bool? {
+        try JobFailure.number(after: "EXIT_", in: code).map { try meanings(with)[String($0)] == "fail" }
+    }
+
+    private static func failure(_ code: Int, _ meaning: String, _ text: String) -> JobFailure? {
+        meaning == "retry" || meaning == "fail" ? JobFailure("EXIT_\(code)", text, isFinal: meaning == "fail") : nil
     }
 }

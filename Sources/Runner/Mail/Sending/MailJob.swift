@@ -1,7 +1,7 @@
 import Foundation
 import Hashing
 import JSON
-import JobKit
+package import JobKit
 import MailTransport
 import Templates
 import WebAccess
@@ -31,36 +31,33 @@ package struct MailJob: Sendable {
     }
 
     private func compose(for account: MailAccount) throws -> OutgoingMail {
-        guard let from = try addresses("from").first ?? MailAddress(account.connection.settings["from"] ?? "") else {
+        guard
+            let from = try Self.addresses("from", in: with).first
+                ?? MailAddress(account.connection.settings["from"] ?? "")
+        else {
             throw JobFailure("CONNECTION", "The connection's 'from' is no address. Set it again", isFinal: true)
         }
         // Another cluster has the same keys. The arguments keep its mail from being dropped as a repetition.
         let seed = Array(context.attempt.idempotencyKey.utf8) + with.members.flatMap { $0.value.serialized() }
         let unique = Digest.hexadecimal(Array(Digest.of(seed).prefix(16)))
         var mail = OutgoingMail(from: from, messageID: "\(unique)@\(from.domain)")
-        (mail.to, mail.cc, mail.bcc) = (try addresses("to"), try addresses("cc"), try addresses("bcc"))
-        let count = mail.to.count + mail.cc.count + mail.bcc.count
-        guard count > 0 else { throw JobFailure.invalid("The mail has no recipient. Give one in 'to', 'cc' or 'bcc'") }
-        guard count <= Self.recipientLimit else {
-            throw JobFailure.tooLarge("A mail can have \(Self.recipientLimit) recipients. Send several in a loop")
-        }
-        mail.replyTo = try addresses("replyTo")
-        mail.inReplyTo = try Self.identifier("inReplyTo", in: with)
-        mail.headers = try with.pairs("headers")
-        if let header = mail.headers.first(where: { !OutgoingMail.isFurtherHeader($0.name) }) {
-            throw JobFailure.invalid("The header \(quoted(header.name)) cannot be set. Remove it")
-        }
+        try Self.address(&mail, with)
         mail.subject = try with.scalar("subject") ?? ""
         (mail.text, mail.html) = (try body("text", escaping: .plain), try body("html", escaping: .html))
-        let attachments = try with.list("attachments") ?? []
-        guard attachments.count <= Self.attachmentLimit else {
-            throw JobFailure.tooLarge("A mail can have \(Self.attachmentLimit) attachments. Put them into an archive")
-        }
-        mail.attachments = try attachments.map(attachment)
+        mail.attachments = try (with.list("attachments") ?? []).map(attachment)
         return mail
     }
 
-    private func addresses(_ name: String) throws -> [MailAddress] {
+    private static func address(_ mail: inout OutgoingMail, _ with: JobArguments) throws {
+        mail.to = try addresses("to", in: with)
+        mail.cc = try addresses("cc", in: with)
+        mail.bcc = try addresses("bcc", in: with)
+        mail.replyTo = try addresses("replyTo", in: with)
+        mail.inReplyTo = try identifier("inReplyTo", in: with)
+        mail.headers = try with.pairs("headers")
+    }
+
+    private static func addresses(_ name: String, in with: JobArguments) throws -> [MailAddress] {
         func isEmpty(_ value: JSONValue) -> Bool {
             value.isNull || value.stringValue?.allSatisfy(\.isWhitespace) == true
         }
@@ -88,9 +85,6 @@ package struct MailJob: Sendable {
 
     private func body(_ name: String, escaping: Template.Escaping) throws -> String? {
         guard let path = try with.text(name + "Template") else { return try with.scalar(name) }
-        guard with[name] == nil else {
-            throw JobFailure.invalid("Give either '\(name)' or '\(name)Template', not both")
-        }
         let file = try context.files.source(path, isReadAgain: true)
         let bytes = try file.piece(at: 0, limit: Template.byteLimit + 1, context.attempt)
         return try Template(bytes: bytes, name: file.name, escaping: escaping)
@@ -125,6 +119,27 @@ package struct MailJob: Sendable {
             try file.checkUnchanged()
             guard !piece.isEmpty else { throw JobFailure.file("read", file.path, EIO) }
             return piece
+        }
+    }
+}
+
+extension MailJob: JobRules {
+    package static func check(_ with: JobArguments) throws {
+        for name in ["from", "replyTo"] { _ = try addresses(name, in: with) }
+        let count = try ["to", "cc", "bcc"].reduce(0) { try $0 + addresses($1, in: with).count }
+        guard count > 0 else { throw JobFailure.invalid("The mail has no recipient. Give one in 'to', 'cc' or 'bcc'") }
+        guard count <= recipientLimit else {
+            throw JobFailure.tooLarge("A mail can have \(recipientLimit) recipients. Send several in a loop")
+        }
+        _ = try identifier("inReplyTo", in: with)
+        if let header = try with.pairs("headers").first(where: { !OutgoingMail.isFurtherHeader($0.name) }) {
+            throw JobFailure.invalid("The header \(quoted(header.name)) cannot be set. Remove it")
+        }
+        for name in ["text", "html"] where with[name] != nil && with[name + "Template"] != nil {
+            throw JobFailure.invalid("Give either '\(name)' or '\(name)Template', not both")
+        }
+        guard try with.list("attachments")?.count ?? 0 <= attachmentLimit else {
+            throw JobFailure.tooLarge("A mail can have \(attachmentLimit) attachments. Put them into an archive")
         }
     }
 }

@@ -75,11 +75,11 @@ extension Jobs {
 }
 
 /// The message of a failed job, `CODE: text`, in its parts. Any other message has the code `FAILED`.
-struct CodedFailure {
-    var code = "FAILED"
-    var text: String
+package struct CodedFailure {
+    package var code = "FAILED"
+    package var text: String
 
-    init(_ message: String) {
+    package init(_ message: String) {
         self.text = message
         let head = message.prefix(65).prefix { $0.isASCII && ($0.isUppercase || $0.isNumber || $0 == "_") }
         let rest = message[head.endIndex...]
