@@ -133,7 +133,7 @@ private struct Example {
     )
         async throws
     {
-        try bench.sandbox.reset(to: test.now)
+        try bench.sandbox.reset(to: test.now, standIns: StandIns(test))
         let run = TestRun(test, on: bench)
         do {
             try await run.execute()
@@ -151,7 +151,7 @@ private struct Example {
         for job in run.workers.attempts {
             let sent = try job.variables.object()
             behaviour.results.append(job.type + JSONValue.object(sent).written)
-            // The test answers in place of a runner, which would check the arguments first.
+            // A handler may have caught the failure of invalid arguments.
             guard let kind = BuiltInJobs.declarations.first(where: { job.type == JobDeclaration.typePrefix + $0.name }),
                 (try? JobArguments(sent["with"] ?? .null, declared: kind.arguments)) == nil
             else { continue }
