@@ -16,7 +16,7 @@ CONSTANTS = {
     "JSON body": "HTTPAPIConfiguration.bodyBytes",
     BODY: "RequestSize.byteLimit",
     DEPLOYMENT: "RequestSize.byteLimit",
-    "Files in a deployment": "DeploymentRoutes.resourceLimit",
+    "Files in a deployment": "Deploy.resourceLimit",
     "Variables in a request": "CommandSize.variableLimit",
     "Size of those variables": "CommandSize.variableBytes",
     "JSON nesting depth": "HTTPAPIConfiguration.jsonDepth",

@@ -4,6 +4,7 @@ import re
 import subprocess
 import sys
 import tempfile
+from urllib.parse import quote
 
 from browser import MARKUP, BrowserTest, answer, choose_file, long, new_page, press
 from playwright.sync_api import expect
@@ -30,6 +31,12 @@ class EditorTests(BrowserTest):
     @classmethod
     def setUpClass(cls):
         cls.node = cls.enterClassContext(Node())
+
+    def setUp(self):
+        """The server keeps drafts, and an editor would open that of an earlier test."""
+        super().setUp()
+        for draft in self.node.client.ask("GET", "/thalweg/v1/drafts")["items"]:
+            self.node.client.status("DELETE", f"/thalweg/v1/drafts/{quote(draft['name'], safe='')}")
 
     def look(self, page, name):
         self.assertEqual(page.locator("img[src=x], .banner, .problem").all_inner_texts(), [])

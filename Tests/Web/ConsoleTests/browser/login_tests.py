@@ -1,5 +1,6 @@
 """Logging in, rights and accounts."""
 
+import re
 from types import SimpleNamespace
 
 from browser import BrowserTest, answer, choose_file, log_in, press
@@ -71,6 +72,8 @@ class LoginTests(BrowserTest):
         self.api.fail(instance, "no")
         page = self.open(self.node, user="rosa")
         paths = ["processes", f"process/{self.key}", "instances", f"instance/{instance}", "incidents", "tasks", "jobs"]
+        # Whoever may read tasks may choose to get mail about them.
+        harmless = re.compile("Filter by a variable|Mail about tasks")
 
         for path in paths + [
             "messages",
@@ -83,7 +86,7 @@ class LoginTests(BrowserTest):
             "fleet",
         ]:
             self.go(page, path)
-            actions = page.locator(".page :is(.button, [type=checkbox])", has_not_text="Filter by a variable")
+            actions = page.locator(".page :is(.button, [type=checkbox])", has_not_text=harmless)
             expect(actions, path).to_have_count(0)
 
         expect(page.locator("h1")).to_have_text("You have no permission for this page")
