@@ -11,7 +11,7 @@ import urllib.request
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from harness import PROJECT, TIMEOUT_SECONDS
+from harness import PROJECT, TIMEOUT_SECONDS, wait_for
 from servers import OPENER
 
 FOLDER = Path(os.environ.get("THALWEG_SHARED", PROJECT.parent / "shared")) / "clients"
@@ -136,6 +136,10 @@ class Player:
             self.values[name] = value
 
     def send(self, request):
+        """A 503 means that the request was not executed, so it is repeated."""
+        return wait_for(f"{request.method} {request.path}", lambda: (reply := self.send_once(request)).status != 503 and reply)
+
+    def send_once(self, request):
         data = None if request.body is None else self.filled(request.body).encode(request.encoding)
         url = self.url + self.filled(request.path)
         try:

@@ -139,8 +139,14 @@ class Streams(StreamCase):
         self.assertLess(sizes[-1] - sizes[1], 50, sizes)
 
 
-class Pace(StreamCase):
+class PaceAndShutdown(StreamCase):
+    """Until a worker has shown its pace, its window is WINDOW here too."""
+
     window = 100
+
+    def setUp(self):
+        type(self).port = grpc_port(self.thalweg)
+        super().setUp()
 
     def test_the_window_grows_with_completions_over_either_protocol(self):
         self.start(21)
@@ -153,12 +159,6 @@ class Pace(StreamCase):
         for _ in range(8):
             next(stream)
         self.assertEqual((len(self.take(5)), len(self.held_by("tester"))), (5, 8))
-
-
-class Shutdown(StreamCase):
-    def setUp(self):
-        type(self).port = grpc_port(self.thalweg)
-        super().setUp()
 
     def test_every_executed_command_is_answered(self):
         started = []

@@ -141,7 +141,11 @@ class Pruning(PruningCase):
         project.commit({"s.yaml": {"subscriptions": {"behind": {"types": ["paid"]}, "idle": idle}}})
         self.assertEqual(self.differs(project), 0)
         self.api.call("POST", f"{OWN}/events", {"type": "paid", "data": {}})
-        wait_for("the event", lambda: self.api.call("GET", f"{OWN}/subscriptions/behind")["lagSeconds"])
+
+        def lag(name):
+            return self.api.call("GET", f"{OWN}/subscriptions/{name}")["lagSeconds"]
+
+        wait_for("only one to lag", lambda: lag("behind") and lag("idle") == 0)
         self.assertEqual(project.commit({}), ["delete subscription idle", "keep subscription behind"])
         self.assertEqual(project.commit({}, "--discard-unread"), ["delete subscription behind"])
 

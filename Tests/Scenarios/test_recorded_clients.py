@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
 import recordings
-from harness import start_thalweg, wait_for
+from harness import long, start_thalweg, wait_for
 
 UNSUPPORTED = "The operation is listed in docs/reference/unsupported-operations.md."
 # Each request that gets an error although its client expects none: the status, the requests and the reason.
@@ -125,6 +125,9 @@ class Replay:
         condition = json.loads(request.body).get("filter") if operation else None
         found = None if condition is None else self.compare_selections(request, condition)
         response = self.player.send(request)
+        # The command that creates the job may be slower than the recorded poll is long.
+        if request.saves and request.path == "/v2/jobs/activation" and response.body.get("jobs") == []:
+            response = wait_for(f"a job for {request.name}", lambda: (one := self.player.send(request)).body["jobs"] and one)
         self.check(request, response)
         if response.status >= 300:
             return
@@ -225,3 +228,4 @@ class OneGroup(unittest.TestCase):
 
 class FourGroups(OneGroup):
     options = ("--groups", "4")
+    test_node = long(OneGroup.test_node)

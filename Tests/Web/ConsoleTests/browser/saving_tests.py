@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import re
 import tempfile
 
 from browser import LONG, BrowserTest, answer, choose_file, long, press, tick
@@ -134,7 +135,13 @@ class SavingTests(BrowserTest):
         page.get_by_label("Price").fill("9")
         expect(page.locator(".task")).to_contain_text("Draft saved")
         path = f"/thalweg/v1/inbox/tasks/{task}/draft"
-        self.api.ask("PUT", path, {"values": self.api.ask("GET", path)["values"] | {"remark": "elsewhere"}})
+
+        def save_elsewhere(route):
+            self.api.ask("PUT", path, {"values": self.api.ask("GET", path)["values"] | {"remark": "elsewhere"}})
+            route.continue_()
+
+        # Only with this tab's next save: if it read the other draft sooner, it might leave the field being filled.
+        page.route(re.compile(r"/draft\?.*basedOn="), save_elsewhere, times=1)
         page.get_by_label("Price").fill("8")
         expect(page.get_by_label("Remark")).to_have_value("elsewhere")
 
