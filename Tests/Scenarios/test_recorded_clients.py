@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
 import recordings
-from harness import long, start_thalweg, wait_for
+from harness import start_thalweg, wait_for
 
 UNSUPPORTED = "The operation is listed in docs/reference/unsupported-operations.md."
 # Each request that gets an error although its client expects none: the status, the requests and the reason.
@@ -228,4 +228,3 @@ class OneGroup(unittest.TestCase):
 
 class FourGroups(OneGroup):
     options = ("--groups", "4")
-    test_node = long(OneGroup.test_node)
