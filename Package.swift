@@ -273,10 +273,10 @@ let targets: [Target] = [
     .tests(
         "Cluster/StateStoreTests",
         uses: [
-            "Alarms", "BPMNModel", "ClusterState", "Comparison", "Connectors", "Identifiers", "Identity", "Inbox",
-            "InstalledFeatures", "JSON", "Node", "Objects", "PlainState", "Plugins", "ProcessEngine", "Randomness",
-            "Records", "Runners", "Schedules", "SimulatedDisk", "SQLite", "StateMachine", "StateStore", "Subscriptions",
-            "TestCatalogue", "Tiers", "TraceExport",
+            "Alarms", "Authoring", "BPMNModel", "ClusterState", "Comparison", "Connectors", "Identifiers", "Identity",
+            "Inbox", "InstalledFeatures", "JSON", "Node", "Objects", "PlainState", "Plugins", "ProcessEngine",
+            "Randomness", "Records", "Runners", "Schedules", "SimulatedDisk", "SQLite", "StateMachine", "StateStore",
+            "Subscriptions", "TestCatalogue", "Tiers", "TraceExport",
         ],
         exclude: ["Golden"]
     ),
@@ -1114,10 +1114,10 @@ let targets: [Target] = [
     .tests(
         "Features/ProcessEngineTests",
         uses: [
-            "Alarms", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterState", "Connectors",
-            "FEEL", "Identifiers", "Identity", "Inbox", "Objects", "Plugins", "ProcessEngine", "Randomness", "Records",
-            "Runners", "Schedules", "SQLite", "StateMachine", "StateStore", "Subscriptions", "TestCatalogue", "Tiers",
-            "TraceExport",
+            "Alarms", "Authoring", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterState",
+            "Connectors", "FEEL", "Identifiers", "Identity", "Inbox", "Objects", "Plugins", "ProcessEngine",
+            "Randomness", "Records", "Runners", "Schedules", "SQLite", "StateMachine", "StateStore", "Subscriptions",
+            "TestCatalogue", "Tiers", "TraceExport",
         ],
         exclude: ["Golden", "Models"]
     ),
@@ -1201,9 +1201,9 @@ let targets: [Target] = [
     .library(
         "TestKits/TestCatalogue",
         uses: [
-            "Alarms", "Changes", "ClusterState", "Connectors", "Identifiers", "Identity", "Inbox", "Objects",
-            "Plugins", "ProcessEngine", "Runners", "Schedules", "SQLite", "StateMachine", "StateStore", "Subscriptions",
-            "TraceExport",
+            "Alarms", "Authoring", "Changes", "ClusterState", "Connectors", "Identifiers", "Identity", "Inbox",
+            "Objects", "Plugins", "ProcessEngine", "Runners", "Schedules", "SQLite", "StateMachine", "StateStore",
+            "Subscriptions", "TraceExport",
         ]
     ),
     .library("TestKits/Tiers"),

@@ -1,4 +1,5 @@
 import Alarms
+import Authoring
 import Changes
 import ClusterState
 import Connectors
@@ -19,7 +20,7 @@ extension Catalogue {
     /// stream is left out, because it would add its notes to every entry.
     package static let installed = Catalogue([
         .processEngine, .changes, .services, .clusterState, .alarms, .identity, .runners, .jobLimits, .connectors,
-        .schedules, .subscriptions, .objects, .inbox, .plugins, .tracing,
+        .schedules, .subscriptions, .objects, .inbox, .authoring, .plugins, .tracing,
     ])
 
     /// The simulator's modules. Even an empty table changes what is written to disk, and so the course of every seed.

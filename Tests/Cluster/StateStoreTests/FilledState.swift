@@ -10,6 +10,7 @@ import Runners
 import Schedules
 import Subscriptions
 
+@testable import Authoring
 @testable import Inbox
 @testable import ProcessEngine
 @testable import StateStore
@@ -72,6 +73,8 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(TaskResultRecord(id: Sample.key(245), processInstanceKey: Sample.key(100)))
     try state.insert(TaskMailWish.blank)
     try state.insert(TaskMailPosition.blank)
+    try state.insert(PersonRecord.blank)
+    try state.insert(EditorDraftRecord.blank)
     try state.insert(SecretRecord.blank)
     try state.insert(JobLimitRecord.blank)
     try state.insert(JobTicketRecord.blank)

@@ -72,7 +72,7 @@ import Testing
         let forJobs = ["ACQUIRE_LOCK", "NOTE_CONNECTION_USE", "READ_JOB_LIMITS", "RELEASE_LOCKS"]
         let forUploads = ["BEGIN_UPLOAD", "END_UPLOAD", "MOVE_BLOB", "RENEW_UPLOAD"]
         let others = ["APPEND_AUDIT_LOG", "CHANGE_ALARMS", "CHANGE_PLACEMENT", "MOVE_SLOTS", "RETIRE_GROUP"]
-        let forEvents = ["KEEP_TRACE_CURSOR", "NOTE_DEAD_LETTER"]
+        let forEvents = ["ADVANCE_TASK_MAIL", "KEEP_TRACE_CURSOR", "NOTE_DEAD_LETTER"]
         #expect(forNodes == Set(others + ["NOTE_PERSON"] + forTriggers + forJobs + forUploads + forEvents))
     }
 

@@ -15,7 +15,7 @@ extension CodingSamples {
             instructions, kinds, batches, deliveries, schedules, runnerEvents, objectEvents, slotEvents, decisions,
             regionEvents, stateChangeEvents, changeEvents, secretEvents, subscriptionEvents, pluginEvents,
             jobLimitEvents,
-            inboxEvents, messageOrderEvents,
+            inboxEvents, messageOrderEvents, personEvents, draftEvents,
         ]
         .flatMap { $0 }.map { ($0.name, Event($0.event)) }
 

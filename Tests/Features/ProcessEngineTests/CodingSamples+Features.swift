@@ -1,7 +1,9 @@
 import Identifiers
 import StateMachine
 
+@testable import Authoring
 @testable import Connectors
+@testable import Identity
 @testable import Inbox
 @testable import Plugins
 @testable import ProcessEngine
@@ -22,6 +24,26 @@ extension CodingSamples {
         ("taskMailWished", TaskMailWished(TaskMailWish(person: text))),
         ("taskMailDeclined", TaskMailDeclined(key)),
         ("taskMailAdvanced", TaskMailAdvanced(TaskMailPosition(cursor: text, wishCount: 2))),
+    ]
+
+    static let personEvents: [(name: String, event: any EventKind)] = [
+        ("personSaved", PersonSaved(person)), ("personRemoved", PersonRemoved(key)),
+    ]
+
+    private static var person: PersonRecord {
+        var row = PersonRecord()
+        row.key = key
+        row.stableID = "ldap:entryUUID=1"
+        row.name = text
+        row.email = "a@example.com"
+        row.groups = ["g"]
+        row.formerNames = ["n"]
+        return row
+    }
+
+    static let draftEvents: [(name: String, event: any EventKind)] = [
+        ("editorDraftSaved", EditorDraftSaved(EditorDraftRecord(id: key, person: "p", version: other, text: text))),
+        ("editorDraftRemoved", EditorDraftRemoved(key)),
     ]
 
     static let jobLimitEvents: [(name: String, event: any EventKind)] = [

@@ -31,7 +31,7 @@ import Testing
     @Test func `outside its own folder, a kind of job is named only in the list of jobs`() throws {
         let files = try Project.files(in: "Sources")
         let kinds = files.flatMap { file in
-            file.lines(with: [": BuiltInJob {"]).map(\.line).filter { $0.hasSuffix(": BuiltInJob {") }
+            file.lines(with: [": BuiltInJob {", ": JobRules {"]).map(\.line).filter { !$0.has("protocol ") }
                 .map { (name: $0.prefix { $0 != ":" }.split(separator: " ").last ?? "", path: file.path) }
         }
         #expect(kinds.count >= 9)

@@ -19,6 +19,7 @@ import Testing
         "POST /thalweg/v1/echo", "POST /thalweg/v1/tokens/search", "GET /thalweg/v1/about", "GET /thalweg/v1/events",
         "OPTIONS /dav/*", "POST /thalweg/v1/scoped-tokens", "GET /thalweg/v1/plugin-pages/{name}",
         "GET /thalweg/v1/job-kinds", "GET /thalweg/v1/cluster/hold", "GET /thalweg/v1/cluster/addresses",
+        "GET /thalweg/v1/feel-functions", "GET /thalweg/v1/inbox/mail", "PUT /thalweg/v1/inbox/mail",
         // `test_event_stream.py` sees that it keeps to permissions and tenants.
         "POST /thalweg/v1/events/read",
     ]
@@ -198,6 +199,9 @@ import Testing
                 let reply = try await Self.ask(route, keys, as: other)
                 if route.pattern.contains("Key}") {
                     #expect(reply.status == 403, "\(route.name): \(reply)")
+                } else if route.pattern == "/thalweg/v1/subscriptions/{name}/check" {
+                    // Any reader may subscribe, and this looks only at the request.
+                    #expect(reply.status == 204, "\(route.name): \(reply)")
                 } else {
                     #expect(!reply.isSuccess || Self.isEmptyPage(reply), "\(route.name): \(reply)")
                 }

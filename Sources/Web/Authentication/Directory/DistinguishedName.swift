@@ -10,7 +10,7 @@ struct DistinguishedName: Hashable {
         written = pieces.map { String(decoding: $0, as: UTF8.self) }
         parts = pieces.map { piece in
             Self.split(piece, at: "+")
-                .map { $0.split(separator: UInt8(ascii: "="), maxSplits: 1).map(Self.folded) }
+                .map { $0.split(separator: UInt8(ascii: "="), maxSplits: 1).map(Self.folded).filter { !$0.isEmpty } }
                 .sorted { $0.lexicographicallyPrecedes($1) }
         }
     }
