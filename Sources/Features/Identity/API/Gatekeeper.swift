@@ -163,7 +163,7 @@ package final class Gatekeeper: Gate {
         )
         if case .wrong = verdict {
             let reason = hash.isEmpty ? "no user with a password has this name" : "the password is wrong"
-            self.log.noteFailure(of: username, reason, call)
+            self.log.noteFailure(of: user == nil ? nil : username, reason, call)
         }
         try Self.check(verdict, Self.wrongPassword)
         return .password(username: username, hash: hash)
