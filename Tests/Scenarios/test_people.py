@@ -34,7 +34,7 @@ RULES = (
 def setUpModule():
     global DIRECTORY, PROVIDER, THALWEG, ADMIN
     DIRECTORY, PROVIDER = OpenLDAP(unittest.addModuleCleanup), StandIn(unittest.addModuleCleanup)
-    options = ["--auth", *ALLOW_LOOPBACK, *PROVIDER.options("email"), "--ldap-memory-milliseconds", "500"]
+    options = ["--auth", "--multi-tenancy", *ALLOW_LOOPBACK, *PROVIDER.options("email"), "--ldap-memory-milliseconds", "500"]
     options += [*DIRECTORY.options(f"ldap://127.0.0.1:{DIRECTORY.port}"), "--ldap-ca-file", str(DIRECTORY.certificate)]
     THALWEG = start_thalweg(unittest.addModuleCleanup, options=options, runner=False)
     ADMIN = create_administrator(THALWEG)
@@ -49,6 +49,7 @@ class Ownership:
         number = next(NUMBERS)
         self.team, self.name = f"team{number}", f"Mia{number}@example.com"
         ADMIN.call("POST", "/v2/groups", {"groupId": self.team, "name": self.team})
+        ADMIN.call("PUT", f"/v2/tenants/%3Cdefault%3E/groups/{self.team}")
 
     def give(self, *roles, method="PUT"):
         for role in roles:
@@ -91,6 +92,28 @@ class Ownership:
         self.assertEqual([has(first), has(self.join(f"other.{self.name}"))], [(True, True), (False, False)])
         self.leave(self.name)
         self.assertEqual(has(self.join(self.name, password="the password of the second")), (False, False))
+
+    def complete_a_task(self, api, name):
+        key = self.task(name)["userTaskKey"]
+        api.call("POST", f"/v2/user-tasks/{key}/completion", {})
+        return key
+
+    def completed(self, api):
+        """The inbox must agree with a search for all that somebody may see."""
+        inbox = api.call("POST", f"{OWN}/inbox/tasks/search?submitted=true", {})["items"]
+        found = [api.search("/v2/user-tasks", state="COMPLETED"), inbox]
+        keys = [sorted(task["userTaskKey"] for task in tasks) for tasks in found]
+        self.assertEqual(keys[0], keys[1])
+        return keys[0]
+
+    def test_a_namesake_has_only_their_own_completed_tasks(self):
+        self.give("task-worker")
+        earlier = self.complete_a_task(self.join(self.name), self.name)
+        self.leave(self.name)
+        second = self.join(self.name, password="the password of the second")
+        own = self.complete_a_task(second, self.name)
+        self.assertEqual(self.completed(second), [own])
+        self.assertEqual([second.send("GET", f"/v2/user-tasks/{key}")[0] for key in (earlier, own)], [403, 200])
 
     def test_a_link_ends_with_its_maker(self):
         self.give("developer")
@@ -159,6 +182,32 @@ class Outsiders(Ownership):
         self.assertEqual(has(self.join(self.name, password="the password of the second")), (False, False))
         self.assertEqual((has(renamed), self.may_set(renamed, task, "own")), ((True, True), False))
 
+    def test_a_renamed_person_completes_their_tasks_and_keeps_them_from_a_namesake(self):
+        self.give("task-worker")
+        first = self.complete_a_task(self.join(self.name), self.name)
+        renamed = self.rename(self.name, f"new.{self.name}")
+        kept = [first, self.complete_a_task(renamed, self.name)]
+        namesake = self.join(self.name, password="the password of the second")
+        own = self.complete_a_task(namesake, self.name)
+        self.assertEqual([self.completed(renamed), self.completed(namesake)], [sorted(kept), [own]])
+
+    def test_batch_operations_stay_with_their_author(self):
+        def start(api):
+            body = {"filter": {"processDefinitionId": "none"}}
+            return api.call("POST", "/v2/process-instances/cancellation", body)["batchOperationKey"]
+
+        self.give("operator")
+        earlier = start(self.join(self.name))
+        renamed = self.rename(self.name, f"new.{self.name}")
+        renamed.call("GET", f"/v2/batch-operations/{earlier}")
+        namesake = self.join(self.name, password="the password of the second")
+        own = start(namesake)
+        for api, key, other in [(renamed, earlier, own), (namesake, own, earlier)]:
+            self.assertEqual([one["batchOperationKey"] for one in api.search("/v2/batch-operations")], [key])
+            self.assertEqual(api.send("GET", f"/v2/batch-operations/{other}")[0], 404)
+            self.assertEqual(api.send("POST", f"/v2/batch-operations/{other}/cancellation", {})[0], 404)
+            self.assertEqual(api.search(f"{OWN}/migrations"), [])
+
 
 class LocalTests(Ownership, unittest.TestCase):
     prefix = ""
@@ -199,6 +248,11 @@ class ProviderTests(Outsiders, unittest.TestCase):
             status, problem = self.rename(None, self.name, **claims).send("GET", ME)
             self.assertEqual((status, reason in problem["detail"]), (401, True), problem)
             self.assertRegex(THALWEG.log(), f"a login failed.*{reason}.*user={self.name}")
+
+    def test_a_misspelt_leaver_is_not_forgotten(self):
+        self.join(self.name).call("GET", ME)
+        status, problem = ADMIN.send("DELETE", f"{OWN}/people/{self.name.lower()}")
+        self.assertEqual((status, f"Did you mean 'oidc:{self.name}'" in problem["detail"]), (404, True))
 
     def test_doctor_finds_a_provider_that_fails(self):
         def checks():

@@ -6,6 +6,8 @@ package struct Person: Hashable, Sendable {
     package var id: String?
     /// Names that they had before, and that nobody else has now.
     package var formerNames: [String] = []
+    /// Of those of their names that have passed from one person to another.
+    package var terms: [NameTerm] = []
     /// What was stored under this subject without an account's key is theirs.
     package var firstSubject: String?
     package var ignoresCase = false
@@ -22,6 +24,7 @@ package struct Person: Hashable, Sendable {
             switch entry.unicodeScalars.first {
             case "i": id = value
             case "n": formerNames.append(value)
+            case "t": terms += NameTerm(entry: value).map { [$0] } ?? []
             case "s": firstSubject = value
             case "c": ignoresCase = true
             case "g": groupsIgnoreCase = true
@@ -33,7 +36,7 @@ package struct Person: Hashable, Sendable {
 
     /// Each is a letter and its value.
     package var entries: [String] {
-        var all = formerNames.map { "n" + $0 }
+        var all = formerNames.map { "n" + $0 } + terms.map { "t" + $0.entry }
         if let id { all.append("i" + id) }
         if let firstSubject { all.append("s" + firstSubject) }
         if ignoresCase { all.append("c") }
@@ -79,15 +82,21 @@ extension Access {
     package var hasOtherNames: Bool { userName.map { !$0.hasSameBytes(as: subject) } ?? false }
 
     /// The present subject, and those of former names.
-    package var subjects: [String] { [subject] + person.formerNames.map { subject.prefix { $0 != ":" } + ":" + $0 } }
+    package var subjects: [String] { [subject] + person.formerNames.map(subject(named:)) }
+
+    /// The subject that the caller has with this name.
+    package func subject(named name: String) -> String {
+        hasOtherNames ? subject.prefix { $0 != ":" } + ":" + name : name
+    }
 
     /// All that a task or a variable may call this person. A program has none.
-    package var names: [String] {
-        guard let userName else { return [] }
-        guard hasOtherNames else { return [userName] }
+    package var names: [String] { userName.map { ([$0] + person.formerNames).flatMap(names(from:)) } ?? [] }
+
+    /// One of their names, with and without its prefix.
+    package func names(from name: String) -> [String] {
+        guard hasOtherNames else { return [name] }
         // Whoever can choose their name at a provider must not pass for a user of the directory.
-        let plain = ([userName] + person.formerNames).filter { !Self.realms.contains(where: $0.lowercased().hasPrefix) }
-        return plain + subjects
+        return (Self.realms.contains(where: name.lowercased().hasPrefix) ? [] : [name]) + [subject(named: name)]
     }
 
     package func isNamed(_ text: String) -> Bool { Person.list(names, has: text, ignoresCase: person.ignoresCase) }

@@ -34,9 +34,15 @@ enum PeopleRoutes {
             note: "The name begins with `ldap:` or `oidc:`. Of several people with it, the earliest is forgotten"
         ) { call in
             let subject = call.segments.last ?? ""
-            let people = try await call.identityRegistry().people
-            guard let row = people.first(where: { $0.subject == subject && !$0.stableID.isEmpty }) else {
-                throw Problem.notFound("Nobody has logged in as \(Problem.quoted(subject)). Write it like 'ldap:mia'")
+            let people = try await call.identityRegistry().people.filter { !$0.stableID.isEmpty }
+            guard let row = people.first(where: { $0.subject == subject }) else {
+                let similar = people.first {
+                    [$0.name, $0.subject].map { $0.lowercased() }.contains(subject.lowercased())
+                }
+                let advice =
+                    similar.map { "Did you mean \(Problem.quoted($0.subject))?" }
+                    ?? "They have never logged in, or are forgotten already. Write a name like 'ldap:mia'"
+                throw Problem.notFound("Nobody is known as \(Problem.quoted(subject)). \(advice)")
             }
             return try await call.change(identities: Command(ForgetPerson(row.key)))
         },

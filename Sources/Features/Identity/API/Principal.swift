@@ -111,6 +111,7 @@ struct Principal: Sendable {
         let account = proof.username.flatMap { registry[EntityID(.user, $0)] }
         var (key, person, origins) = (account?.accountKey, Person(), [EntityID]?.none)
         person.id = account?.personID
+        person.terms = account?.namedSince.map { [NameTerm(subject, start: $0)] } ?? []
         if let claims = proof.claims {
             let row = claims.stableID.flatMap(registry.person)
             // A session or token may be older than a rename.

@@ -63,6 +63,7 @@ struct IdentityEditor {
         row.key = transaction.newKey()
         row.accountKey = row.entity.kind == .user && transaction.featureLevel >= 3 ? row.key : nil
         row.personID = row.entity.kind == .user && transaction.featureLevel >= 4 ? "#\(row.key)" : nil
+        row.namedSince = row.entity.kind == .user && registry.hasDeleted(user: row.entity.name) ? transaction.now : nil
         try save(row)
     }
 
@@ -71,6 +72,7 @@ struct IdentityEditor {
         var row = row
         (row.key, row.quota, row.accountKey) = (known.key, known.quota, known.accountKey)
         row.personID = known.personID
+        row.namedSince = known.namedSince
         if row.passwordHash.isEmpty {
             row.passwordHash = known.passwordHash
         } else {
@@ -98,6 +100,7 @@ struct IdentityEditor {
         try remove(tokens: tokens(of: id))
         for row in registry.authorizations(of: id) { try transaction.emit(IdentityRemoved(row.key)) }
         try transaction.emit(IdentityRemoved(known.key))
+        if id.kind == .user { try registry.noteDeletion(ofUser: id.name, in: transaction) }
     }
 
     private func existing(_ id: EntityID) throws -> EntityRecord {

@@ -68,7 +68,8 @@ enum InboxSearchRoutes {
             isPartial = keys.count >= Self.scanLimit
             // A completion outside the inbox names nobody, and counts as the assignee's.
             let name = try call.access.map { $0.userName ?? $0.subject } ?? call.person()
-            let own = SearchFilter.any([Self.among(keys), View.userTask.equals("assignee", .text(name))])
+            let assigned = call.access?.userName == nil ? nil : call.access?.isNamed(in: "assignee", of: .userTask)
+            let own = SearchFilter.any([Self.among(keys), assigned ?? View.userTask.equals("assignee", .text(name))])
             request.filter = .all([request.filter, View.userTask.equals("state", .text("COMPLETED")), own])
         }
         let zone = call.queryText("timeZone") ?? "UTC"

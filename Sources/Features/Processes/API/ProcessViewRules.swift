@@ -29,7 +29,7 @@ enum ProcessViewRules {
 
     private static let batches: [ViewRule] = [
         ViewRule(.batchOperation, scope: ownOperations) { $0.all(if: $0.access.allows(.readBatch)) },
-        ViewRule(.ruleMigration, scope: ownOperations) { $0.all(if: $0.access.allows(.readBatch)) },
+        ViewRule(.ruleMigration, scope: ownMigrations) { $0.all(if: $0.access.allows(.readBatch)) },
         ViewRule(.batchItem, scope: ownItems) { $0.all(if: $0.access.allows(.readBatch)) },
     ]
 
@@ -44,7 +44,22 @@ enum ProcessViewRules {
 
     /// A batch operation belongs to no tenant, so where tenants are isolated, callers see only their own.
     private static let ownOperations: ViewRule.Scope = { viewer, _, _ in
-        viewer.access.isConfined ? viewer.view.oneOf(viewer.access.subjects, "actorId") : []
+        let (view, access) = (viewer.view, viewer.access)
+        guard access.isConfined else { return [] }
+        let start = view.position("startDate")
+        let isNew = SearchFilter.compare(field: start, .exists, values: [.integer(0)])
+        let ways = access.terms.map { term -> SearchFilter in
+            let actor = view.oneOf([access.subject(named: term.name)], "actorId")
+            let period = term.conditions(on: start)
+            return .all(actor + (term.end == nil && !period.isEmpty ? [.any([isNew] + period)] : period))
+        }
+        return [.any(ways)]
+    }
+
+    /// Only its batch operation has the date that tells namesakes apart.
+    private static let ownMigrations: ViewRule.Scope = { viewer, queries, consistency in
+        guard viewer.access.person.terms.isEmpty else { return try await ownItems(viewer, queries, consistency) }
+        return viewer.access.isConfined ? viewer.view.oneOf(viewer.access.subjects, "actorId") : []
     }
 
     private static let ownItems: ViewRule.Scope = { viewer, queries, consistency in

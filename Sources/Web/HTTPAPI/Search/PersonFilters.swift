@@ -4,9 +4,19 @@ package import StateMachine
 extension Access {
     /// The task's `assignee`, `candidateUsers` or `candidateGroups` names this caller.
     package func isNamed(in property: String, of view: View) -> SearchFilter {
-        property == "candidateGroups"
-            ? self.filter(property, of: view, self.groups, ignoresCase: self.person.groupsIgnoreCase)
-            : self.filter(property, of: view, self.names, ignoresCase: self.person.ignoresCase)
+        let person = self.person
+        guard property != "candidateGroups" else {
+            return self.filter(property, of: view, self.groups, ignoresCase: person.groupsIgnoreCase)
+        }
+        let present = self.filter(property, of: view, self.names, ignoresCase: person.ignoresCase)
+        guard !person.terms.isEmpty else { return present }
+        // A task that has ended stays with whoever had the name then.
+        let end = view.position("completionDate")
+        let ended = self.terms.map { term in
+            let named = self.filter(property, of: view, self.names(from: term.name), ignoresCase: person.ignoresCase)
+            return SearchFilter.all([named] + term.conditions(on: end))
+        }
+        return .any([.all([present, .compare(field: end, .exists, values: [.integer(0)])])] + ended)
     }
 
     fileprivate func filter(_ property: String, of view: View, _ texts: [String], ignoresCase: Bool) -> SearchFilter {
@@ -41,7 +51,7 @@ extension SearchFilter {
                 return self
             }
             let named = access.isNamed(in: property, of: view)
-            return values.count == 1 ? named : .any([self, named])
+            return values.count == 1 && access.person.terms.isEmpty ? named : .any([self, named])
         default: return self
         }
     }

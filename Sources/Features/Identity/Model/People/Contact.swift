@@ -63,6 +63,7 @@ extension IdentityRegistry {
         var person = Person()
         person.id = row?.personID
         person.firstSubject = row?.firstSubject
+        person.terms = row?.terms ?? []
         person.sharesName = !namesakes.isEmpty
         // Another spelling must not lead to the tasks of a local user.
         person.ignoresCase = ignoresCase && namesakes.allSatisfy { $0.entity.name == name }

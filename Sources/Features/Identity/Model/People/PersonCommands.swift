@@ -24,33 +24,56 @@ package struct NotePerson: CommandKind, FieldCoded {
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         let registry = try IdentityRegistry(reading: transaction.state)
         var row = seen
-        if let known = registry.person(seen.stableID) {
+        let known = registry.person(seen.stableID)
+        if let known {
             guard known.seenAt < seen.seenAt, !known.agrees(with: seen) else { return .done }
             (row.key, row.personID, row.firstSubject) = (known.key, known.personID, known.firstSubject)
             let names = ([known.name] + known.formerNames).filter { !$0.hasSameBytes(as: seen.name) }
             row.formerNames = Array(names.prefix(Self.formerNameLimit))
+            row.terms = known.terms
+            // The name may have passed on before the rename was noticed.
+            if !known.name.isSameName(as: row.name), let time = registry.succession(of: known) {
+                row.lose(known.name, at: time)
+            }
         } else {
             try admit(&row, registry, transaction)
         }
-        // A name that passes to somebody else never returns to its former owner.
-        for var other in registry.people where other.key != row.key && !row.isGone {
-            let kept = other.formerNames.filter { !$0.isSameName(as: row.name) }
-            guard kept.count < other.formerNames.count else { continue }
-            other.formerNames = kept
-            try transaction.emit(PersonSaved(other))
+        if !row.isGone {
+            let held = known.map { [$0.name] + $0.formerNames } ?? []
+            try takeName(for: &row, isNew: !held.contains(where: row.name.isSameName), registry, transaction)
         }
         try transaction.emit(PersonSaved(row))
         return .done
     }
 
+    /// A name that passes to somebody else is no longer a former name of its earlier owners.
+    private func takeName(
+        for row: inout PersonRecord,
+        isNew: Bool,
+        _ registry: IdentityRegistry,
+        _ transaction: Transaction
+    ) throws {
+        let name = row.name
+        var wasUsed = false
+        for var other in registry.people where other.key != row.key {
+            let names = [other.name] + other.formerNames + other.terms.map(\.name)
+            guard names.contains(where: name.isSameName) else { continue }
+            if other.realm == row.realm { wasUsed = true }
+            guard other.formerNames.contains(where: name.isSameName) else { continue }
+            other.lose(name, at: transaction.now)
+            try transaction.emit(PersonSaved(other))
+        }
+        let isLimited = wasUsed || row.terms.contains { name.isSameName(as: $0.name) }
+        if isNew, isLimited {
+            row.add(NameTerm(name, start: transaction.now))
+        }
+    }
+
     /// Earlier releases stored things under a name. They belong to the first person who is seen with it.
     private func admit(_ row: inout PersonRecord, _ registry: IdentityRegistry, _ transaction: Transaction) throws {
-        if registry.people.count >= IdentityRegistry.rowLimit {
-            guard let oldest = registry.people.first(where: \.isGone) else {
-                let advice = "Remove leavers with 'thalweg users forget'"
-                throw Rejection(.invalidState, "At most \(IdentityRegistry.rowLimit) people can be known. \(advice)")
-            }
-            try transaction.emit(PersonRemoved(oldest.key))
+        guard try registry.makeRoomForPerson(in: transaction) else {
+            let advice = "Remove leavers with 'thalweg users forget'"
+            throw Rejection(.invalidState, "At most \(IdentityRegistry.rowLimit) people can be known. \(advice)")
         }
         let (name, subject) = (row.name, row.subject)
         let isSubjectFree = !registry.people.contains { $0.subject == subject || $0.firstSubject == subject }
@@ -59,6 +82,7 @@ package struct NotePerson: CommandKind, FieldCoded {
             && !registry.people.contains { $0.name == name || $0.personID == name }
         row.key = transaction.newKey()
         row.formerNames = []
+        row.terms = []
         row.firstSubject = isSubjectFree ? subject : nil
         row.personID = isNameFree ? name : "#\(row.key)"
     }
@@ -99,6 +123,7 @@ package struct ForgetPerson: CommandKind, FieldCoded {
         var row = known
         (row.stableID, row.isGone) = ("", true)
         (row.displayName, row.email, row.groups, row.formerNames) = (nil, nil, [], [])
+        row.terms = []
         try transaction.emit(PersonSaved(row))
         return .done
     }

@@ -9,7 +9,7 @@ package struct PersonRecord: Hashable, Sendable {
     package var key = Key(0)
     /// With the realm before it; empty once they are forgotten.
     package var stableID = ""
-    /// `ldap` or `oidc`.
+    /// `ldap` or `oidc`. It is empty where the record only says that a local user of this name was deleted.
     package var realm = ""
     package var name = ""
     package var displayName: String?
@@ -23,6 +23,8 @@ package struct PersonRecord: Hashable, Sendable {
     package internal(set) var personID = ""
     /// Nil if somebody else had the name first.
     var firstSubject: String?
+    /// `Person.terms`, the latest last.
+    var terms: [NameTerm] = []
 
     package init() {}
 
@@ -53,6 +55,7 @@ extension PersonRecord: Record {
         try visitor.list("formerNames", &formerNames)
         try visitor.field("personId", &personID)
         try visitor.field("firstSubject", &firstSubject)
+        try visitor.packed("terms", &terms)
     }
 }
 

@@ -1,3 +1,4 @@
+package import Identifiers
 package import Records
 package import StateMachine
 
@@ -74,6 +75,8 @@ package struct EntityRecord: Hashable, Sendable {
     package var accountKey: Key?
     /// A user's `Access.personID`. Nil for one who was created before feature level 4, whose data is under their name.
     package var personID: String?
+    /// When a user was created, if an earlier one had the name.
+    package var namedSince: GroupTime?
 
     package init(_ entity: EntityID, title: String? = nil, details: String? = nil) {
         self.entity = entity
@@ -99,5 +102,6 @@ extension EntityRecord: Record {
         try visitor.field("quota", &quota)
         try visitor.field("accountKey", &accountKey, since: 3)
         try visitor.field("personId", &personID, since: 4)
+        try visitor.field("namedSince", &namedSince, since: 4)
     }
 }

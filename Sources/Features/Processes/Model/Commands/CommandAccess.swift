@@ -323,7 +323,7 @@ extension Command.ControlBatchOperation {
     /// An operation has no tenant, so where tenants are isolated, only its creator may control it.
     func authorize(_ access: Access, in state: any GroupState) throws {
         guard let operation = try state.batchOperation(key),
-            operation.actorID.map(access.subjects.contains) == true || !access.isConfined
+            access.was(operation.actorID, at: operation.startedAt) || !access.isConfined
         else { throw unknown("a batch operation", key) }
         if operation.state == .created, operation.actorID == access.subject { return }
         try access.require(.updateBatch)
