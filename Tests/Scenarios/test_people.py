@@ -25,7 +25,9 @@ TASK = (
 )
 RULES = (
     '<thalweg:authorization><thalweg:authorizedStateModifiers who="*" variables="others" when="= actor() != assignee"/>'
-    '<thalweg:authorizedStateModifiers who="*" variables="own" when="= list contains([assignee], actor())"/>'
+    '<thalweg:authorizedStateModifiers who="*" variables="own" when="= list contains([assignee], actor()) and '
+    # Long lists are searched in another way.
+    '(some me in [actor()] satisfies count((for i in 1..20 return {n: assignee})[item.n = me]) = 20)"/>'
     '<thalweg:authorizedStateModifiers who="*" allow="terminate" when="= actor() != assignee"/>'
     "</thalweg:authorization>"
 )

@@ -83,7 +83,7 @@ extension Evaluator {
         among elements: [FEELValue],
         by scans: [KeyScan]
     ) throws(FEELEvaluationError) -> [FEELValue] {
-        guard elements.count >= KeyScan.minimalCount,
+        guard elements.count >= KeyScan.minimalCount, self.environment.alias == nil,
             let scan = scans.first(where: { scan in
                 elements.prefix(KeyScan.minimalCount).contains { scan.key(of: $0) != nil }
             })
@@ -105,14 +105,15 @@ extension Evaluator {
         at index: Int,
         seeking value: FEELValue
     ) throws(FEELEvaluationError) -> Bool {
-        let differs = element.differs(from: value)
+        let differs = self.environment.alias == nil && element.differs(from: value)
         if !differs || index % Evaluator.glancesPerStep == 0 { try self.step() }
         return differs
     }
 }
 
 extension FEELValue {
-    /// True only if a glance shows that `=` is false. Of contexts, it looks at the first entry.
+    /// True only if a glance shows that `=` is false. Of contexts, it looks at the first entry. It knows no
+    /// `FEELAlias`.
     fileprivate func differs(from other: FEELValue, isInside: Bool = false) -> Bool {
         switch (self, other) {
         case (.number(let one), .number(let other)): return one != other
