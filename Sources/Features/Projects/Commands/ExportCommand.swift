@@ -1,3 +1,4 @@
+import BPMNParsing
 import CommandLineClient
 package import CommandParsing
 import JSON
@@ -44,16 +45,29 @@ package struct ExportCommand: AsyncParsableCommand {
                 try Files.makeFolder(folder + "/resources")
             }
             for file in files { try Files.write(file.content, to: "\(folder)/\(file.path)") }
-            // Files that were deployed separately may not fit into one folder.
-            let environment = try EnvironmentOptions.parse(["--env", EnvironmentOptions.defaults])
-            let plan = try await Plan(Project(at: folder), environment, PlanOptions.parse([]), in: tenant)
-            for line in plan.changes.filter({ $0.action != .keep }).flatMap(\.lines) {
-                Console.note(TerminalText.sanitized("applying the folder would: " + line))
-            }
+            for note in try await notes(on: files, in: tenant) { Console.note(TerminalText.sanitized(note)) }
             try session.show(JSONValue(members: ["files": .array(files.map { .string($0.path) })])) {
                 files.map { TerminalText.sanitized("wrote \(folder)/\($0.path)") }
             }
         }
+    }
+
+    /// Where applying the folder would not simply keep the tenant as it is.
+    private func notes(on files: [(path: String, content: [UInt8])], in tenant: Tenant) async throws -> [String] {
+        // An earlier release may have deployed what is refused now. Exporting it is the first step of its repair.
+        var refusals: [String] = []
+        for file in files where [".bpmn", ".xml"].contains(where: file.path.lowercased().hasSuffix) {
+            do throws(BPMNError) {
+                _ = try BPMNParser.parse(file.content, resourceName: file.path)
+            } catch {
+                refusals += error.findings.map { "correct this before you apply the folder: \($0)" }
+            }
+        }
+        guard refusals.isEmpty else { return refusals }
+        // Files that were deployed separately may not fit into one folder.
+        let environment = try EnvironmentOptions.parse(["--env", EnvironmentOptions.defaults])
+        let plan = try await Plan(Project(at: folder), environment, PlanOptions.parse([]), in: tenant)
+        return plan.changes.filter { $0.action != .keep }.flatMap(\.lines).map { "applying the folder would: " + $0 }
     }
 
     private func resources(of inventory: Inventory) async throws -> [(path: String, content: [UInt8])] {
