@@ -115,6 +115,15 @@ class Editing(unittest.TestCase):
         self.assertEqual([row["elementId"] for row in instance.search("/v2/user-tasks")], ["ask"])
         self.assertEqual(len(api.search("/v2/process-instances", parentProcessInstanceKey=instance.key)), 1)
 
+    def test_references_with_a_prefix_follow_the_edits(self):
+        model = EVENT.replace("<bpmn:incoming>", "<bpmn:incoming>tns:").replace("<bpmn:outgoing>", "<bpmn:outgoing>tns:")
+        instance = Instance.start(api, model.replace("<bpmn:definitions ", '<bpmn:definitions xmlns:tns="urn:event" '))
+
+        instance.change(edits=[insert("catering", "register"), remove("advertise")])
+        instance.change(edits=[remove("register")])
+
+        self.assertEqual(instance.finish(), ["collect_info", "reserve_restaurant", "invite", "catering", "bill"])
+
     def test_the_model_of_a_bundle_is_edited_and_promoted(self):
         api.deploy({"steps.bundle.yaml": "name: steps\nsteps:\n  - {id: first, job: first}\n  - {id: second, job: second}\n"})
         instance = Instance(api, api.call("POST", "/v2/process-instances", {"processDefinitionId": "steps"})["processInstanceKey"])

@@ -53,6 +53,9 @@ final class Markup {
         set { nodes = [Markup(raw: Self.escaped(newValue))] }
     }
 
+    /// Whether its text names an id. Some modellers write that with a prefix, as in `tns:flow`.
+    func refers(to id: String) -> Bool { text == id || text.hasSuffix(":" + id) }
+
     /// The prefix, with its colon, that stands for a namespace here.
     func prefix(of namespace: String) -> String? {
         let found = attributes.first { $0.name.hasPrefix("xmlns:") && self[$0.name] == namespace }

@@ -61,7 +61,7 @@ package struct ModelEditor {
         flow.add(sibling: Markup(flow.name, ["id": nextID, "sourceRef": id, "targetRef": successor["id"]]))
         flow.add(sibling: task)
         flow["targetRef"] = id
-        for reference in successor.children("incoming") where reference.text == flowID { reference.text = nextID }
+        for reference in successor.children("incoming") where reference.refers(to: flowID) { reference.text = nextID }
         for reference in laneReferences(to: source["id"]) { reference.add(sibling: Markup(reference.name, text: id)) }
         Diagram(root).insert(
             id,
@@ -88,7 +88,7 @@ package struct ModelEditor {
             throw EditError("The flow that leaves \(quoted(id)) has a condition. \(advice)")
         }
         let successor = try element(outgoing["targetRef"] ?? "")
-        for reference in successor.children("incoming") where reference.text == outgoing["id"] {
+        for reference in successor.children("incoming") where reference.refers(to: outgoing["id"] ?? "") {
             for flow in incoming { reference.add(sibling: Markup(reference.name, text: flow["id"] ?? "")) }
             reference.remove()
         }

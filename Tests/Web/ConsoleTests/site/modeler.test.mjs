@@ -301,3 +301,21 @@ test('random edits keep a model whole, and undo brings back every character', ()
         assert.equal(session.source, last, name);
     }
 });
+
+test('a flow that is drawn again takes the place of the lost one', () => {
+    const whole = drawing();
+    const task = whole.run(addTo, 'task', 'StartEvent_1');
+    const merged = whole.session.source.replace(/<bpmn:sequenceFlow [^>]*>/, '');
+    for (const source of [merged, merged.replaceAll('SequenceFlow_1', 'Flow_0x7k2')]) {
+        const { session, run } = drawing(source);
+        const listed = () => session.document.root.descendants().filter(tag => /^(incoming|outgoing)$/.test(tag.name));
+        assert.equal(listed().length, 2);
+
+        const flow = run(connect, 'StartEvent_1', task);
+
+        assert.deepEqual(
+            listed().map(tag => tag.text),
+            [flow, flow],
+        );
+    }
+});

@@ -68,9 +68,14 @@ function attach(document, hostID, point) {
     return createNode(document, 'boundaryEvent', host.element.parent, onBorder(host, point ?? usual), hostID);
 }
 
-/** Keeps `incoming` and `outgoing` in step with a sequence flow. */
+/** Keeps `incoming` and `outgoing` in step with a sequence flow. It takes the place of one that the file has lost. */
 function noteEnd(document, nodeID, name, flowID) {
-    document.create(document.tags.get(nodeID), `bpmn:${name}`).text = flowID;
+    const node = document.tags.get(nodeID);
+    const listed = childrenOf(node, `bpmn:${name}`);
+    // A new flow may get the id that the lost one had.
+    const lost =
+        listed.find(tag => referred(tag.text) === flowID) ?? listed.find(tag => !document.tags.has(referred(tag.text)));
+    (lost ?? document.create(node, `bpmn:${name}`)).text = flowID;
 }
 
 const mayLeave = element => isFlowNode(element) && element.type !== 'endEvent' && !element.isTriggeredByEvent;
