@@ -82,7 +82,8 @@ struct Pruning {
         let hasStartEvents = try await needs(of: leftover).hasStartEvents
         guard item.isRetired || hasStartEvents || !isLasting && inventory.canRetire else { return change }
         if !item.isRetired { change.work = .retire(isEssential: hasStartEvents) }
-        change.details.append("it is retired: neither events nor clients start it")
+        let state = item.isRetired ? "is retired" : "is being retired"
+        change.details.append("it \(state): neither events nor clients start it")
         return change
     }
 
