@@ -5,7 +5,7 @@ import unittest
 
 from change_models import boundary, task, timer
 from harness import LONG, PROJECT, SEED, start_thalweg, wait_for
-from projects import Folder, message, model, run_tests, user_task
+from projects import Folder, call, message, model, run_tests, user_task
 
 MAPPED = '<zeebe:ioMapping><zeebe:output source="=value" target="{}"/></zeebe:ioMapping>'
 LOOP = """<multiInstanceLoopCharacteristics><extensionElements><zeebe:loopCharacteristics inputCollection="=[1, 2, 3]"
@@ -158,10 +158,54 @@ class Recording(unittest.TestCase):
         self.assertIn("1 passed", text)
 
     def test_a_test_that_fails_its_replay_says_so(self):
-        self.api.deploy({"lucky.bundle.yaml": '{"name": "lucky", "steps": [{"id": "ticket", "set": "=uuid()"}]}'})
-        result = self.thalweg.cli("test", "record", self.start("lucky"))
+        self.api.deploy({"lucky.bundle.yaml": '{"name": "lucky", "steps": [{"id": "ticket", "set": "=random number()"}]}'})
+        result = self.thalweg.cli("test", "record", key := self.start("lucky"))
         self.assertRegex(result.stderr, "(?s)fails when it is replayed.*variable ticket")
         self.assertRegex(result.stdout, "(?m)^# This test fails")
+        file = Folder(self.addCleanup).path / "lucky.test.yaml"
+        result = self.thalweg.cli("test", "record", key, "--strict", "--output", file, check=False)
+        self.assertEqual((result.returncode, result.stdout), (1, f"wrote {file}, but it fails\n"))
+
+    def test_one_message_or_signal_for_several_elements_and_values_that_differ_in_each_run(self):
+        paid = '<intermediateCatchEvent id="paid"><messageEventDefinition messageRef="m_paid"/></intermediateCatchEvent>'
+        bell = '<intermediateCatchEvent id="bell"><signalEventDefinition signalRef="s"/></intermediateCatchEvent>'
+        made = '<zeebe:output source="=uuid()" target="id"/><zeebe:output source="=string(now())" target="at"/>'
+        made = f'<zeebe:ioMapping>{made}<zeebe:output source="=given" target="given"/></zeebe:ioMapping>'
+        roots = message("paid", "=id") + '<signal id="s" name="bell"/>'
+        files = {
+            "parent.bpmn": model(
+                "parent",
+                "start skipped make and paid bell pause last end, and first end_1, and second end_2",
+                task("make").replace("</extensionElements>", made + "</extensionElements>"),
+                paid,
+                bell,
+                f'<intermediateCatchEvent id="pause">{timer("PT0.1S")}</intermediateCatchEvent>',
+                call("first", "early"),
+                call("second", "late"),
+                roots=roots,
+            ),
+            "early.bpmn": model("early", "start paid bell end", paid, bell, roots=roots),
+            "late.bpmn": model("late", "start slow paid bell end", paid, bell, roots=roots),
+        }
+        self.api.deploy(files)
+        body = {"processDefinitionId": "parent", "variables": {"a": 1}, "startInstructions": [{"elementId": "make"}]}
+        key = self.api.call("POST", "/v2/process-instances", body)["processInstanceKey"]
+
+        def job(kind):
+            return f"/v2/jobs/{wait_for(kind, lambda: self.api.search('/v2/jobs', type=kind))[0]['jobKey']}/completion"
+
+        given = "7d1f0c52-3b7e-4a41-9c55-0e6f2a9b8d13"
+        self.api.call("POST", job("make"), {"variables": {"given": given}})
+        awaited = self.api.search("/v2/message-subscriptions", processInstanceKey=key)[0]["correlationKey"]
+        self.api.call("POST", "/v2/messages/publication", {"name": "paid", "correlationKey": awaited, "timeToLive": 600_000})
+        self.api.call("POST", job("slow"))
+        self.api.call("POST", "/v2/signals/broadcast", {"signalName": "bell"})
+        job("last")
+        self.api.call("POST", f"/v2/process-instances/{key}/cancellation")
+        result = self.thalweg.cli("test", "record", key, "--strict")
+        self.assertIn("'id' holds a value of uuid()", result.stderr)
+        self.assertNotIn(awaited, result.stdout)
+        self.assertRegex(result.stdout.split("expect:")[1], f"(?s)at: .*given: .?{given}")
 
     def test_an_instance_that_a_message_started(self):
         started = self.api.call("POST", "/v2/messages/correlation", {"name": "mail", "variables": {"a": 1}})

@@ -18,6 +18,7 @@ struct RecordCommand: AsyncParsableCommand {
             """
     )
     private static let warning = "This test holds real data. Remove personal data and secrets before you commit it."
+    private static let verdicts = ["PASS": "; it passes", "FAIL": ", but it fails"]
 
     @Argument(help: "The key of the process instance.", transform: KeyArgument.argument)
     var key: KeyArgument
@@ -27,6 +28,9 @@ struct RecordCommand: AsyncParsableCommand {
         help: ArgumentHelp("A new file to write. Default: standard output.", valueName: "file")
     )
     var output: String?
+
+    @Flag(help: "Exit with 1 unless the test passes its replay. It is written either way.")
+    var strict = false
 
     @OptionGroup var common: CommonOptions
 
@@ -48,12 +52,13 @@ struct RecordCommand: AsyncParsableCommand {
             if let output {
                 try Files.write(text.utf8, to: output)
                 try session.show(JSONFields(texts: ["file": output, "replay": replay.outcome]).value) {
-                    ["wrote \(output)" + (replay.notes.isEmpty ? "; it passes" : "")]
+                    ["wrote \(output)" + (Self.verdicts[replay.outcome] ?? ", but could not replay it")]
                 }
             } else {
                 try Console.output(session.isJSON ? test.compactText + "\n" : text)
             }
             for note in notes { Console.note("Warning: " + TerminalText.sanitizedLines(note)) }
+            if strict, replay.outcome != "PASS" { throw ExitCode(ClientFailure.Code.refused.rawValue) }
         }
     }
 
@@ -101,6 +106,8 @@ struct RecordCommand: AsyncParsableCommand {
             let xml = try await Tenant(session: session).content(definition, kind: ItemID.process)
             history.models[definition] = try BPMNParser.parse(xml, resourceName: "model.bpmn", isDeployed: true)
                 .processes
+            if xml.firstRange(of: "now(".utf8) != nil { history.readsClock = true }
+            if xml.firstRange(of: "uuid(".utf8) != nil { history.makesIDs = true }
         }
         for event in history.events where event.member("data")?.member("isTruncated") == .bool(true) {
             let variable = event.detail("variableKey")

@@ -13,6 +13,9 @@ struct InstanceHistory: Sendable {
     var bindings: [JSONValue] = []
     /// By definition key.
     var models: [String: [ProcessModel]] = [:]
+    /// Whether a model calls `now()`, and whether one calls `uuid()`.
+    var readsClock = false
+    var makesIDs = false
     /// The latest values of variables that were too long for their events, by key.
     var longValues: [String: JSONValue] = [:]
 }
@@ -41,17 +44,31 @@ struct Recording {
     private var incidents: [JSONValue] = []
     private var variables = JSONObject()
     private var path: [JSONValue] = []
+    private var generated = GeneratedIDs()
+    /// The correlations that no event has been matched with yet.
+    private var correlations: [JSONValue]
+    /// The step that publishes each message, and its time, by the message's key.
+    private var publications: [String: (step: Int, time: Int64)] = [:]
+    /// The log entry in which each signal last arrived.
+    private var broadcasts: [String: [Substring]] = [:]
 
     init(_ history: InstanceHistory) {
         self.history = history
+        correlations = history.messages
         root = history.instance.text("processInstanceKey")
         jobs = Dictionary(history.jobs.map { ($0.text("jobKey"), $0) }) { $1 }
         clock = Instant.milliseconds(history.instance.text("startDate")) ?? 0
     }
 
     mutating func test() -> JSONValue {
-        for place in history.events.indices { read(at: place) }
+        let startElements = readStartElements()
+        for place in history.events.indices {
+            let count = steps.count
+            read(at: place)
+            if history.makesIDs { noteIDs(at: place, in: steps[count...]) }
+        }
         if let last = history.events.last, hasTimePassed { advance(to: last) }
+        if history.makesIDs { leaveOutGeneratedIDs() }
         let ending = history.events.last { $0.text("subject") == root && $0.eventType.hasPrefix("instance.") }?
             .eventType
         var expect = JSONFields(texts: [
@@ -70,6 +87,7 @@ struct Recording {
             "name": "instance \(root)", "process": history.instance.text("processDefinitionId"),
             "now": history.instance.text("startDate"), "businessId": history.instance.member("businessId")?.stringValue,
         ])
+        test["startBefore"] = startElements.isEmpty ? nil : .array(startElements)
         (test["start"], test["jobs"]) = (start, waiting.isEmpty ? nil : waiting.value)
         (test["steps"], test["expect"]) = (steps.isEmpty ? nil : .array(steps), expect.value)
         return test.value
@@ -97,10 +115,60 @@ struct Recording {
             incidents.append(event)
             open[name(of: event)]?.removeAll { $0 == event.detail("jobKey") }
         case "incident.resolved": resolve(at: place)
-        case "instance.terminated" where event.text("subject") == root: steps.append(.string("cancel"))
+        case "instance.terminated" where event.text("subject") == root:
+            advance(to: event)
+            steps.append(.string("cancel"))
         case "instance.migrated", "instance.changed", "instance.suspended", "job.denied":
             warn("The event \(event.eventType) cannot be replayed, so the test may take another path.")
         default: break
+        }
+    }
+
+    /// The elements at which the instance began, if it skipped its start event.
+    private mutating func readStartElements() -> [JSONValue] {
+        let own = history.events.filter { $0.detail("processInstanceKey") == root }
+        guard let first = own.firstIndex(where: { $0.eventType == "element.activated" }),
+            own[first].detail("elementType") != "startEvent"
+        else { return [] }
+        start = .object(values(own[..<first].filter { Self.isWrite($0) && $0.detail("scopeKey") == root }))
+        let entered = own[first...]
+            .prefix { $0.eventType != "element.completed" && Self.entry(of: $0) == Self.entry(of: own[first]) }
+            .filter { $0.eventType == "element.activated" && $0.detail("elementType") != "startEvent" }
+        let scopes = Set(entered.map { $0.detail("scopeKey") })
+        let ids = entered.filter { !scopes.contains($0.detail("elementInstanceKey")) }.map { $0.detail("elementId") }
+        var seen: Set<String> = []
+        return ids.filter { seen.insert($0).inserted }.map { .string($0) }
+    }
+
+    private mutating func noteIDs(at place: Int, in added: ArraySlice<JSONValue>) {
+        let event = history.events[place]
+        let entry = Self.entry(of: event)
+        if Self.isWrite(event) {
+            let written = value(of: event)
+            generated.note(written: written, in: entry)
+        }
+        for step in added {
+            generated.note(received: step.member("variables") ?? step.member("set") ?? .null, in: entry)
+        }
+    }
+
+    /// Without its correlation key, a message goes to the one key that is awaited.
+    private mutating func leaveOutGeneratedIDs() {
+        generated.note(started: start ?? .null)
+        var kept = JSONObject()
+        for name in variables.keys {
+            let value = variables[name] ?? .null
+            if generated.occur(in: value) {
+                warn("'\(name)' holds a value of uuid(), which differs in each run, so the test does not check it.")
+            } else {
+                kept.set(name, value)
+            }
+        }
+        variables = kept
+        for (place, step) in steps.enumerated() where generated.occur(in: step.member("correlationKey") ?? .null) {
+            var fields = JSONFields(texts: ["message": step.text("message")])
+            for name in ["timeToLive", "variables"] { fields[name] = step.member(name) }
+            steps[place] = fields.value
         }
     }
 
@@ -160,7 +228,7 @@ struct Recording {
         if isStart, element.event == nil { start = .object(values(history.events[..<place].filter(Self.isWrite))) }
         guard ![.intermediateThrowEvent, .endEvent].contains(element.kind) else { return }
         let values = isStart ? values(history.events[..<place].filter(Self.isWrite)) : caught(at: place)
-        if case .signal(let signal)? = element.event, case .literal(let name) = signal.name {
+        if case .signal(let signal)? = element.event {
             // One that the instance threw itself is thrown again.
             let thrown = history.events[..<place].reversed().prefix { Self.entry(of: $0) == Self.entry(of: event) }
             guard
@@ -168,19 +236,41 @@ struct Recording {
                     self.element(of: $0).map { $0.id != element.id && $0.event == element.event } == true
                 })
             else { return }
+            guard case .literal(let name) = signal.name else {
+                return warn("An expression names the signal at '\(element.id)'. Add the step that broadcasts it.")
+            }
+            // One broadcast reaches all that wait for it.
+            guard broadcasts.updateValue(Self.entry(of: event), forKey: name) != Self.entry(of: event) else { return }
             return add(["signal": name], values, at: event)
         }
+        publish(values, to: event)
+    }
+
+    private mutating func publish(_ values: JSONObject, to event: JSONValue) {
         let time = Instant.milliseconds(event.text("time")) ?? 0
-        let message = history.messages.last {
-            $0.text("elementId") == element.id && $0.text("processInstanceKey") == event.detail("processInstanceKey")
-                && Instant.milliseconds($0.text("correlationTime")) ?? 0 <= time
+        func fits(_ row: JSONValue, _ field: String) -> Bool {
+            [field, "elementId"].allSatisfy { row.text($0) == event.detail($0) }
+                && Instant.milliseconds(row.text("correlationTime")) ?? 0 <= time
         }
-        guard let message else { return }
+        // A boundary or start event does not hold its own subscription.
+        let place =
+            correlations.firstIndex { fits($0, "elementInstanceKey") }
+            ?? correlations.firstIndex { fits($0, "processInstanceKey") }
+        guard let place else { return }
+        let message = correlations.remove(at: place)
+        // One message reaches a process and those that it calls, for as long as it is kept.
+        if let first = publications[message.text("messageKey")] {
+            guard time > first.time, var step = steps[first.step].objectValue else { return }
+            step.set("timeToLive", .string("\((time - first.time) / 1_000 + 2)s"))
+            steps[first.step] = .object(step)
+            return
+        }
         add(
             ["message": message.text("messageName"), "correlationKey": message.text("correlationKey")],
             values,
             at: event
         )
+        publications[message.text("messageKey")] = (steps.count - 1, time)
     }
 
     /// A command that begins by changing variables is an operator's, unless it goes on to complete a catch event.
@@ -213,10 +303,10 @@ struct Recording {
         steps.append(step.value)
     }
 
-    /// Gaps of less than a second are left out, unless a timer may have fired in them.
+    /// Gaps of less than a second are left out, unless a timer may have fired in them or a model reads the clock.
     private mutating func advance(to event: JSONValue) {
         let time = Instant.milliseconds(event.text("time")) ?? clock
-        if time - clock >= 1_000 || hasTimePassed && time > clock {
+        if time - clock >= 1_000 || (hasTimePassed || history.readsClock) && time > clock {
             steps.append(JSONFields(texts: ["advance": event.text("time")]).value)
             clock = time
         }
