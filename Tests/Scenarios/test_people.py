@@ -96,6 +96,7 @@ class Ownership:
         self.assertEqual(has(self.join(self.name, password="the password of the second")), (False, False))
 
     def complete_a_task(self, api, name):
+        api.call("GET", ME)
         key = self.task(name)["userTaskKey"]
         api.call("POST", f"/v2/user-tasks/{key}/completion", {})
         return key
@@ -116,6 +117,23 @@ class Ownership:
         own = self.complete_a_task(second, self.name)
         self.assertEqual(self.completed(second), [own])
         self.assertEqual([second.send("GET", f"/v2/user-tasks/{key}")[0] for key in (earlier, own)], [403, 200])
+
+    def test_a_namesake_has_only_the_open_tasks_that_were_given_to_them(self):
+        self.give("task-worker")
+        self.join(self.name).call("GET", ME)
+        tasks = [self.task(self.name), self.task(users=[self.name]), self.task(self.name), self.task(users=[self.name])]
+        assigned, offered, reassigned, reoffered = (task["userTaskKey"] for task in tasks)
+        self.leave(self.name)
+        second = self.join(self.name, password="the password of the second")
+        self.assertEqual(second.search("/v2/user-tasks"), [])
+
+        ADMIN.call("POST", f"/v2/user-tasks/{reassigned}/assignment", {"assignee": self.name, "allowOverride": True})
+        ADMIN.call("PATCH", f"/v2/user-tasks/{reoffered}", {"changeset": {"candidateUsers": [self.name]}})
+        found = {task["userTaskKey"] for task in second.search("/v2/user-tasks")}
+        self.assertEqual(found, {reassigned, reoffered})
+        keys = [assigned, offered, reassigned, reoffered]
+        statuses = [second.send("POST", f"/v2/user-tasks/{key}/completion", {})[0] for key in keys]
+        self.assertEqual(statuses, [403, 403, 204, 204])
 
     def test_a_link_ends_with_its_maker(self):
         self.give("developer")
@@ -189,8 +207,10 @@ class Outsiders(Ownership):
         first = self.complete_a_task(self.join(self.name), self.name)
         renamed = self.rename(self.name, f"new.{self.name}")
         kept = [first, self.complete_a_task(renamed, self.name)]
+        kept.append(self.task(self.name)["userTaskKey"])
         namesake = self.join(self.name, password="the password of the second")
         own = self.complete_a_task(namesake, self.name)
+        renamed.call("POST", f"{OWN}/inbox/tasks/{kept[-1]}/completion", {})
         self.assertEqual([self.completed(renamed), self.completed(namesake)], [sorted(kept), [own]])
 
     def test_batch_operations_stay_with_their_author(self):

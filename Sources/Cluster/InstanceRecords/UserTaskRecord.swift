@@ -43,6 +43,10 @@ package struct UserTaskRecord: Hashable, Sendable {
         set { roles = newValue.isEmpty ? nil : RoleList(names: newValue) }
     }
     private var roles: RoleList?
+    /// When the assignee and the candidate users were last set, if that was after its creation. A name means whoever
+    /// had it then.
+    package var assignedAt: GroupTime?
+    package var offeredAt: GroupTime?
 
     package init(
         key: Key = Key(0),
@@ -121,6 +125,8 @@ extension UserTaskRecord: Record {
         try visitor.field("tenantId", &tenantID)
         try visitor.field("formKey", &formKey, since: 2)
         try visitor.field("candidateRoles", &roles, since: 3)
+        try visitor.field("assignmentDate", &assignedAt, since: 4)
+        try visitor.field("offerDate", &offeredAt, since: 4)
     }
 }
 
@@ -182,6 +188,8 @@ extension View {
             ViewField("businessId", .string, isNullable: true, from: .instance()),
             ViewField("tenantId", .string, in: [.filter, .item]),
             ViewField("candidateRoles", .json, in: .itemIfSet, isAdded: true),
+            ViewField("assignmentDate", .date, in: [], isAdded: true),
+            ViewField("offerDate", .date, in: [], isAdded: true),
         ],
         filters: [
             ("candidateGroup", .listMember("candidateGroups")),

@@ -380,7 +380,7 @@ final class SearchWorld {
                 .integer(instance.definition.version), .of(instance.definition.name),
                 .integer(instance.definition.key), .integer(instance.key), .integer(instance.root),
                 .integer(self.time), completed, due, followUp, .integer(priority), .null, form, .text("{}"),
-                instance.tagsText, instance.business, .text(instance.tenant), .null,
+                instance.tagsText, instance.business, .text(instance.tenant), .null, .null, .null,
             ],
             instance
         )

@@ -32,6 +32,8 @@ package struct NameTerm: Hashable, Sendable, FieldCoded {
         try visitor.field("endDate", &end)
     }
 
+    func contains(_ time: GroupTime) -> Bool { (start.map { $0 <= time } ?? true) && (end.map { time < $0 } ?? true) }
+
     /// The conditions for a date within it.
     package func conditions(on field: Int) -> [SearchFilter] {
         [(start, ComparisonOperator.greaterOrEqual), (end, .less)].compactMap { time, comparison in
@@ -58,7 +60,16 @@ extension Access {
         terms.contains { term in
             guard subject(named: term.name) == actor else { return false }
             guard let time else { return term.end == nil }
-            return (term.start.map { $0 <= time } ?? true) && (term.end.map { time < $0 } ?? true)
+            return term.contains(time)
+        }
+    }
+
+    /// Whether a name that was written at this time meant the caller.
+    package func isNamed(_ text: String, at time: GroupTime) -> Bool {
+        let person = person
+        guard !person.terms.isEmpty else { return isNamed(text) }
+        return terms.contains {
+            $0.contains(time) && Person.list(names(from: $0.name), has: text, ignoresCase: person.ignoresCase)
         }
     }
 }

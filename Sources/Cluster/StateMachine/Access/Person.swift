@@ -58,7 +58,7 @@ package struct Person: Hashable, Sendable {
         String(decoding: text.utf8.map { (65...90).contains($0) ? $0 + 32 : $0 }, as: UTF8.self)
     }
 
-    fileprivate static func list(_ names: [String], has text: String, ignoresCase: Bool) -> Bool {
+    static func list(_ names: [String], has text: String, ignoresCase: Bool) -> Bool {
         guard ignoresCase else { return names.contains { $0.hasSameBytes(as: text) } }
         let (length, wanted) = (text.utf8.count, folded(text))
         return names.contains { $0.utf8.count == length && spellings(of: $0).contains { $0.hasSameBytes(as: wanted) } }

@@ -138,8 +138,8 @@ private struct InboxTask {
 
     /// Whether the caller has to leave it to its assignee.
     var belongsToAnother: Bool {
-        guard let assignee = self.text("assignee") else { return false }
-        return self.call.access?.isNamed(assignee) != true && !self.allows("UPDATE")
+        guard self.text("assignee") != nil else { return false }
+        return self.call.access?.isAssignee(of: self.row.peopleOfTask) != true && !self.allows("UPDATE")
     }
 
     func text(_ field: String) -> String? {

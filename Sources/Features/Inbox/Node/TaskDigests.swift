@@ -78,9 +78,8 @@ struct TaskDigests {
     private static func isMeant(_ recipient: Recipient, by task: UserTaskRecord) -> Bool {
         let names = task.assignee.map { [$0] } ?? task.candidateUsers
         guard let access = recipient.access else { return names.contains(recipient.wish.person) }
-        if names.contains(where: access.isNamed) { return true }
-        guard task.assignee == nil else { return false }
-        return task.candidateGroups.contains(where: access.isInGroup)
+        guard task.assignee == nil else { return access.isAssignee(of: task) }
+        return access.isCandidateUser(of: task) || task.candidateGroups.contains(where: access.isInGroup)
             || task.candidateRoles.contains(where: access.roles.contains)
     }
 
@@ -101,12 +100,16 @@ extension ViewRow {
         func names(_ field: String) -> [String] {
             (try? JSONParser.parse(self.text(field, of: .userTask)))?.arrayValue?.compactMap(\.stringValue) ?? []
         }
+        func date(_ field: String) -> GroupTime? { self.integer(field, of: .userTask).map { GroupTime($0) } }
         let assignee = self.text("assignee", of: .userTask)
         var people = UserTaskRecord(
             assignee: assignee.isEmpty ? nil : assignee,
             candidateUsers: names("candidateUsers"),
-            candidateGroups: names("candidateGroups")
+            candidateGroups: names("candidateGroups"),
+            createdAt: date("creationDate") ?? 0
         )
+        people.assignedAt = date("assignmentDate")
+        people.offeredAt = date("offerDate")
         people.candidateRoles = names("candidateRoles")
         return people
     }

@@ -8,15 +8,20 @@ extension Access {
         guard property != "candidateGroups" else {
             return self.filter(property, of: view, self.groups, ignoresCase: person.groupsIgnoreCase)
         }
-        let present = self.filter(property, of: view, self.names, ignoresCase: person.ignoresCase)
-        guard !person.terms.isEmpty else { return present }
-        // A task that has ended stays with whoever had the name then.
-        let end = view.position("completionDate")
-        let ended = self.terms.map { term in
-            let named = self.filter(property, of: view, self.names(from: term.name), ignoresCase: person.ignoresCase)
-            return SearchFilter.all([named] + term.conditions(on: end))
+        guard !person.terms.isEmpty else {
+            return self.filter(property, of: view, self.names, ignoresCase: person.ignoresCase)
         }
-        return .any([.all([present, .compare(field: end, .exists, values: [.integer(0)])])] + ended)
+        // A name means whoever had it when it was set.
+        let change = view.position(property == "assignee" ? "assignmentDate" : "offerDate")
+        let isUnchanged = SearchFilter.compare(field: change, .exists, values: [.integer(0)])
+        let ways = self.terms.map { term -> SearchFilter in
+            let named = self.filter(property, of: view, self.names(from: term.name), ignoresCase: person.ignoresCase)
+            let atChange = term.conditions(on: change)
+            guard !atChange.isEmpty else { return named }
+            let atCreation = SearchFilter.all([isUnchanged] + term.conditions(on: view.position("creationDate")))
+            return .all([named, .any([.all(atChange), atCreation])])
+        }
+        return .any(ways)
     }
 
     fileprivate func filter(_ property: String, of view: View, _ texts: [String], ignoresCase: Bool) -> SearchFilter {

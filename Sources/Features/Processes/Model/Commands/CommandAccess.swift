@@ -253,8 +253,8 @@ extension Command.CompleteTaskListener {
 extension Command.AssignUserTask {
     /// Claiming assigns a task to the caller, without taking it from another user.
     func authorize(_ access: Access, in state: any GroupState) throws {
-        let holder = try state.userTask(key)?.assignee
-        let isClaim = access.isNamed(assignee) && (!allowOverride || holder.map(access.isNamed) ?? true)
+        let isFree = try state.userTask(key).map { $0.assignee == nil || access.isAssignee(of: $0) } ?? true
+        let isClaim = access.isNamed(assignee) && (!allowOverride || isFree)
         try access.require(isClaim ? "CLAIM" : "UPDATE", task: key, state)
     }
 }
@@ -262,7 +262,7 @@ extension Command.AssignUserTask {
 extension Command.UnassignUserTask {
     /// Unassigning one's own task needs only the permission to claim it.
     func authorize(_ access: Access, in state: any GroupState) throws {
-        let isOwn = try state.userTask(key)?.assignee.map(access.isNamed) ?? false
+        let isOwn = try state.userTask(key).map(access.isAssignee(of:)) ?? false
         try access.require(isOwn ? "CLAIM" : "UPDATE", task: key, state)
     }
 }
@@ -399,11 +399,19 @@ extension Access {
         try require(.process("\(action)_USER_TASK"), on: processID)
     }
 
+    package func isAssignee(of task: UserTaskRecord) -> Bool {
+        task.assignee.map { isNamed($0, at: task.assignedAt ?? task.createdAt) } ?? false
+    }
+
+    package func isCandidateUser(of task: UserTaskRecord) -> Bool {
+        task.candidateUsers.contains { isNamed($0, at: task.offeredAt ?? task.createdAt) }
+    }
+
     /// Whether a permission on the process, or on the people that the task names, allows the action.
     package func allows(_ action: String, on task: UserTaskRecord, of processID: String) -> Bool {
         var properties = [Access.everything]
-        if task.assignee.map(isNamed) ?? false { properties.append("assignee") }
-        if task.candidateUsers.contains(where: isNamed) { properties.append("candidateUsers") }
+        if isAssignee(of: task) { properties.append("assignee") }
+        if isCandidateUser(of: task) { properties.append("candidateUsers") }
         if task.candidateGroups.contains(where: isInGroup) || task.candidateRoles.contains(where: roles.contains) {
             properties.append("candidateGroups")
         }
