@@ -73,6 +73,17 @@ class Dialects(unittest.TestCase):
         conditions = ["100", "1.0e2", "[1,2]", '{"a":1}', {"$neq": "100"}, {"$in": ["100.0", '"100"']}]
         self.assertEqual(list(map(found, conditions)), [[0, 1], [0, 1], [4, 5], [6], [2, 3, 4, 5, 6], [0, 1, 3]])
 
+    def test_schedules_and_cluster_variables_keep_points(self):
+        self.api.deploy({"planned.bpmn": one_task("planned")})
+        schedule = {"processDefinitionId": "planned", "cron": "0 0 29 2 *", "timeZone": "UTC"}
+        self.api.call("PUT", "/thalweg/v1/schedules/planned", schedule | {"variables": {"a": 1.0, "b": 2}})
+        self.api.call("POST", "/thalweg/v1/schedules/planned/runs", {"variables": {"c": [3.0]}})
+        [job] = wait_for("the run's job", lambda: self.activate("planned"))
+        self.assertEqual(repr([job["variables"][name] for name in "abc"]), "[1.0, 2, [3.0]]")
+
+        self.api.call("POST", "/v2/cluster-variables/global", {"name": "rate", "value": 4.0})
+        self.assertEqual([row["value"] for row in self.api.search("/v2/cluster-variables", value="4")], ["4.0"])
+
     def test_only_node_gets_doubles(self):
         self.api.deploy({"double.bpmn": one_task("double")})
         exact = '{"third":0.33333333333333333333,"id":9007199254740993,"text":"0.33333333333333333333"}'

@@ -74,8 +74,9 @@ class WebhookTests(ConnectorCase):
         settings = {"inbound.method": "post", "activationCondition": '=request.body.state = "new"'}
         self.deploy("plain", settings | {"resultExpression": "={id: request.body.id, from: request.params.from}"})
         headers = {"X-Event": "order", "Cookie": "session=1", "Authorization": "Bearer user"}
-        variables = self.started("plain?from=a+b%21", b'{"state": "new", "id": 7}', headers=headers)
-        self.assertEqual((variables["id"], variables["from"]), (7, "a b!"))
+        variables = self.started("plain?from=a+b%21", b'{"state": "new", "id": 7.0}', headers=headers)
+        self.assertEqual(repr((variables["id"], variables["from"])), repr((7, "a b!")))
+        self.assertIsInstance(variables["call"]["request"]["body"]["id"], float)
         seen = variables["call"]["request"]["headers"]
         self.assertEqual([seen.get(name.lower()) for name in headers], ["order", None, None])
         form = {"Content-Type": "application/x-www-form-urlencoded"}

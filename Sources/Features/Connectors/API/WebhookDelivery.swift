@@ -123,7 +123,7 @@ struct WebhookDelivery {
         if webhook.storesUploads { scope.set("documents", .array(try await request.documents())) }
         let members = try expressions.variables(of: .object(scope)).members
         let variables = VariableDocument(
-            members.map { .init(name: $0.key, value: CanonicalJSON.text($0.value.serialized()[...])) }
+            members.map { .init(name: $0.key, value: call.variableText($0.value.serialized())) }
         )
         let correlation =
             if let messageName { try await send(messageName, variables) } else { try await start(variables) }

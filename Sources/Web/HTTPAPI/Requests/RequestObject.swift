@@ -212,10 +212,14 @@ package struct RequestObject {
 
     // MARK: Variables
 
-    /// Any JSON value but null, in canonical form.
+    /// Any JSON value but null, in canonical form but for the points that are kept.
     package func requiredValue(_ name: String) throws(Problem) -> [UInt8] {
         guard let range = self.range(name) else { throw self.mismatch("a value", name, nil) }
-        return CanonicalJSON.text(self.bytes[range])
+        return self.stored(self.bytes[range])
+    }
+
+    private func stored(_ written: ArraySlice<UInt8>) -> [UInt8] {
+        self.keepsPoints ? CanonicalJSON.textKeepingPoints(written) : CanonicalJSON.text(written)
     }
 
     /// An object of variables, each value in canonical form but for the points that are kept.
@@ -243,9 +247,7 @@ package struct RequestObject {
                         + "\(member.key.utf8.count)"
                 )
             }
-            let written = document[member.value]
-            let value = self.keepsPoints ? CanonicalJSON.textKeepingPoints(written) : CanonicalJSON.text(written)
-            entries.append((member.key, value))
+            entries.append((member.key, self.stored(document[member.value])))
         }
         return entries
     }

@@ -81,6 +81,11 @@ extension Call {
         object.keepsPoints = self.keepsPoints
         return object
     }
+
+    /// How valid JSON is stored as a variable's value.
+    package func variableText(_ json: [UInt8]) -> [UInt8] {
+        self.keepsPoints ? CanonicalJSON.textKeepingPoints(json[...]) : CanonicalJSON.text(json[...])
+    }
 }
 
 // MARK: - Commands

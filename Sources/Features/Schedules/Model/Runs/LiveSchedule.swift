@@ -260,10 +260,14 @@ final class LiveSchedule {
             tenantID: row.tenantID,
             businessID: run.runID,
             tag: StartOrder.tagPrefix + row.name,
-            variables: variables.members.map {
-                .init(name: $0.key, value: CanonicalJSON.text($0.value.serialized()[...]))
-            }
+            variables: variables.members.map { .init(name: $0.key, value: storedText(of: $0.value)) }
         )
+    }
+
+    /// Nodes before feature level 4 would not find a number that has kept its point.
+    private func storedText(of value: JSONValue) -> [UInt8] {
+        let text = value.serialized()[...]
+        return transaction.featureLevel >= 4 ? CanonicalJSON.textKeepingPoints(text) : CanonicalJSON.text(text)
     }
 }
 
