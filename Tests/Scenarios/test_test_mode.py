@@ -116,3 +116,4 @@ class OrdinaryServer(unittest.TestCase):
         self.assertIn("was made without --test-mode", refusal(thalweg, "--data", "node1", "--test-mode"))
         self.assertEqual(sorted((thalweg.root / "node1").iterdir()), files)
         self.assertIn("cannot be combined with --auth", refusal(thalweg, "--data", "new", "--test-mode", "--auth"))
+        self.assertIn("a purge removes them", refusal(thalweg, "--data", "new", "--test-mode", "--plugins", "."))

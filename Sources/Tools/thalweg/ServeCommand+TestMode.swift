@@ -12,9 +12,7 @@ import Node
 import PluginsFeature
 import SettingsFeature
 import StateMachine
-import SubscriptionsFeature
 import TestMode
-import TracingFeature
 
 /// `serve --test-mode` (`docs/internals/test-mode.md`).
 extension ServeCommand {
@@ -52,6 +50,13 @@ extension ServeCommand {
         if let (name, _) = others.first(where: \.value) {
             throw ValidationError("--test-mode cannot be combined with \(name).")
         }
+        // The folder would be read again in the middle of each test, and the clock could not go back after that.
+        if plugins.hasFolder {
+            throw ValidationError(
+                "--test-mode cannot be combined with --plugins, because a purge removes them. Install and enable "
+                    + "them at the start of each test."
+            )
+        }
     }
 }
 
@@ -72,13 +77,9 @@ extension ServerRun {
         var api = try apiConfiguration()
         api.spoolPath = "\(plan.folder)/spool"
         api.lastChangeID = plan.changeID
-        api.continuesTraces = given.options[TraceSeed.self] != nil
         api.services[TestServer.self] = plan.server
         let node = try await startNode(configuration)
-        api.services.add(node.services)
-        SubscriptionsFeature.startDeliveries(with: api.services, gate: nil)
-        TracingFeature.startExport(with: api.services)
-        let runner = options.runner.runner(of: node, &api, hasTenants: false, logger)
+        let runner = startFeatures(of: node, configuration, in: &api, gate: nil)
         return await TestNode(node, plan) { [api] commands in
             // Only that of the first node ever listens.
             let server = HTTPAPI.makeServer(
@@ -95,8 +96,7 @@ extension ServerRun {
                     stop.serverListens()
                 }
             )
-            let watcher = options.plugins.watcher(backend: server.backend, logger: logger)
-            return TestNode.Front(api: server, services: [watcher].compactMap { $0 } + runner) { port in
+            return TestNode.Front(api: server, services: runner) { port in
                 announce(port, to: node, of: api)
             }
         }

@@ -44,14 +44,11 @@ struct ServerRun {
         let host = options.host
         try SetupFeature.renewCertificate(data: data)
         var api = try apiConfiguration()
-        api.continuesTraces = configuration.options[TraceSeed.self] != nil
         let ftps = try options.ftps.settings(beside: api)
         try options.grpc.checkPort(beside: api)
         let directory = try options.ldap.directory(hasLogin: options.login.auth)
         let node = try await startNode(configuration)
         guard try await options.awaitSettings(of: node, until: stop) else { return }
-        api.services.add(node.services)
-        TracingFeature.startExport(with: api.services)
         let gate: Gatekeeper?
         do {
             let isLocal = options.access.isLocal(host: host)
@@ -60,8 +57,7 @@ struct ServerRun {
             await node.stop()
             throw ServeFailure("thalweg cannot start: \(error)")
         }
-        SubscriptionsFeature.startDeliveries(with: api.services, gate: gate)
-        let ownRunner = options.runner.runner(of: node, &api, hasTenants: options.login.multiTenancy, logger)
+        let ownRunner = startFeatures(of: node, configuration, in: &api, gate: gate)
         let restartMonitor = RestartMonitor(node: node, data: data, stop: stop, logger: logger)
         if options.drills.allowDrillFaults { api.services[FaultHost.self] = restartMonitor.faultHost }
         let server = HTTPAPI.makeServer(
@@ -102,6 +98,22 @@ struct ServerRun {
             throw listenFailure("\(error)")
         }
         try restartMonitor.restart?.perform()
+    }
+
+    /// What every node needs between its start and that of its API, also in test mode.
+    ///
+    /// - Returns: the services of the node's own runner.
+    func startFeatures(
+        of node: ThalwegNode,
+        _ configuration: NodeConfiguration,
+        in api: inout HTTPAPIConfiguration,
+        gate: Gatekeeper?
+    ) -> [any Service] {
+        api.continuesTraces = configuration.options[TraceSeed.self] != nil
+        api.services.add(node.services)
+        TracingFeature.startExport(with: api.services)
+        SubscriptionsFeature.startDeliveries(with: api.services, gate: gate)
+        return options.runner.runner(of: node, &api, hasTenants: options.login.multiTenancy, logger)
     }
 
     func printAddress(_ port: Int, isSecure: Bool) {

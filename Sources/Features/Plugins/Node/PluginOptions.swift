@@ -26,6 +26,8 @@ package struct PluginOptions: ParsableArguments, Sendable {
     )
     var pluginPublisher: [String] = []
 
+    package var hasFolder: Bool { self.plugins != nil }
+
     package init() {}
 
     package func validate() throws {
