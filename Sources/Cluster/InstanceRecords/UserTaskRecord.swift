@@ -196,7 +196,7 @@ extension View {
             ("candidateRole", .listMember("candidateRoles")),
             ("candidateUser", .listMember("candidateUsers")),
             ("processInstanceVariables", .variables(.variable)),
-            ("localVariables", .unsupported),
+            ("localVariables", .localVariables(.variable)),
             ("tags", .tags),
         ],
         allowsAlternatives: true

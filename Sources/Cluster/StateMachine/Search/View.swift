@@ -197,6 +197,8 @@ package enum ViewFilter: Sendable {
     case related(View, String)
     /// `[{name, value}]`: the process instance has all these variables, which are rows of the view.
     case variables(View)
+    /// The same, in the scope of a user task.
+    case localVariables(View)
     /// The process instance carries all these tags.
     case tags
     /// The JSON array in this field has the text as an element.

@@ -13,16 +13,7 @@ enum UserTaskRoutes {
     ]
 
     static let routes: [Route] = [
-        Route(
-            .POST,
-            "/v2/user-tasks/search",
-            "Search user tasks",
-            needs: .login,
-            audit: .userTask,
-            takes: .search(.userTask),
-            query: ["consistency?": .consistency],
-            gives: .page(.userTask)
-        ) { try await $0.search(.userTask, schema: .userTask) },
+        Route.search("/v2/user-tasks/search", .userTask, needs: .login, audit: .userTask),
         Route.row("/v2/user-tasks/{userTaskKey}", .userTask, needs: .login, audit: .userTask),
         Route(
             .PATCH,
@@ -201,8 +192,6 @@ extension RequestObject {
 }
 
 extension SearchSchema {
-    static let userTask = SearchSchema.of(.userTask).supporting("localVariables", by: .localVariables(.variable))
-
     /// The variables that one user task sees.
     static let userTaskVariable = SearchSchema(.variable, filters: ["name"])
 }

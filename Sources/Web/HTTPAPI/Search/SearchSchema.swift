@@ -40,7 +40,7 @@ package struct SearchSchema: Sendable {
     }
 
     let view: View
-    private(set) var filters: [(name: String, rule: Rule)]
+    let filters: [(name: String, rule: Rule)]
     /// Field nil: documented, but null in every row, so it orders nothing.
     let sorts: [(name: String, field: Int?)]
     let items: [(name: String, source: Source)]
@@ -79,13 +79,6 @@ package struct SearchSchema: Sendable {
             shown.map { ($0.element.name, .field($0.offset, $0.element.type)) }
             + view.items.map { ($0.name, Source($0.content, view)) }
     }
-
-    /// The same schema, for a route that has a filter which the view alone does not support.
-    package func supporting(_ name: String, by rule: Rule) -> SearchSchema {
-        var schema = self
-        schema.filters = self.filters.filter { $0.name != name } + [(name, rule)]
-        return schema
-    }
 }
 
 extension SearchSchema.Rule {
@@ -95,6 +88,7 @@ extension SearchSchema.Rule {
         case .constant(let word, let words): self = .constant(word, words: words)
         case .related(let other, let field): self = .related(other, other.position(field))
         case .variables(let other): self = .variables(other)
+        case .localVariables(let other): self = .localVariables(other)
         case .tags: self = .tags
         case .listMember(let field): self = .listMember(view.position(field))
         case .unsupported: self = .unsupported
