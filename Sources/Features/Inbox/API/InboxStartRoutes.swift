@@ -27,7 +27,8 @@ enum InboxStartRoutes {
             let own =
                 view.oneOf(access?.tenants, "tenantId")
                 + view.oneOf(access?.resources(.createInstance), "processDefinitionId")
-            return try await call.seeingAll.search(view, within: .all(own + [view.equals("state", .text("ACTIVE"))]))
+            let startable = try await [view.equals("state", .text("ACTIVE"))] + notRetired(call)
+            return try await call.seeingAll.search(view, within: .all(own + startable))
         },
         Route(
             .POST,
@@ -76,6 +77,16 @@ enum InboxStartRoutes {
             return try await FormFiles(call, tenantID: process.tenantID).upload(to: process.form()?.form)
         },
     ]
+
+    /// Leaves out retired versions. Beyond the limit the oldest are listed again, and their start is refused.
+    private static func notRetired(_ call: Call) async throws -> [SearchFilter] {
+        guard await call.backend.status.clusterStatus().featureLevel >= 4 else { return [] }
+        let (view, key) = (View.retiredDefinition, "processDefinitionKey")
+        let newestFirst = SearchSort(field: view.position(key), isDescending: true)
+        let rows = try await call.seeingAll.page(SearchRequest(view: view, sort: [newestFirst], limit: 10_000)).rows
+        let keys = rows.map { $0.values[view.position(key)] }
+        return keys.isEmpty ? [] : [.compare(field: View.processDefinition.position(key), .notIn, values: keys)]
+    }
 
     @Sendable
     private static func start(_ call: Call) async throws -> Response {

@@ -63,6 +63,20 @@ export async function latestVersion(reader, { processDefinitionId, tenantId }) {
     return (await reader.search(definitionsPath, filter, { limit: 1 })).items[0];
 }
 
+/** The keys of those versions that are retired, and so cannot be started. */
+export async function retiredAmong(reader, { about }, definitions) {
+    const keys = definitions.map(one => one.processDefinitionKey);
+    if (keys.length === 0 || !(about?.featureLevel >= 4)) return new Set();
+    const filter = { processDefinitionKey: { $in: keys } };
+    const { items } = await reader.search('/thalweg/v1/retired-definitions/search', filter, { limit: keys.length });
+    return new Set(items.map(one => one.processDefinitionKey));
+}
+
+/** For pages that have loaded `retired`: the sign of a retired version, or else nothing. */
+export const retiredSign = ({ data }, { processDefinitionKey }) =>
+    data.retired.has(processDefinitionKey) &&
+    h('span', { class: 'sign is-ended', title: t('process.retired-hint') }, t('process.retired'));
+
 /** Says of each run whether it `hasFailed` for good. */
 export async function markFailures(reader, runs) {
     const ended = runs.filter(run => run.state === 'TERMINATED');

@@ -18,8 +18,9 @@ const shownRuns = 10;
 const nameOf = bundle => bundle.processDefinitionId;
 
 const runButton = (console, bundle, kind) =>
-    mayOnInstances(console, 'CREATE', nameOf(bundle)) &&
-    button(t('runs.start'), () => askToRun(console, bundle), { kind });
+    bundles.retiredSign(console, bundle) ||
+    (mayOnInstances(console, 'CREATE', nameOf(bundle)) &&
+        button(t('runs.start'), () => askToRun(console, bundle), { kind }));
 
 /** The way to the editor, for those who may use it. */
 export const editorLink = (console, text, key, query, kind = '') =>
@@ -43,7 +44,8 @@ const list = {
         const found = await reader.search(bundles.definitionsPath, filter, page);
         const items = found.items.filter(bundle => !bundles.isHelper(bundle));
         const last = await bundles.lastRuns(reader, items, {}, console.data?.last);
-        return { items, page: found.page, length: found.items.length, last };
+        const retired = await bundles.retiredAmong(reader, console, items);
+        return { items, page: found.page, length: found.items.length, last, retired };
     },
     actions: console => editorLink(console, t('bundles.new'), 'new-bundle', {}, 'primary'),
     columns: console => [
@@ -65,6 +67,7 @@ async function load(reader, console) {
     const earlier = { ...own, state: 'ACTIVE', hasIncident: true, processDefinitionVersion: { $lt: item.version } };
     return allOf({
         item,
+        retired: bundles.retiredAmong(reader, console, [item]),
         failed: reader.count(bundles.runsPath, earlier),
         outline: outlineOf(reader, item.processDefinitionKey),
         runs: bundles.searchRuns(reader, [item], own, { limit: shownRuns, sort: bundles.newestFirst }),

@@ -1,6 +1,7 @@
 // One version of a process: its diagram with all that runs on it.
 
 import { allOf, command } from '../api.mjs';
+import { retiredAmong, retiredSign } from '../bundles.mjs';
 import { isFlowNode } from '../diagram/model.mjs';
 import { drawing } from '../drawing.mjs';
 import { h } from '../element.mjs';
@@ -65,7 +66,8 @@ async function shownOn(reader, { key, query }, { model }, versions) {
     return { activity: after, legend, second: { definition, drawn, activity: before } };
 }
 
-async function load(reader, { route, data }) {
+async function load(reader, console) {
+    const { route, data } = console;
     const { key, query } = route;
     const find = () => reader.find(`/v2/process-definitions/${encodeURIComponent(key)}`);
     // A version never changes; that it is still there, the list of versions says.
@@ -75,14 +77,15 @@ async function load(reader, { route, data }) {
     const drawn = await modelOf(reader, key);
     const newest = { limit: 200, sort: { field: 'version', order: 'DESC' } };
     const listing = reader.search('/v2/process-definitions/search', { processDefinitionId, tenantId }, newest);
-    const { versions, instances, shown } = await allOf({
+    const { versions, instances, retired, shown } = await allOf({
+        retired: retiredAmong(reader, console, [definition]),
         versions: listing.then(({ items }) => items),
         instances: reader.count('/v2/process-instances/search', { processDefinitionKey: key, state: running }),
         shown: shownOn(reader, route, drawn, listing),
     });
     if (!versions.some(item => item.processDefinitionKey === key) && !(await find())) return {};
     shown.second ??= await calledBy(reader, drawn.model?.elements.get(query.element), tenantId);
-    return { definition, drawn, versions, instances, ...shown };
+    return { definition, drawn, versions, instances, retired, ...shown };
 }
 
 const deletion = (console, definition) => ({
@@ -116,6 +119,7 @@ function actions(console) {
             may(console, 'BATCH READ') &&
             button(t('bulkchange.title'), () => console.go(linkTo('migration', undefined, { from: key }))),
         mayOnInstances(console, 'CREATE', id) &&
+            !console.data.retired.has(key) &&
             button(t('process.start'), () => askToStart(console, definition), { kind: 'primary' }),
     ];
 }
@@ -144,6 +148,7 @@ function view(console) {
             title: definition.name ?? id,
             above: h('a', { href: '#/processes' }, t('page.processes')),
             below: [
+                console.data.retired.has(definition.processDefinitionKey) && [retiredSign(console, definition), ' · '],
                 h('code', null, id),
                 ' · ',
                 definition.resourceName,

@@ -1,6 +1,7 @@
 // The processes that are deployed, and how new ones come.
 
 import { command } from '../api.mjs';
+import { retiredAmong, retiredSign } from '../bundles.mjs';
 import { h } from '../element.mjs';
 import { total } from '../figures.mjs';
 import { byPlace, containing, filterBar, pageAt, pager, textFilter } from '../lists.mjs';
@@ -10,18 +11,20 @@ import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { running } from './selection.mjs';
 
-async function load(reader, { route: { query } }) {
+async function load(reader, console) {
+    const { query } = console.route;
     const { items, page } = await reader.search(
         '/v2/process-definitions/search',
         { isLatestVersion: true, processDefinitionId: query.id && containing(query.id) },
         { ...pageAt(query), sort: { field: 'processDefinitionId' } },
     );
     const ids = items.map(item => item.processDefinitionId);
-    const [instances, incidents] = await Promise.all([
+    const [instances, incidents, retired] = await Promise.all([
         reader.tally('/v2/process-instances/search', { state: running }, 'processDefinitionId', ids),
         reader.tally('/v2/incidents/search', { state: 'ACTIVE' }, 'processDefinitionId', ids),
+        retiredAmong(reader, console, items),
     ]);
-    return { items, page, instances, incidents };
+    return { items, page, instances, incidents, retired };
 }
 
 const tenantOf = console => console.local.tenant ?? usualTenant(console);
@@ -107,15 +110,15 @@ function view(console) {
             columns: [
                 {
                     title: t('column.name'),
-                    cell: item =>
+                    cell: item => [
                         h(
                             'a',
-                            {
-                                class: 'row-link',
-                                href: linkTo('process', item.processDefinitionKey),
-                            },
+                            { class: 'row-link', href: linkTo('process', item.processDefinitionKey) },
                             item.name ?? item.processDefinitionId,
                         ),
+                        ' ',
+                        retiredSign(console, item),
+                    ],
                 },
                 { title: t('column.id'), cell: item => h('code', null, item.processDefinitionId) },
                 ...(console.about.hasTenants ? [{ title: t('column.tenant'), cell: item => item.tenantId }] : []),

@@ -109,6 +109,11 @@ export const workTexts = {
         '{count|Ein Modell ist|Alle Modelle sind} bereitgestellt.',
     ],
     'process.start': ['Start an instance', 'Instanz starten'],
+    'process.retired': ['Retired', 'Stillgelegt'],
+    'process.retired-hint': [
+        'This version is retired. Deploy it again to start it.',
+        'Diese Version ist stillgelegt. Stellen Sie sie erneut bereit, um sie zu starten.',
+    ],
     'process.start-title': ['Start “{name}”', '„{name}“ starten'],
     'process.started': ['The instance has started.', 'Die Instanz hat begonnen.'],
     'process.running': [
