@@ -81,7 +81,7 @@ class SavingTests(BrowserTest):
         expect(page.locator("ins")).to_contain_text("Second")
         self.look(page, "versions")
         press(page, "Restore")
-        tick(dialog.get_by_label("Use my version anyway"))
+        tick(dialog.get_by_label("I have checked these changes"))
         answer(page, "Restore")
         expect(page.locator(".heading")).to_contain_text("The latest version is 4")
         expect(page.locator(".code-block")).to_contain_text("Second")

@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { load } from './site.mjs';
 
 const { asGiven, declaredForm } = await load('declared.mjs');
+const { alike, differenceOf } = await load('difference.mjs');
 const { mergedDrafts, rebased } = await load('form/merging.mjs');
 const { serialized } = await load('json.mjs');
 
@@ -99,4 +100,14 @@ test('a page takes the reader’s choices to another node, and stays while somet
     Object.assign(globalThis, { location: visited[0], localStorage: storage(arrived) });
     keepChoices();
     assert.deepEqual([visited[0].origin, visited[0].hash, arrived], [other, '#/editor', chosen]);
+});
+
+test('a form that was indented anew differs only in its values', () => {
+    const changed = (...texts) =>
+        differenceOf(...alike(...texts)).flatMap(({ sign, text }) => (sign === ' ' ? [] : sign + text.trim()));
+    const older = '{"id": "a", "validate": {"min": 1, "max": 80}}\n';
+    const indented = max => JSON.stringify({ id: 'a', validate: { min: 1, max } }, null, 4);
+    assert.deepEqual(changed(older, indented(90)), ['-"max": 80', '+"max": 90']);
+    assert.deepEqual(alike(older, indented(80)), [older, indented(80)]);
+    assert.deepEqual(alike(older, 'name: a\n'), [older, 'name: a\n']);
 });

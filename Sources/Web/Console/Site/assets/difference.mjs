@@ -1,6 +1,7 @@
 // The difference between two texts, line by line.
 
 import { h } from './element.mjs';
+import { isJSON, spread } from './json.mjs';
 import { t } from './text.mjs';
 
 const shownLines = 2_000;
@@ -64,9 +65,17 @@ export function hunksOf(rows) {
     return hunks;
 }
 
+/** Two texts of JSON get one layout, or an editor's new indentation would bury the changes. */
+export function alike(older, newer) {
+    const texts = [older, newer].map(text => text.trim());
+    if (!texts.every(isJSON)) return [older, newer];
+    const [one, other] = texts.map(spread);
+    return one === other ? [older, newer] : [one, other];
+}
+
 /** The changed lines as a page shows them; nothing if there are none. */
 export function lineChanges(older, newer) {
-    const all = hunksOf(differenceOf(older, newer));
+    const all = hunksOf(differenceOf(...alike(older, newer)));
     let room = shownLines;
     const line = ({ sign, text, line: number }) =>
         h(

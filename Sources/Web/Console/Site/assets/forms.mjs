@@ -89,6 +89,7 @@ function isFilled(values, { name, options, type, isOptional, isValid, isShown })
  *     `lines`, `ticks` or `heading`. The rest are attributes. A `number` is sent as JSON writes it.
  * @param {string} [form.typed] what has to be typed first, for what cannot be undone
  * @param {object[]} [form.changes] those of a `Conflict` that is known already. `send` may throw a further one
+ * @param {string} [form.consent] the words with which the reader agrees to them
  * @param {(values: Record<string, string>) => Promise<*>} form.send
  * @param {string | ((result: *) => string)} form.done what to say then
  * @param {(result: *) => void} [form.then]
@@ -127,7 +128,7 @@ export function askForm(console, form) {
         const isDone = await console.act(action, done);
         if (isDone) then?.(result);
     };
-    const consent = { name: 'isReplacing', label: t('conflict.replace'), type: 'checkbox' };
+    const consent = { name: 'isReplacing', label: form.consent ?? t('conflict.replace'), type: 'checkbox' };
     // In a long dialog it would be out of sight.
     const mount = node => node.scrollIntoView();
     const conflict = () => changes.length > 0 && h('div', { key: 'conflict', mount }, changes, keyed(consent));

@@ -21,8 +21,8 @@ const mayRead = (console, kind, id) =>
 /** `changes` has what the reader must agree to, and `basedOn` the versions that were looked at for that. */
 export class Deployment {
     /** @param {{name: string, content: string | Uint8Array, kind?: string, ids?: string[], base?: object}[]} files */
-    constructor(console, files) {
-        Object.assign(this, { console, files });
+    constructor(console, files, warning = 'editor.supersedes') {
+        Object.assign(this, { console, files, warning });
     }
 
     async review(reader, tenantId) {
@@ -39,7 +39,7 @@ export class Deployment {
                 basedOn.push(`${kind}:${about.id}@${about.version}`);
                 if (!latest || known.has(latest.text)) continue;
                 known.add(latest.text);
-                changes.push(change(t('editor.supersedes', about), latest.text, text));
+                changes.push(change(t(this.warning, about), latest.text, text));
             }
         }
         return Object.assign(this, { tenantId, basedOn, changes });

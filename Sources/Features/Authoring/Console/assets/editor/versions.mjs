@@ -33,11 +33,13 @@ function askToRestore(console, kind) {
     const { files: [file, ...imports], version } = console.data;
     const name = console.route.key;
     const own = { ...file, kind, ids: kind === 'form' ? [name] : undefined };
-    const review = reader => new Deployment(console, [own, ...imports]).review(reader, tenantOf(console));
+    const review = reader =>
+        new Deployment(console, [own, ...imports], 'editor.restore-changes').review(reader, tenantOf(console));
     return askLoaded(console, review, deployment => ({
         title: t('editor.restore'),
         text: t('editor.restore-text', { name, version }),
         changes: deployment.changes,
+        consent: t('editor.restore-consent'),
         send: () => deployment.send(),
         done: t('editor.deployed'),
         then: () => console.filter({ version: undefined }),

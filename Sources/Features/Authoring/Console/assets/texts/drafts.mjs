@@ -18,6 +18,11 @@ export const draftTexts = {
         'Version {version} of {name} is deployed again, and becomes the latest.',
         'Version {version} von {name} wird erneut bereitgestellt und damit zur neuesten.',
     ],
+    'editor.restore-changes': [
+        'Compared with version {version} of {id}, which is the latest, this changes:',
+        'Gegenüber der neuesten Version {version} von {id} ändert sich dies:',
+    ],
+    'editor.restore-consent': ['I have checked these changes', 'Ich habe diese Änderungen geprüft'],
     'editor.versions': ['Versions', 'Versionen'],
     'editor.version-deleted': ['This version was deleted.', 'Diese Version wurde gelöscht.'],
 };
