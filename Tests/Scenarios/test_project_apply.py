@@ -301,6 +301,14 @@ class Tenants(Case):
         folder.write(files)
         self.assertEqual(self.differs(folder), 0)
 
+    def test_a_caller_who_cannot_see_the_tenant_is_warned(self):
+        folder = Folder(self.addCleanup, {"blind.bpmn": model("blind", "start end")}, "blind")
+        self.api.call("POST", "/v2/users", {"username": "blind"})
+        self.api.call("PUT", "/v2/tenants/%3Cdefault%3E/users/blind")
+        token = self.api.call("POST", "/thalweg/v1/tokens", {"username": "blind"})["token"]
+        with mock.patch.dict(self.thalweg.environment, THALWEG_TOKEN=token):
+            self.assertRegex(self.thalweg.cli("apply", folder, "--dry-run").stderr, "may be wrong.*READ on RESOURCE")
+
 
 class Exporting(Case):
     def test_an_export_makes_another_server_the_same(self):

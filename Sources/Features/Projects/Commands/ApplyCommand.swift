@@ -52,7 +52,14 @@ package struct ApplyCommand: AsyncParsableCommand {
             else {
                 throw ClientFailure.usage("\(folder) has no resources and no settings. Check the path")
             }
-            let own = try project.unusedValues(environment) + plan.warnings.map { $0 + "." }
+            var own = try project.unusedValues(environment) + plan.warnings.map { $0 + "." }
+            let missing = try await plan.inventory.tenant.missingReadPermissions()
+            if !missing.isEmpty {
+                own.append(
+                    "the plan may be wrong, since you cannot see all of the tenant. Ask an administrator for "
+                        + missing.joined(separator: ", ") + "."
+                )
+            }
             let warnings =
                 Project.warnings(of: plan.contents.resources, plan.contents.settings)
                 + own.map { FileWarning("warning: \($0)", in: Project.manifestName) }

@@ -21,6 +21,32 @@ struct Tenant {
         return try await session.all(path, root: root, where: .object(conditions))
     }
 
+    /// The permissions that the caller lacks for seeing all resources and instances. Searches hide the rest silently.
+    func missingReadPermissions() async throws -> [String] {
+        let path = "/authentication/me/authorizations"
+        let own: [JSONValue]
+        do {
+            let probe = SearchRequest(collection: path, subject: "your permissions").page(limit: 1)
+            guard try await session.connection.send(probe).member("authorizationsEnabled") == .bool(true) else {
+                return []
+            }
+            own = try await session.all(path + "/search", where: .object(JSONObject()))
+        } catch let failure as ClientFailure where [401, 403, 404].contains(failure.status ?? 0) {
+            return []
+        }
+        let needed = [
+            ("READ", "RESOURCE"), ("READ_PROCESS_DEFINITION", "PROCESS_DEFINITION"),
+            ("READ_PROCESS_INSTANCE", "PROCESS_DEFINITION"),
+        ]
+        return needed.filter { permission, type in
+            !own.contains {
+                $0.text("resourceType") == type && $0.text("resourceId") == "*"
+                    && $0.member("permissionTypes")?.arrayValue?.contains(.string(permission)) == true
+            }
+        }
+        .map { "\($0.0) on \($0.1)" }
+    }
+
     // MARK: Resources
 
     /// Sorted by id.
