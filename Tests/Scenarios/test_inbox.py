@@ -169,6 +169,35 @@ class Inbox(unittest.TestCase):
         mails = self.api.search("/v2/variables", name="to")
         self.assertEqual({one["value"] for one in mails}, {'"mona@example.com"'})
 
+    def test_the_mail_of_a_namesake_leaves_out_earlier_tasks(self):
+        def assigned():
+            key = self.task("secret")
+            self.api.call("POST", f"/v2/user-tasks/{key}/assignment", {"assignee": "nina"})
+            self.addCleanup(self.api.call, "DELETE", f"/v2/user-tasks/{key}/assignee")
+            return key
+
+        def told():
+            mails = self.api.search("/v2/variables", name="to", value='"nina@example.com"')
+            scopes = {"$in": ["1"] + [one["processInstanceKey"] for one in mails]}
+            lists = self.api.search("/v2/variables", scopeKey=scopes, name="overdueTasks")
+            return [task["key"] for one in lists for task in json.loads(one["value"])]
+
+        name = "thalweg-task-mail.bundle.yaml"
+        self.api.deploy({name: (PROJECT / "docs/examples/mail" / name).read_text()})
+        self.worker("nina")
+        earlier = assigned()
+        self.api.call("DELETE", "/v2/users/nina")
+        nina = self.worker("nina")
+        own = assigned()
+        path, wish = f"{INBOX}/mail", {"overdueTasks": True, "address": "nina@example.com"}
+        nina.call("PUT", path, wish)
+        self.addCleanup(nina.call, "PUT", path, {})
+        for key in [earlier, own]:
+            self.api.call("PATCH", f"/v2/user-tasks/{key}", {"changeset": {"dueDate": datetime.now(UTC).isoformat()}})
+        nina.call("PUT", path, wish)
+
+        self.assertEqual(wait_for("the mail", told), [own])
+
     def test_the_filters_offer_all_that_the_caller_may_read(self):
         for number in range(260):
             self.site.begin("many", team=f"team{number // 100}")

@@ -126,27 +126,48 @@ struct TaskMailRounds {
         guard let registry = await identities?.inForce(isStrict: true) else {
             throw QueryError(.unavailable, "the permissions cannot be confirmed")
         }
+        let present = Set(registry.present.map(\.key))
         return wishes.compactMap { wish in
             guard let saved = wish.savedAccess.first else { return TaskDigests.Recipient(wish: wish, access: nil) }
             var recipient = TaskDigests.Recipient(wish: wish, access: saved)
             let address: String?
             if saved.hasOtherNames {
-                guard let person = registry.owner(saved.subject, key: saved.accountKey), !person.isGone else {
+                guard let row = registry.owner(saved.subject, key: saved.accountKey), present.contains(row.key) else {
                     return nil
                 }
-                address = person.email
+                recipient.access = Self.access(saved, namedAs: row, in: registry)
+                address = row.email
             } else {
                 let root = EntityID(.user, saved.subject)
                 guard let account = registry[root], account.accountKey == saved.accountKey else { return nil }
                 let (all, hasTenants) = (registry.closure(of: [root]), node.configuration.hasTenants)
+                var person = Person()
+                if let start = account.namedSince { person.terms = [NameTerm(root.name, start: start)] }
                 recipient.access =
                     registry.access(ofClosure: all, subject: root.name, userName: root.name, hasTenants: hasTenants)
                     .with(roles: all.filter { $0.kind == .role }.map(\.name))
+                    .with(accountKey: account.accountKey, person: person)
                 address = account.email
             }
             if let address, !address.isEmpty { recipient.wish.address = address }
             return recipient
         }
+    }
+
+    /// The saved permissions under the person's present names, since a former one may be somebody else's by now.
+    private static func access(_ saved: Access, namedAs row: PersonRecord, in registry: IdentityRegistry) -> Access {
+        var person = registry.person(named: row.name, row, ignoresCase: saved.person.ignoresCase)
+        person.groupsIgnoreCase = saved.person.groupsIgnoreCase
+        let renamed = Access(
+            subject: row.subject,
+            isAdministrator: saved.isAdministrator,
+            grants: saved.grants,
+            tenants: saved.tenants,
+            isConfined: saved.isConfined,
+            userName: row.name,
+            groups: saved.groups
+        )
+        return renamed.with(accountKey: row.key, person: person)
     }
 
     private func start(_ runs: [(tenantID: String, inputs: JSONObject)], andStore reached: TaskMailPosition)
