@@ -200,5 +200,5 @@ class RecoveryGuideTests(unittest.TestCase):
             trial = Client(self.machines, machine, f"http://127.0.0.1:{self.trial_port}")
             self.assertEqual(trial.states(), self.earlier)
             self.assertEqual(trial.activate(), [])
-        elif re.search("until |switch-over", commands.replace("--until", "")):
+        elif re.search("until |status --wait|switch-over", commands.replace("--until", "")):
             self.ledger.work(self.client(machine))
