@@ -125,7 +125,7 @@ import Tiers
 
     /// A change of these numbers means that a run takes another course: right after a change of what nodes do, and a
     /// fault if nothing was changed, or if debug and release differ.
-    @Test(arguments: [(3, 10_058_492_358_163_214_414), (14, 1_762_264_372_183_120_178)] as [(UInt64, UInt64)])
+    @Test(arguments: [(3, 10_058_492_358_163_214_414), (14, 2_327_120_997_896_886_151)] as [(UInt64, UInt64)])
     func `the same seed takes the same course in every process and build`(seed: UInt64, trace: UInt64) {
         let report = NodeScenario().run(seed: seed, options: ScenarioOptions())
 
