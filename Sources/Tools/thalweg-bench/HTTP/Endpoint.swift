@@ -7,11 +7,16 @@ struct Endpoint: Hashable {
     var isEncrypted = false
     /// Sent with each request.
     var token: String?
+    var timeoutSeconds = 60.0
 
     var address: HTTPAddress { HTTPAddress(host: self.host, port: self.port) }
 
     func connect() throws -> HTTPConnection {
-        let connection = HTTPConnection(self.address, timeoutSeconds: 60, isEncrypted: self.isEncrypted)
+        let connection = HTTPConnection(
+            self.address,
+            timeoutSeconds: self.timeoutSeconds,
+            isEncrypted: self.isEncrypted
+        )
         try connection.connect()
         return connection
     }

@@ -90,7 +90,8 @@ struct JobsMeasurement {
             errors: self.launcher.logPath
         )
         defer { runner.kill() }
-        let client = try SequentialClient(port: server.port)
+        // Ten million rows take minutes.
+        let client = try SequentialClient(Endpoint(port: server.port, timeoutSeconds: 600))
         try server.awaitReadiness()
         _ = try Self.run("transform: {expression: '1'}", client)
         return try body(files, client, server.processID, runner.identifier)
