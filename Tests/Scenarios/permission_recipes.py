@@ -76,6 +76,13 @@ def sign_on(site, _):
     return Sample(body=body, headers=headers)
 
 
+@recipe(r"DELETE .*/job-limits/connections/\{name}")
+def limited_connection(site, _):
+    name = site.parameter("connections", "name")
+    site.admin.call("PUT", f"{OWN}/job-limits/connections/{name}", {"concurrency": 1000})
+    return Sample([name])
+
+
 @recipe(r"DELETE .*/people/\{name}")
 def known_person(site, _):
     name = site.fresh()

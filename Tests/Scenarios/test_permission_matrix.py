@@ -119,7 +119,8 @@ def rest_rows(site):
             samples.pop(name, None)
         if caller is site.admin and status >= 300:
             site.refusals[name] = result
-        return cell(status, result)
+        # Whether the answer lists a backup depends on how fast the previous caller's was made.
+        return cell(status, None if name == f"POST {OWN}/backups" else result)
 
     # Members are added first and removed before their groups. Callers read before they create something of their own.
     def turn(name):
