@@ -30,7 +30,7 @@ tests:
         report: {with.saveTo: "object://reports/status-2027-01-04.pdf"}
         sent: {with.attachments: ["object://reports/status-2027-01-04.pdf"]}
 
-  - name: a person is told of tasks in their language
+  - name: a person gets mail about tasks in their language
     process: thalweg-task-mail
     start:
       to: ada@example.com

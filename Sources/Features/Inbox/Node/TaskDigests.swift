@@ -5,7 +5,7 @@ import JSON
 import ProcessEngine
 import ProcessesFeature
 
-/// Decides who is told of which tasks: one digest for each person and tenant.
+/// Decides who is notified of which tasks: one digest for each person and tenant.
 struct TaskDigests {
     struct Recipient {
         var wish: TaskMailWish

@@ -87,7 +87,7 @@ function savingState({ console, shelf, key }) {
 
 function state({ latest, draft }) {
     const { base, isChanged } = draft;
-    // What keeps the whole page from loading is told above it.
+    // An error that stops the whole page from loading is shown above it.
     const problem = !draft.console.state.error && draft.shelf.problems.get(draft.key);
     const isBehind = base && latest && latest.key !== base.key;
     return [

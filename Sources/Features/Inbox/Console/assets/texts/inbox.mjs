@@ -64,7 +64,7 @@ export const inboxTexts = {
     'tasks.result-too-large': ['The form was too large to be kept.', 'Das Formular war zu groß, um es aufzubewahren.'],
     'mail.title': ['Mail about tasks', 'E-Mails zu Aufgaben'],
     'mail.about': [
-        'You are told of the tasks that are assigned to you, and of unassigned ones for you or your groups.',
+        'You get mail about tasks that are assigned to you, and about unassigned ones for you or your groups.',
         'Sie erfahren von Aufgaben, die Ihnen zugewiesen sind, und von freien Aufgaben für Sie oder Ihre Gruppen.',
     ],
     'mail.goes-to': ['The mail goes to {address}.', 'Die E-Mails gehen an {address}.'],
