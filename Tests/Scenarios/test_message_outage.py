@@ -11,9 +11,13 @@ ORDER = """<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targ
   <message id="m" name="withdrawal">
     <extensionElements><zeebe:subscription correlationKey="=number" /></extensionElements>
   </message>
+  <message id="n" name="expiry">
+    <extensionElements><zeebe:subscription correlationKey="=offer" /></extensionElements>
+  </message>
   <process id="order" isExecutable="true">
     <startEvent id="s" /><subProcess id="booking"><startEvent id="in" /></subProcess>
     <boundaryEvent id="withdrawal" attachedToRef="booking"><messageEventDefinition messageRef="m" /></boundaryEvent>
+    <boundaryEvent id="expiry" attachedToRef="booking"><messageEventDefinition messageRef="n" /></boundaryEvent>
     <endEvent id="booked" /><endEvent id="withdrawn" />
     <sequenceFlow id="f1" sourceRef="s" targetRef="booking" />
     <sequenceFlow id="f2" sourceRef="booking" targetRef="booked" />
@@ -62,9 +66,9 @@ class OutageTests(unittest.TestCase):
         # The business id decides the group of the instance.
         creation = {"processDefinitionId": "order", "businessId": healthy}
         waiting, canceled = (
-            thalweg.api.call("POST", "/v2/process-instances", creation | {"variables": {"number": number}})[
-                "processInstanceKey"
-            ]
+            thalweg.api.call(
+                "POST", "/v2/process-instances", creation | {"variables": {"number": number, "offer": healthy}}
+            )["processInstanceKey"]
             for number in numbers
         )
         (lookup,) = thalweg.api.search("/thalweg/v1/message-lookups", rootProcessInstanceKey=waiting, state="WAITING")
@@ -73,6 +77,11 @@ class OutageTests(unittest.TestCase):
         self.assertEqual(json.loads(thalweg.cli("instance", waiting, "--json").stdout)["messageLookups"], [lookup])
         change(thalweg.api.send, "POST", f"/v2/process-instances/{canceled}/cancellation", {})
         self.assertEqual(thalweg.api.call("GET", f"/v2/process-instances/{canceled}")["state"], "TERMINATED")
+
+        # The withdrawal may have come first, which only the group that is down knows.
+        status, problem = thalweg.api.send("POST", "/v2/messages/correlation", {"name": "expiry", "correlationKey": healthy})
+        self.assertEqual(status, 504, problem)
+        self.assertIn(f"Group {down} is down", problem["detail"])
 
         thalweg.restart_node(nodes[0], is_ready=False)
         ends = wait_for(

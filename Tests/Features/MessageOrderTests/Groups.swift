@@ -179,6 +179,18 @@ final class Groups {
         )
     }
 
+    func correlate(_ name: String, in group: Int) throws -> RequestID {
+        try send(.correlateMessage(.init(name: name, correlationKey: try key(in: group))), to: group)
+    }
+
+    /// Migrates an instance of group 1.
+    ///
+    /// - Parameter ids: the elements and flows that are mapped, each to its namesake.
+    func migrate(_ instance: Key, to definition: Key, keeping ids: String...) throws -> Answer {
+        let command = Command.migrateInstance(instance, to: definition, ids.map { MappingInstruction($0, to: $0) })
+        return try #require(answer(to: try send(command, to: 1)))
+    }
+
     func activateJobs(in group: Int) throws -> [Answer.ActivatedJob] {
         let command = Command.ActivateJobs(type: "work", worker: "w", timeoutMilliseconds: 60_000, limit: 9)
         return try #require(answer(to: try send(.activateJobs(command), to: group))?.activatedJobs)

@@ -6,14 +6,14 @@ import Testing
 
 /// What the simulator's comparison with one group leaves out: groups that stay down, timers, operators and upgrades.
 @Suite struct OutageTests {
-    private static let hour: Int64 = 3_600_000
-    private static let patience = EngineLimits().replyPatience
+    static let hour: Int64 = 3_600_000
+    static let patience = EngineLimits().replyPatience
 
-    private static func catching(_ name: String) -> String {
+    static func catching(_ name: String) -> String {
         "<intermediateCatchEvent id=\"on-\(name)\"><messageEventDefinition messageRef=\"\(name)\"/></intermediateCatchEvent>"
     }
 
-    private static func ends(_ ids: String...) -> String { ids.map { "<endEvent id=\"\($0)\"/>" }.joined() }
+    static func ends(_ ids: String...) -> String { ids.map { "<endEvent id=\"\($0)\"/>" }.joined() }
 
     /// A job that the message `a` interrupts.
     private func withOrder(_ count: Int = 2) throws -> Groups {
@@ -202,8 +202,7 @@ import Testing
         let (_, instance) = try groups.create(in: 1, key: 2, other: slot)
         try groups.pass(Self.patience)
 
-        let command = Command.correlateMessage(.init(name: "c", correlationKey: try groups.key(in: slot)))
-        #expect(groups.answer(to: try groups.send(command, to: slot))?.correlation?.processInstanceKey == instance)
+        #expect(groups.answer(to: try groups.correlate("c", in: slot))?.correlation?.processInstanceKey == instance)
         try groups.restart()
         try groups.pass()
         #expect(groups.ends(of: instance) == ["one"])

@@ -1,5 +1,7 @@
+import Gateway
 import HTTPAPI
 import HTTPMessages
+import Identifiers
 import JSON
 import ProcessEngine
 
@@ -59,7 +61,12 @@ enum MessageRoutes {
             variables: try body.variables(),
             tenantID: try body.tenantID()
         )
-        let answer = try await call.submit(.correlateMessage(command))
+        let answer: Answer
+        do {
+            answer = try await call.submit(.correlateMessage(command))
+        } catch {
+            throw await Self.explaining(error, call)
+        }
         guard let correlation = answer.correlation else {
             throw Call.unexpectedAnswer(Command.CorrelateMessage.name)
         }
@@ -69,5 +76,21 @@ enum MessageRoutes {
             writer.keyMember("messageKey", correlation.key)
             writer.keyMember("processInstanceKey", correlation.processInstanceKey)
         }
+    }
+
+    /// A correlation can time out because of another group than its own, which its client would not guess.
+    private static func explaining(_ problem: Problem, _ call: Call) async -> Problem {
+        guard problem.status == 504 else { return problem }
+        let groups = await call.backend.status.clusterStatus().groups.filter { $0.group != EngineGroups.cluster }
+        let down = groups.filter { $0.leader == nil }.map { "\($0.group)" }
+        guard !down.isEmpty, down.count < groups.count else { return problem }
+        let names = down.prefix(10).joined(separator: ", ")
+        var explained = problem
+        explained.detail +=
+            (down.count == 1 ? ". Group \(names) is down" : ". Groups \(names) are down")
+            + ". A correlation waits for such a group if its instance is there, or an earlier message that it must "
+            + "not overtake. It stays queued and can still take effect. Start the nodes that 'thalweg cluster status' "
+            + "shows as down, and repeat the request only with the same Idempotency-Key"
+        return explained
     }
 }

@@ -1,11 +1,10 @@
-import BPMNModel
 import Identifiers
 import Records
 
 /// Stops a tree of instances while it has an open lookup: its steps, its new jobs and the events that reach it are
 /// postponed, and follow in the order that they would have had without the wait.
 struct MessageWaits: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesLifecycle, UsesMessageDeliveries,
-    UsesMessageLookups, UsesMessages, UsesReplies, UsesTriggers
+    UsesMessageLookups, UsesMessages, UsesReplies, UsesSlots, UsesTriggers
 {
     /// Lookups in a row that cost a tree no budget. Clients cause a few with each command, an endless loop more.
     private static let freeRounds: Int32 = 100
@@ -80,28 +79,6 @@ struct MessageWaits: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
         return true
     }
 
-    /// Whether a subscription has to wait before it takes a message. In an outage it takes one that can neither
-    /// overtake a buffered message nor end a subscription that may get one, so that correlations still succeed.
-    ///
-    /// - Parameter message: the key that it was published under.
-    func postpones(message: Key, for subscription: SubscriptionRecord) throws -> Bool {
-        guard order != nil else { return false }
-        let root = try root(of: subscription.processInstanceKey)
-        guard try isBusy(root) else { return false }
-        guard try openLookup(ofTree: root)?.isLate(at: now, environment.limits) == true else { return true }
-        let host = try state.elementInstance(subscription.elementInstanceKey)
-        if subscription.isInterrupting, host?.elementID.hasSameBytes(as: subscription.elementID) != true { return true }
-        let ended = subscription.isInterrupting ? try state.subscriptions(elementInstance: host?.key ?? Key(0)) : []
-        for other in ended + [subscription] {
-            if let lookup = try state.lookup(ofSubscription: other.key),
-                lookup.state == .open || lookup.oldestMessageKey != nil
-            {
-                return true
-            }
-        }
-        return try messages.keptMessages(for: subscription).messages.first.map { $0.firstKey != message } ?? false
-    }
-
     func postpone(_ message: MessageTransfer, from keeper: GroupID) throws {
         guard let subscription = try state.subscription(message.subscriptionKey) else {
             throw ExecutionFault("The subscription \(message.subscriptionKey) is missing from the state")
@@ -112,20 +89,6 @@ struct MessageWaits: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
     private func postpone(_ event: PostponedEvent, ofTree root: Key) throws {
         try emit(InputPostponed(PostponedInputRecord(key: newKey(), rootInstanceKey: root, event: event)))
         order?.note(tree: root)
-    }
-
-    /// Gives the postponed triggers of an instance their ids in its new model, and drops those that have none.
-    func migrate(_ instance: InstanceContext, by plan: MigrationPlan) throws {
-        guard order != nil else { return }
-        for var input in try state.postponedInput(ofTree: instance.record.rootInstanceKey, areEvents: true) {
-            guard case .trigger(let elementID, let host, let variables, let part)? = input.event,
-                try state.elementInstance(host)?.processInstanceKey == instance.key
-            else { continue }
-            try emit(PostponedInputTaken(input.key))
-            guard let element = plan.counterpart(of: elementID) else { continue }
-            input.event = .trigger(elementID: element.id, host: host, variables: variables, part: part)
-            try emit(InputPostponed(input))
-        }
     }
 
     // MARK: Going on

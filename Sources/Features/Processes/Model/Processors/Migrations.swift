@@ -25,8 +25,12 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
         let plan = try MigrationPlan(command.mappings, from: instance.process, to: target)
         let elements = try placements.activeElements(of: instance.key)
         var faults = MigrationFaults()
-        for record in elements.records { try check(record, in: instance, by: plan, &faults) }
-        try checkRests(elements, in: instance, &faults)
+        let postponed = try messageWaits.tokens(of: instance, in: elements)
+        let tokens = Dictionary(grouping: postponed, by: \.scope)
+        for record in elements.records {
+            try check(record, with: tokens[record.key] ?? [], in: instance, by: plan, &faults)
+        }
+        try checkRests(elements, besides: tokens, in: instance, &faults)
         try faults.reject(.invalidState)
         try migrate(instance, with: elements.records, by: plan)
         return .done
@@ -60,6 +64,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
 
     private func check(
         _ record: ElementInstanceRecord,
+        with tokens: [PostponedToken],
         in instance: InstanceContext,
         by plan: MigrationPlan,
         _ faults: inout MigrationFaults
@@ -69,6 +74,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
         if record.kind == .process, record.state == .activating {
             faults.add("Process instance \(instance.key) has not started yet: it \(remedy(for: record))")
         }
+        for token in tokens { plan.check(token, &faults) }
         let activations = try state.complexGateways(scope: record.key)
         for waiting in try record.waitsForItsTurn ? state.takenFlows(scope: record.key) : [] {
             let element = instance.element(Int(waiting.gateway))
@@ -77,14 +83,22 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
         for gateway in record.waitsForItsTurn ? [] : instance.process.joiningGateways[index] ?? [] {
             let waiting = try state.takenFlows(scope: record.key, gateway: Int32(gateway))
             let used = activations.first { $0.gateway == Int32(gateway) }?.flows ?? []
-            let arrived = Set(waiting.map(\.flow) + used).sorted()
+            let coming = tokens.filter { $0.element == gateway }.compactMap(\.flow)
+            let arrived = Set(waiting.map(\.flow) + used + coming).sorted()
             if !arrived.isEmpty { plan.check(gateway: gateway, arrived, &faults) }
         }
     }
 
     /// Requires the instance to be quiescent. An element whose listeners delay its end also blocks its enclosing
     /// scopes.
-    func checkRests(_ elements: ActiveElements, in instance: InstanceContext, _ faults: inout MigrationFaults) throws {
+    ///
+    /// - Parameter tokens: by scope, the postponed tokens that the caller takes along.
+    func checkRests(
+        _ elements: ActiveElements,
+        besides tokens: [Key: [PostponedToken]] = [:],
+        in instance: InstanceContext,
+        _ faults: inout MigrationFaults
+    ) throws {
         let heldUp = try elements.records.filter { record in
             try record.state == .terminating && (record.incidentKey != nil || openListener(of: record) != nil)
         }
@@ -93,9 +107,10 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
         }
         guard heldUp.isEmpty else { return }
         for record in elements.records {
+            let postponed = Int32(tokens[record.key]?.count ?? 0)
             let isPending =
                 switch record.state {
-                case .activated: record.activeChildren != elements.childCount(of: record.key)
+                case .activated: record.activeChildren != elements.childCount(of: record.key) + postponed
                 case .activating where record.waitsForItsTurn: false
                 case .activating, .completing:
                     try record.incidentKey == nil && openListener(of: record) == nil
@@ -103,12 +118,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
                 case .terminating, .completed, .terminated: true
                 }
             guard isPending else { continue }
-            if let lookup = try messageWaits.openLookup(ofTree: instance.record.rootInstanceKey) {
-                return faults.add(
-                    "Process instance \(instance.key) is between two steps: it waits for group \(lookup.group), which "
-                        + "buffers message '\(lookup.messageName)'. Try again when that group has answered"
-                )
-            }
+            if let obstacle = try messageWaits.obstacle(toChanging: instance) { return faults.add(obstacle) }
             faults.add(
                 "Process instance \(instance.key) must wait for something external, but '\(record.elementID)' is "
                     + "going on at this moment; try again"

@@ -4,9 +4,8 @@ import Records
 /// Rolls an instance back to an earlier element, or repeats one. The target is entered at once and stays ACTIVATING,
 /// which keeps its scope alive, until the interrupted work has ended and the compensation handlers have run inside it.
 struct Rewinds: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesChangeCache, UsesCompensations,
-    UsesInstanceAuthorization, UsesInstances, UsesLifecycle, UsesModelChanges, UsesModifications, UsesNodeOverrides,
-    UsesPlacements,
-    UsesRegions, UsesServiceNodes, UsesUndo, UsesUndoLog
+    UsesInstanceAuthorization, UsesInstances, UsesLifecycle, UsesMessageWaits, UsesModelChanges, UsesModifications,
+    UsesNodeOverrides, UsesPlacements, UsesRegions, UsesServiceNodes, UsesUndo, UsesUndoLog
 {
     let core: Core<Self>
 
@@ -86,7 +85,8 @@ struct Rewinds: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesChang
         guard plan.scope.activeChildren == plan.elements.childCount(of: plan.scope.key),
             plan.undone.allSatisfy({ $0.state != .terminating })
         else {
-            throw Rejection(.invalidState, "Process instance \(key) is between two steps at this moment. Try again")
+            let passing = "Process instance \(key) is between two steps at this moment. Try again"
+            throw Rejection(.invalidState, try messageWaits.obstacle(toChanging: plan.instance) ?? passing)
         }
     }
 
