@@ -35,7 +35,10 @@ struct ClusterCommand: ParsableCommand {
     var only: [Part] = []
 
     @Option(help: "Counted seconds of each turn.")
-    var seconds = 10.0
+    var seconds = 30.0
+
+    @Flag(help: "Thalweg's clients use TLS and a token, as they always do in 'typical'. Leaves out 'delay'.")
+    var tls = false
 
     @Option(help: "Rounds in which Thalweg and etcd take their turns.")
     var turns = 3
@@ -54,6 +57,7 @@ struct ClusterCommand: ParsableCommand {
         try Self.require("--turns", self.turns, in: 1...100)
         try Self.require("--kills", self.kills, in: 1...10_000)
         try Self.require("--delay", self.delay, in: 1...1_000)
+        if self.tls, self.only.contains(.delay) { throw ValidationError("'delay' cannot be measured with --tls.") }
     }
 
     func run() throws {
@@ -70,21 +74,26 @@ struct ClusterCommand: ParsableCommand {
         if parts.contains(.typical) { try self.compareTypical(launcher, &report) }
         if parts.contains(.failover) {
             let kills = self.options.scaled(self.kills, minimum: min(self.kills, 5))
-            try FailoverMeasurement(kills: kills, orders: max(3, kills / 5), killsOnly: self.killsOnly)
-                .run(launcher, model, &report)
+            try FailoverMeasurement(
+                kills: kills,
+                orders: max(3, kills / 5),
+                killsOnly: self.killsOnly,
+                isSecured: self.tls
+            )
+            .run(launcher, model, &report)
         }
-        if parts.contains(.delay) { try self.compareDelayed(launcher, model, &report) }
+        if parts.contains(.delay), !self.tls { try self.compareDelayed(launcher, model, &report) }
     }
 
     private func compare(_ parts: [Part], _ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
-        let cluster = try ThalwegCluster(launcher, at: Array(repeating: NodePlace(), count: 3))
+        let cluster = try ThalwegCluster(launcher, at: GroupsSetup.places(3), isSecured: self.tls)
         defer { cluster.stop() }
         let etcd = try self.etcd(beside: cluster, launcher, "cluster.*.etcd", &report)
         defer { etcd?.stop() }
         if parts.contains(.throughput) {
             let measurement = ComparedThroughput(
                 id: "cluster.throughput",
-                condition: "",
+                condition: self.tls ? ", TLS and tokens for Thalweg" : "",
                 load: self.load,
                 rounds: self.turnCount,
                 aim: .throughput

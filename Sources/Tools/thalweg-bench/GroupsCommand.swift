@@ -29,7 +29,7 @@ struct GroupsCommand: ParsableCommand {
     var only: [Part] = []
 
     @Option(help: "Counted seconds of each turn.")
-    var seconds = 10.0
+    var seconds = 30.0
 
     @Option(help: "Rounds in which the sides of a comparison take their turns.")
     var turns = 1
@@ -64,7 +64,9 @@ struct GroupsCommand: ParsableCommand {
         if parts.contains(.latencyBound) { try scaling.latencyBound(delay: self.delay, &report) }
         if parts.contains(.nodeBound) { try scaling.nodeBound(percent: self.share, &report) }
         if parts.contains(.typical) {
-            let load = self.options.typicalLoad(seconds: self.seconds)
+            var load = self.options.typicalLoad(seconds: self.seconds)
+            // On limited nodes the first instances take many seconds to reach their messages.
+            load.warmUpInstances = load.openLimit
             let typical = GroupsSetup(launcher: launcher, model: TypicalProcess.model, load: load, turns: setup.turns)
             try ScalingMeasurement(setup: typical).nodeBound(percent: self.share, &report)
         }

@@ -9,6 +9,7 @@ struct SpeedCommand: ParsableCommand {
         discussion: """
             EXAMPLES
               thalweg-bench speed --json result.json
+              thalweg-bench speed --tls --waiting 1000000
               thalweg-bench speed --quick
               thalweg-bench speed --only throughput --only latency --turns 5
               thalweg-bench speed --only waiting --waiting 1000000
@@ -41,6 +42,9 @@ struct SpeedCommand: ParsableCommand {
         case idle
         /// Ten million waiting instances.
         case waiting
+
+        /// The parts that `--tls` applies to.
+        static let headline: [Part] = [.throughput, .typical, .failover, .waiting]
     }
 
     @OptionGroup var options: BenchOptions
@@ -48,8 +52,11 @@ struct SpeedCommand: ParsableCommand {
     @Option(help: "Measure this part alone; may be given several times.")
     var only: [Part] = []
 
-    @Option(help: "Counted seconds of each turn; half in 'sequence', 'delay' and 'reads', twice in 'waiting'.")
-    var seconds = 8.0
+    @Option(help: "Counted seconds of each turn; half in 'sequence', 'delay' and 'reads'.")
+    var seconds = 30.0
+
+    @Flag(help: "The headline: 'throughput', 'typical', 'failover' and 'waiting', all with TLS and tokens.")
+    var tls = false
 
     @Option(help: "Rounds in which what is compared takes turns; three times as many in 'latency' and 'reads'.")
     var turns = 3
@@ -61,10 +68,15 @@ struct SpeedCommand: ParsableCommand {
         try Self.require("--waiting", self.waiting, in: 1...10_000_000)
         try Self.require("--seconds", self.seconds, in: 2...1_800)
         try Self.require("--turns", self.turns, in: 1...100)
+        if self.tls, let part = self.only.first(where: { !Part.headline.contains($0) }) {
+            throw ValidationError("'\(part.rawValue)' cannot be measured with --tls.")
+        }
     }
 
     /// Those that were asked for, each once.
-    var parts: [Part] { Part.allCases.filter { self.only.isEmpty || self.only.contains($0) } }
+    var parts: [Part] {
+        (self.tls ? Part.headline : Part.allCases).filter { self.only.isEmpty || self.only.contains($0) }
+    }
 
     func run() throws {
         var failed: [Part] = []
@@ -147,7 +159,8 @@ struct SpeedCommand: ParsableCommand {
         case .waiting:
             var command = try WaitingCommand.parse([])
             command.options = self.options
-            command.seconds = 2 * self.seconds
+            command.seconds = self.seconds
+            command.tls = self.tls
             command.waiting = self.waiting
             try command.measure(&report, launcher)
         }
@@ -178,6 +191,7 @@ struct SpeedCommand: ParsableCommand {
         command.options = self.options
         command.only = [part]
         command.killsOnly = true
+        command.tls = self.tls
         // Delayed links are measured with two loads, in the time of one.
         command.seconds = part == .delay ? self.seconds / 2 : self.seconds
         command.turns = self.turns

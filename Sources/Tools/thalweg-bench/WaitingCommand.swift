@@ -17,8 +17,11 @@ struct WaitingCommand: ParsableCommand {
     @Option(help: "Instances that wait.")
     var waiting = 1_000_000
 
-    @Option(help: "Counted seconds of each measurement of throughput.")
-    var seconds = 20.0
+    @Option(help: "Counted seconds of each turn.")
+    var seconds = 30.0
+
+    @Flag(help: "Clients use TLS and a token.")
+    var tls = false
 
     @Option(help: "Starts of which the median is taken.")
     var starts = 5
@@ -38,6 +41,6 @@ struct WaitingCommand: ParsableCommand {
             waiting: self.options.scaled(self.waiting),
             starts: self.starts
         )
-        try measurement.run(launcher, try Model(path: self.options.model), &report)
+        try measurement.run(self.tls ? launcher.secured() : launcher, try Model(path: self.options.model), &report)
     }
 }

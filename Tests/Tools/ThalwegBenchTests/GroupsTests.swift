@@ -47,6 +47,34 @@ struct GroupsTests {
         #expect(missing == nil)
     }
 
+    @Test(
+        arguments: [
+            (600, 6_100, 9.5, 0, nil), (300, 3_000, 9.5, 0, "not steady"), (600, 7_000, 9.5, 0, "not steady"),
+            (600, 6_000, 5, 0, "only 50.0 %"), (600, 6_000, 9.5, 1, "changed their leader"), (300, 0, 9.5, 0, nil),
+        ] as [(Int, Int, Double, Int, String?)]
+    )
+    func `limited nodes are compared only in a steady state`(
+        ended: Int,
+        tasks: Int,
+        used: Double,
+        moves: Int,
+        reason: String?
+    ) {
+        var result = InstanceLoad.Result(seconds: 20, created: ended, completed: ended)
+        result.tasks = tasks
+        result.consumption = Consumption(
+            serverProcessorSeconds: used,
+            ownProcessorSeconds: 0,
+            writtenBytes: 0,
+            diskBytes: nil
+        )
+
+        let doubts = ScalingMeasurement.doubts(about: result, openLimit: 200, cores: 0.5, moves: moves)
+
+        #expect(doubts.count == (reason == nil ? 0 : 1))
+        if let reason { #expect(doubts.joined().contains(reason)) }
+    }
+
     @Test func `the processor is limited by the version of control groups that has it`() {
         let both = ProcessorLimit.Hierarchy.named(in: "3:cpuset:/a\n1:cpu,cpuacct:/b\n0::/c\n")
         let unified = ProcessorLimit.Hierarchy.named(in: "0::/c\n")

@@ -80,8 +80,8 @@ struct ReportTests {
     @Test func `a long load is judged by the medians of its second and its last quarter`() {
         let values: [Double] = [900, 900, 900, 10, 12, 11, 0, 0, 0, 30, 99, 20]
 
-        let quarters = SoakMeasurement.quarters(values)
-        let few = SoakMeasurement.quarters([1, 2, 3, 4, 5, 6, 7])
+        let quarters = SoakSamples.quarters(values)
+        let few = SoakSamples.quarters([1, 2, 3, 4, 5, 6, 7])
 
         #expect(quarters?.second == 11)
         #expect(quarters?.last == 30)

@@ -16,6 +16,8 @@ struct FailoverMeasurement {
     let orders: Int
     /// Skips the orderly handovers.
     let killsOnly: Bool
+    /// With TLS and tokens.
+    let isSecured: Bool
 
     /// What is done to the leader.
     private enum Event: String {
@@ -34,7 +36,7 @@ struct FailoverMeasurement {
 
     func run(_ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         let places = Array(repeating: NodePlace(), count: 3)
-        let cluster = try ThalwegCluster(launcher, at: places)
+        let cluster = try ThalwegCluster(launcher, at: places, isSecured: self.isSecured)
         defer { cluster.stop() }
         let definitionKey = try cluster.deploy(model)
         let load = SteadyLoad(cluster, model, clients: Self.clients)
@@ -141,7 +143,7 @@ struct FailoverMeasurement {
         let undisturbed = (found[.none] ?? Silences()).longest.sorted()
         var median = Measurement(
             id: "cluster.failover.kill",
-            title: "nothing acknowledged after kill -9 of the leader, p50",
+            title: "nothing acknowledged after kill -9 of the leader, p50" + (self.isSecured ? ", TLS and tokens" : ""),
             value: kills[kills.count / 2],
             unit: .milliseconds
         )

@@ -20,6 +20,7 @@ final class SteadyLoad {
 
     private let model: Model
     private let cluster: ThalwegCluster
+    private let requests: RequestWriter
     private var clients: [Client]
     private var watched: [pollfd] = []
     private var isEnding = false
@@ -35,6 +36,7 @@ final class SteadyLoad {
     init(_ cluster: ThalwegCluster, _ model: Model, clients count: Int) {
         self.cluster = cluster
         self.model = model
+        self.requests = RequestWriter(cluster.endpoints[0])
         self.clients = (0..<count).map { Client(turn: $0) }
         self.times = [monotonicNanoseconds()]
     }
@@ -73,8 +75,7 @@ final class SteadyLoad {
         let number = self.clients[index].number
         // The start time distinguishes loads on the same cluster.
         let key = "bench-\(self.times[0])-\(index)-\(number)"
-        let writer = RequestWriter(Endpoint(port: 0))
-        return writer.post("/v2/process-instances", Array(self.model.creationBody.utf8), idempotencyKey: key)
+        return self.requests.post("/v2/process-instances", Array(self.model.creationBody.utf8), idempotencyKey: key)
     }
 
     private func sendIfDue(_ index: Int, _ now: UInt64) {

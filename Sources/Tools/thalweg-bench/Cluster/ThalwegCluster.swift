@@ -19,6 +19,8 @@ final class ThalwegCluster {
         fileprivate(set) var server: ServerProcess?
         fileprivate var isEncrypted = false
         fileprivate var token: String?
+        /// Options of `serve` for this node alone.
+        fileprivate var options: [String] = []
 
         fileprivate init(_ number: Int, _ place: NodePlace, peerPort: UInt16, folder: String) {
             self.number = number
@@ -40,8 +42,10 @@ final class ThalwegCluster {
 
         /// A node's status for an instance group; nil while it does not respond.
         func status(group number: Int = ThalwegCluster.group) throws -> GroupStatus? {
-            guard let endpoint = self.endpoint, let client = try? SequentialClient(endpoint) else { return nil }
-            let answer = try client.json(client.requests.get("/thalweg/v1/cluster/status"))
+            // A node that has just started may not know the token yet.
+            guard let endpoint = self.endpoint, let client = try? SequentialClient(endpoint),
+                let answer = try? client.json(client.requests.get("/thalweg/v1/cluster/status"))
+            else { return nil }
             for value in answer.objectValue?["groups"]?.arrayValue ?? [] {
                 guard let group = value.objectValue, group["group"]?.int64Value == Int64(number),
                     let commitIndex = group["commitIndex"]?.int64Value,
@@ -55,6 +59,22 @@ final class ThalwegCluster {
                 )
             }
             throw BenchError("Expected the status of group \(number) of node \(self.number), but got \(answer)")
+        }
+
+        /// The values of some metrics, each named with its labels.
+        func metrics(_ names: [String]) throws -> [Double] {
+            guard let endpoint = self.endpoint else { throw BenchError("Node \(self.number) does not run") }
+            let client = try SequentialClient(endpoint)
+            let (_, lines) = try client.exchange(client.requests.get("/metrics")) { body in
+                body.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
+            }
+            return try names.map { name in
+                let text = lines.first { $0.hasPrefix(name + " ") }?.dropFirst(name.count + 1)
+                guard let value = text.flatMap({ Double($0) }) else {
+                    throw BenchError("Expected '\(name)' among the metrics, but it is not there")
+                }
+                return value
+            }
         }
     }
 
@@ -76,12 +96,14 @@ final class ThalwegCluster {
     /// Makes certificates and data folders for one node at each place, and starts them.
     /// - Parameters:
     ///   - groups: of instances.
+    ///   - firstOptions: of `serve`, for the first node alone.
     ///   - isSecured: clients use TLS and a token; for places on loopback.
     init(
         _ servers: ServerLauncher,
         at places: [NodePlace],
         groups: Int = 1,
         options: [String] = [],
+        firstOptions: [String] = [],
         isSecured: Bool = false
     ) throws {
         self.serveOptions = options
@@ -92,6 +114,7 @@ final class ThalwegCluster {
         self.nodes = zip(places, ports).enumerated().map { offset, node in
             Node(offset + 1, node.0, peerPort: node.1, folder: self.path)
         }
+        self.nodes[0].options = firstOptions
         try self.launcher.createAuthority()
         let members = self.nodes.map { "\($0.number)=\($0.peerAddress)" }
         for node in self.nodes {
@@ -113,9 +136,8 @@ final class ThalwegCluster {
     /// Creates an administrator, whose token all clients then use.
     private func logIn() throws {
         try self.wait(until: { try self.nodes.allSatisfy { try self.isReady($0) } })
-        let url = "https://\(self.endpoints[0].host):\(self.endpoints[0].port)"
-        let root = try self.servers.makeAdministrator(url: url, authority: self.launcher.authority + "/ca.pem")
-        let token = String(try self.servers.run(["tokens", "create"], root).prefix { !$0.isWhitespace })
+        let root = try self.servers.makeAdministrator(at: self.endpoints[0], certificates: self.nodes[0].certificates)
+        let token = try self.servers.token(root)
         for node in self.nodes { node.token = token }
         // Another node may learn of the token a moment later.
         try self.wait(until: { self.nodes.allSatisfy { (try? $0.status()) != nil } })
@@ -127,11 +149,8 @@ final class ThalwegCluster {
     func start(_ node: Node) throws {
         var arguments = ["serve", "--data", node.data, "--host", node.place.clientHost, "--port", "0"]
         if node.place.namespace != nil { arguments.append("--insecure") }
-        if node.isEncrypted {
-            let files = node.certificates + "/node"
-            arguments += ["--auth", "--tls-cert", files + ".pem", "--tls-key", files + ".key"]
-        }
-        arguments += self.serveOptions
+        if node.isEncrypted { arguments += ServerLauncher.securityOptions(certificates: node.certificates) }
+        arguments += self.serveOptions + node.options
         node.server = try node.place.within {
             try ServerProcess(self.servers.wrapper + [self.servers.executable] + arguments, logPath: node.logPath)
         }
@@ -253,15 +272,9 @@ final class ThalwegCluster {
         return try client.exchange(client.requests.get("/thalweg/v1/ready")) { _ in }.0 == 200
     }
 
-    /// A node's metric for the group of process instances.
-    func counter(_ metric: String, of node: Node) throws -> Int {
-        guard let endpoint = node.endpoint else { return 0 }
-        let client = try SequentialClient(endpoint)
-        let (_, text) = try client.exchange(client.requests.get("/metrics")) { String(decoding: $0, as: UTF8.self) }
-        let name = "\(metric){group=\"\(Self.group)\"} "
-        guard let range = text.firstRange(of: name), let count = Int(text[range.upperBound...].prefix { $0 != "\n" })
-        else { throw BenchError("Expected '\(name)' among the metrics, but it is not there") }
-        return count
+    /// The sum of a node's metric over some groups.
+    func counter(_ metric: String, of node: Node, groups: ClosedRange<Int> = group...group) throws -> Int {
+        Int(try node.metrics(groups.map { "\(metric){group=\"\($0)\"}" }).reduce(0, +))
     }
 
     /// Deploys a model through the leader and waits until every node has it.

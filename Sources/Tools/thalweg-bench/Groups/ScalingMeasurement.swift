@@ -84,6 +84,7 @@ struct ScalingMeasurement {
         }
         defer { for cluster in clusters { cluster.stop() } }
         var rounds = Rounds()
+        var doubts: [String] = []
         try Placement.waitForSpread(at: clusters.map { $0.endpoints[0] })
         for turn in 0..<self.setup.turns {
             for cluster in clusters {
@@ -95,16 +96,48 @@ struct ScalingMeasurement {
                 let after = try Placement.read(at: cluster.endpoints[0]).groups
                 let title = "\(what), \(nodes) nodes with \(percent) % of a core each (\(limit.means))"
                 var measurement = GroupsSetup.measurement("\(id).\(nodes)", title, result)
-                measurement.add("allowed to the servers", Double(nodes * percent) / 100, .cores)
+                let cores = Double(nodes * percent) / 100
+                measurement.add("allowed to the servers", cores, .cores)
                 let changes = zip(before, after).filter { $0.0.leader != $0.1.leader }
                 measurement.add("groups with another leader", Double(changes.count), .count)
                 rounds.add(measurement)
+                let found = Self.doubts(
+                    about: result,
+                    openLimit: settings.openLimit,
+                    cores: cores,
+                    moves: changes.count
+                )
+                doubts += found.map { "with \(nodes) nodes, \($0)" }
             }
         }
         for median in rounds.medians { report.add(median) }
+        guard doubts.isEmpty else { return report.omit("\(id).ratio", doubts.joined(separator: "; ")) }
         let aim = Aim(direction: .atLeast, limit: isTypical ? 1.8 : 1.9)
         let title = "6 nodes against 3" + (isTypical ? ", typical process" : "")
         report.add(try rounds.ratio("\(id).ratio", title, of: "\(id).6", to: "\(id).3", aim: aim))
+    }
+
+    /// Why a turn does not show what limited nodes can do in a steady state.
+    /// - Parameters:
+    ///   - cores: that the nodes may use together.
+    ///   - moves: how many groups have another leader afterwards.
+    static func doubts(about result: InstanceLoad.Result, openLimit: Int, cores: Double, moves: Int) -> [String] {
+        var doubts: [String] = []
+        // Typical instances count by their tasks, which is right only if all their steps occur in proportion.
+        let ended = Double(result.completed)
+        if result.tasks > 0, result.completed < 2 * openLimit || abs(result.instances - ended) > ended / 10 {
+            doubts.append(
+                "the load was not steady: \(result.completed) instances ended, with \(openLimit) open and the tasks "
+                    + "of \(Int(result.instances)) done (raise --seconds)"
+            )
+        }
+        let share = (result.consumption?.serverProcessorSeconds ?? 0) / (cores * result.seconds)
+        if share < 0.75 {
+            let used = Unit.percent.text(share * 100)
+            doubts.append("the servers used only \(used) of their limit (stop other work, or lower --share)")
+        }
+        if moves > 0 { doubts.append("\(moves) groups changed their leader (run it again)") }
+        return doubts
     }
 
     /// When only the processor limits the nodes, more groups should do no less.

@@ -11,6 +11,8 @@ struct Endpoint: Hashable {
 
     var address: HTTPAddress { HTTPAddress(host: self.host, port: self.port) }
 
+    var url: String { "\(self.isEncrypted ? "https" : "http")://\(self.host):\(self.port)" }
+
     func connect() throws -> HTTPConnection {
         let connection = HTTPConnection(
             self.address,

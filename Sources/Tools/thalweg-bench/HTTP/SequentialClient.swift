@@ -4,22 +4,23 @@ import ProcessKit
 /// A client that waits for each response before its next request.
 final class SequentialClient {
     let requests: RequestWriter
-    private let connection: HTTPConnection
+    private let connection: KeptConnection
 
     convenience init(port: UInt16) throws { try self.init(Endpoint(port: port)) }
 
     init(_ endpoint: Endpoint) throws {
         self.requests = RequestWriter(endpoint)
-        self.connection = try endpoint.connect()
+        self.connection = try KeptConnection(endpoint)
     }
 
     /// Sends a request and returns the response's status and the result of `use` on its body.
     func exchange<Value>(_ request: [UInt8], _ use: (UnsafeRawBufferPointer) throws -> Value) throws -> (Int, Value) {
         try Interruption.check()
         _ = try self.connection.begin(request, isWaiting: true)
-        guard let answer = try self.connection.receive(isWaiting: true, { ($0, try use($1)) }) else {
+        guard let answer = try self.connection.http.receive(isWaiting: true, { ($0, try use($1)) }) else {
             throw BenchError("Expected a response, but got none")
         }
+        self.connection.lastUse = monotonicNanoseconds()
         return answer
     }
 

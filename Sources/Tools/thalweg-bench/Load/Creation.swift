@@ -50,10 +50,8 @@ struct LoadMonitor {
         self.lastProgress = start
     }
 
-    /// Returns true about once a second.
     /// - Throws: when the number of finished requests has not grown for 30 s.
-    @discardableResult
-    mutating func check(finishedRequests: Int, _ text: @autoclosure () -> String) throws -> Bool {
+    mutating func check(finishedRequests: Int, _ text: @autoclosure () -> String) throws {
         let now = monotonicNanoseconds()
         if finishedRequests > self.finishedRequests {
             self.finishedRequests = finishedRequests
@@ -62,10 +60,9 @@ struct LoadMonitor {
         guard (now - self.lastProgress).seconds < Self.silenceLimitSeconds else {
             throw BenchError("Expected answers, but none came for \(Self.silenceLimitSeconds) s: \(text())")
         }
-        guard now >= self.nextLine else { return false }
+        guard now >= self.nextLine else { return }
         self.nextLine = now + .nanoseconds(seconds: 1)
         Progress.line("  \(Unit.seconds.text((now - self.start).seconds)): \(text())")
-        return true
     }
 
     static func unexpected(_ answer: ClientPool.Answer, _ expected: String) -> BenchError {

@@ -16,6 +16,8 @@ final class InstanceLoad {
         var activationSize = 32
         /// Load before anything is counted.
         var warmUpSeconds: Double
+        /// The warm-up also lasts until this many instances have ended.
+        var warmUpInstances = 0
         /// Counted load; ends earlier at `instanceLimit`.
         var seconds: Double
         var instanceLimit = Int.max
@@ -84,7 +86,6 @@ final class InstanceLoad {
 
     private static let retryPauseNanoseconds: UInt64 = 5_000_000
     private static let workerTimeoutMilliseconds = 600_000
-    private static let longPollMilliseconds = 2_000
 
     private let settings: Settings
     private let processIDs: [pid_t]
@@ -116,8 +117,7 @@ final class InstanceLoad {
     private(set) var instanceKeys: [Int64] = []
 
     convenience init(_ settings: Settings, model: Model, server: ServerProcess) throws {
-        let endpoint = Endpoint(port: server.port)
-        try self.init(settings, model: model, endpoints: [endpoint], processIDs: [server.processID])
+        try self.init(settings, model: model, endpoints: [server.endpoint], processIDs: [server.processID])
     }
 
     /// - Parameters:
@@ -132,8 +132,7 @@ final class InstanceLoad {
         self.creationRequest = self.pool.requests.post("/v2/process-instances", model.creationBody)
         self.activationRequest = self.pool.requests.post(
             "/v2/jobs/activation",
-            "{\"type\":\"\(model.jobType)\",\"worker\":\"bench\",\"timeout\":\(Self.workerTimeoutMilliseconds),"
-                + "\"maxJobsToActivate\":\(settings.activationSize),\"requestTimeout\":\(Self.longPollMilliseconds)}"
+            model.activationBody(jobs: settings.activationSize, timeoutMilliseconds: Self.workerTimeoutMilliseconds)
         )
         self.works = (0..<count).map { $0 < settings.creators ? .creation : .activation }
         self.requests = (0..<count).map { _ in [] }
@@ -143,13 +142,12 @@ final class InstanceLoad {
     }
 
     /// Runs the load.
-    /// - Parameter everySecond: called about once a second, also while the open instances are finished.
     /// - Parameter isOver: ends the load before its time.
-    func run(everySecond: () throws -> Void = {}, until isOver: () throws -> Bool = { false }) throws -> Result {
+    func run(until isOver: () throws -> Bool = { false }) throws -> Result {
         let start = monotonicNanoseconds()
         self.startTime = start
         let countingStart = start + .nanoseconds(seconds: self.settings.warmUpSeconds)
-        let end = countingStart + .nanoseconds(seconds: self.settings.seconds)
+        var end = UInt64.max
         var watch = LoadMonitor(start: start)
         var consumption: Consumption?
         var actualStart = start
@@ -159,9 +157,11 @@ final class InstanceLoad {
             let now = monotonicNanoseconds()
             try self.retryRefused(now)
             try self.resumeCreators()
-            if self.isCreating, !self.isCounting, now >= countingStart {
+            let isWarm = now >= countingStart && self.completedCount >= self.settings.warmUpInstances
+            if self.isCreating, !self.isCounting, isWarm {
                 self.isCounting = true
                 actualStart = now
+                end = now + .nanoseconds(seconds: self.settings.seconds)
                 consumption = self.consumptionSoFar
             }
             if self.isCreating, try now >= end || self.createdCount >= self.settings.instanceLimit || isOver() {
@@ -172,15 +172,12 @@ final class InstanceLoad {
             }
             let finished = self.createdCount + self.taskCount
             let text = "\(self.createdCount) created, \(self.completedCount) completed"
-            if try watch.check(finishedRequests: finished, text) { try everySecond() }
+            try watch.check(finishedRequests: finished, text)
         }
         // Otherwise the last activations might take jobs of the next load and hold them until their timeout.
         self.pool.finish()
         return self.result
     }
-
-    /// How long each counted creation has taken so far.
-    var creationTimes: LatencyHistogram { self.result.creation }
 
     private var consumptionSoFar: Consumption {
         Consumption.current(servers: self.processIDs, disk: self.settings.disk)
@@ -206,7 +203,7 @@ final class InstanceLoad {
     /// Resumes clients that a steady load has held back. In other loads a completion does that.
     private func resumeCreators() throws {
         guard self.settings.instancesPerSecond != nil else { return }
-        // Round-robin, because the server closes a connection that is never used.
+        // In turn, which spreads the creations over the nodes.
         while self.mayCreate, !self.idleCreators.isEmpty { try self.next(self.idleCreators.removeFirst()) }
     }
 

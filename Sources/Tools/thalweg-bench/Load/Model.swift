@@ -72,4 +72,10 @@ struct Model {
 
     /// The body that creates one instance.
     var creationBody: String { "{\"processDefinitionId\":\"\(self.processID)\"}" }
+
+    /// The body that waits up to two seconds for its jobs.
+    func activationBody(jobs: Int, timeoutMilliseconds: Int) -> String {
+        #"{"type":"\#(self.jobType)","worker":"bench","timeout":\#(timeoutMilliseconds),"#
+            + #""maxJobsToActivate":\#(jobs),"requestTimeout":2000}"#
+    }
 }

@@ -1,5 +1,3 @@
-import ProcessKit
-
 /// The progress of each unfinished instance of ``TypicalProcess``, identified by its variable `Order`.
 final class OpenOrders {
     /// What follows a completed task.
@@ -8,9 +6,6 @@ final class OpenOrders {
         case message(request: [UInt8])
         case end(startTime: UInt64)
     }
-
-    /// A message may arrive before its subscription.
-    private static let timeToLiveMilliseconds = 10_000
 
     private let requests: RequestWriter
     private let processID: String
@@ -28,23 +23,15 @@ final class OpenOrders {
     func open(startTime: UInt64) -> [UInt8] {
         self.lastOrder += 1
         self.orders[self.lastOrder] = (startTime, 0)
-        let variables = #"{"Order":"\#(self.lastOrder)",\#(TypicalProcess.variables)}"#
-        let body = #"{"processDefinitionId":"\#(self.processID)","variables":\#(variables)}"#
+        let body = TypicalProcess.creationBody(order: self.lastOrder, processID: self.processID)
         return self.requests.post("/v2/process-instances", body)
     }
 
     /// The keys of the jobs in the response to an activation.
     func jobs(in body: UnsafeRawBufferPointer) throws -> [Int64] {
-        var keys: [Int64] = []
-        var orders: [Int64] = []
-        // Both patterns begin with a letter that is rare in the response, so the search skips the variables quickly.
-        ByteSearch.integers(after: "jobKey\":\"", in: body) { keys.append($0) }
-        ByteSearch.integers(after: "Order\":\"", in: body) { orders.append($0) }
-        guard keys.count == orders.count else {
-            throw BenchError("Expected an order in each of \(keys.count) jobs, but found \(orders.count)")
-        }
-        for (key, order) in zip(keys, orders) { self.ordersByJob[key] = order }
-        return keys
+        let jobs = try TypicalProcess.jobs(in: body)
+        for job in jobs { self.ordersByJob[job.key] = job.order }
+        return jobs.map(\.key)
     }
 
     /// Notes that the completion of a job was acknowledged.
@@ -59,9 +46,6 @@ final class OpenOrders {
         }
         self.orders[order] = state
         guard state.tasks == TypicalProcess.tasksBeforeMessage else { return .task }
-        let body =
-            #"{"name":"payment","correlationKey":"\#(order)","timeToLive":\#(Self.timeToLiveMilliseconds),"#
-            + #""variables":{"paid":true}}"#
-        return .message(request: self.requests.post("/v2/messages/publication", body))
+        return .message(request: self.requests.post("/v2/messages/publication", TypicalProcess.message(order: order)))
     }
 }

@@ -1,3 +1,5 @@
+import ProcessKit
+
 /// An order as users model it: ten service tasks, a decision, a gateway, a message, a timer and 2 KB of variables.
 enum TypicalProcess {
     static let tasks = 10
@@ -24,7 +26,7 @@ enum TypicalProcess {
         """
 
     /// The members of the variables that all instances share.
-    static let variables: String = {
+    private static let variables: String = {
         let items = (10..<28).map { number -> String in
             #"{"sku":"A-\#(number * 7_919)","name":"Spare part \#(number)","quantity":\#(number % 4 + 1),"#
                 + #""price":\#(number * 3).95,"warehouse":"north-\#(number % 3)"}"#
@@ -37,6 +39,29 @@ enum TypicalProcess {
             "items":[\(items.joined(separator: ","))]
             """
     }()
+
+    /// The body that creates the instance of an order.
+    static func creationBody(order: Int64, processID: String = TypicalProcess.model.processID) -> String {
+        #"{"processDefinitionId":"\#(processID)","variables":{"Order":"\#(order)",\#(Self.variables)}}"#
+    }
+
+    /// The body that publishes an order's message. It has a time to live, since it may arrive before its subscription.
+    static func message(order: Int64) -> String {
+        #"{"name":"payment","correlationKey":"\#(order)","timeToLive":10000,"variables":{"paid":true}}"#
+    }
+
+    /// The jobs in the response to an activation.
+    static func jobs(in body: UnsafeRawBufferPointer) throws -> [(key: Int64, order: Int64)] {
+        var keys: [Int64] = []
+        var orders: [Int64] = []
+        // Both patterns begin with a letter that is rare in the response, so the search skips the variables quickly.
+        ByteSearch.integers(after: "jobKey\":\"", in: body) { keys.append($0) }
+        ByteSearch.integers(after: "Order\":\"", in: body) { orders.append($0) }
+        guard keys.count == orders.count else {
+            throw BenchError("Expected an order in each of \(keys.count) jobs, but found \(orders.count)")
+        }
+        return zip(keys, orders).map { (key: $0, order: $1) }
+    }
 
     private static var diagram: String {
         let tasks = (1...Self.tasks).map { number -> String in

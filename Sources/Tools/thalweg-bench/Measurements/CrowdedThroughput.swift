@@ -9,7 +9,7 @@ struct CrowdedThroughput {
     }
 
     let names: Names
-    var load: InstanceLoad.Settings
+    let load: InstanceLoad.Settings
     /// The number of waiting instances; 0 skips all but the first measurement.
     let waiting: Int
     /// The target rate on the empty server; nil for none.
@@ -24,13 +24,14 @@ struct CrowdedThroughput {
 
     /// Measures on a server that has nothing to do yet.
     func run(_ model: Model, _ server: ServerProcess, _ report: inout Report) throws {
-        let definitionKey = try model.deploy(SequentialClient(port: server.port))
+        let definitionKey = try model.deploy(SequentialClient(server.endpoint))
         let first = try self.measure(model, server)
-        try Verification(client: SequentialClient(port: server.port))
+        try Verification(client: SequentialClient(server.endpoint))
             .requireCompleted(first.keys, definitionKey: definitionKey)
         var alone = ThroughputMeasurement.measurement(
             self.names.alone,
-            "created and completed, \(self.load.clients) clients",
+            "created and completed, \(self.load.clients) clients"
+                + (server.endpoint.isEncrypted ? ", TLS and tokens" : ""),
             first.result
         )
         alone.aim = self.rateAim.map { Aim(direction: .atLeast, limit: $0) }
@@ -52,8 +53,6 @@ struct CrowdedThroughput {
         result: InstanceLoad.Result, keys: [Int64], shares: [Double]
     ) {
         let rounds = self.startEmpty == nil ? 1 : Self.rounds
-        var turn = self
-        turn.load.seconds /= Double(rounds)
         var results: [InstanceLoad.Result] = []
         var keys: [Int64] = []
         var shares: [Double] = []
@@ -61,10 +60,10 @@ struct CrowdedThroughput {
             var emptyRate = rateBefore
             if let empty = try self.startEmpty?() {
                 defer { empty.stop() }
-                _ = try model.deploy(SequentialClient(port: empty.port))
-                emptyRate = try turn.measure(model, empty).result.rate
+                _ = try model.deploy(SequentialClient(empty.endpoint))
+                emptyRate = try self.measure(model, empty).result.rate
             }
-            let crowded = try turn.measure(model, server)
+            let crowded = try self.measure(model, server)
             results.append(crowded.result)
             keys += crowded.keys
             shares.append(emptyRate > 0 ? crowded.result.rate / emptyRate * 100 : 0)
@@ -80,9 +79,9 @@ struct CrowdedThroughput {
         _ report: inout Report
     ) throws {
         let waitingModel = model.copy(named: "waiting")
-        let waitingKey = try waitingModel.deploy(SequentialClient(port: server.port))
+        let waitingKey = try waitingModel.deploy(SequentialClient(server.endpoint))
         let creationRate = try Creation(count: self.waiting, clients: self.load.clients)
-            .run(waitingModel, port: server.port)
+            .run([server.endpoint], body: waitingModel.creationBody)
         report.add(
             Measurement(
                 id: self.names.creation,
@@ -94,7 +93,7 @@ struct CrowdedThroughput {
         let second = try self.compare(model, server, rateBefore: first.result.rate)
         // The checks read everything, which takes memory, too.
         let peak = ProcessFacts(processID: server.processID).peakResidentBytes
-        let verification = Verification(client: try SequentialClient(port: server.port))
+        let verification = Verification(client: try SequentialClient(server.endpoint))
         try verification.requireCompleted(first.keys + second.keys, definitionKey: definitionKey)
         let waitingCount = try verification.keys(definitionKey: waitingKey, state: "ACTIVE").count
         guard waitingCount == self.waiting else {

@@ -19,14 +19,10 @@ struct LoginMeasurement {
         guard SystemText.tool("h2load") != nil else {
             return report.omit("login", "h2load is not installed (Debian: nghttp2-client)")
         }
-        let (authority, server) = (self.launcher.newPath("ca"), self.launcher.newPath("server"))
-        try self.launcher.run(["certs", "create-ca", "--out", authority])
-        try self.launcher.run(
-            ["certs", "create-node", "--ca", authority, "--node", "1", "--host", "127.0.0.1", "--out", server]
-        )
+        let secured = try self.launcher.secured()
         let rounds = try (1...count).map { number in
             Progress.line("round \(number) of \(count)")
-            return try self.round(authority: authority + "/ca.pem", certificate: server + "/node")
+            return try self.round(secured)
         }
         func add(_ id: String, _ title: String, _ unit: Unit, aim: Aim? = nil, _ value: (Round) -> Double) {
             var measurement = Measurement(id: "login." + id, title: title, medianOf: rounds.map(value), unit: unit)
@@ -38,15 +34,15 @@ struct LoginMeasurement {
     }
 
     /// Every load gets a new server: one that has more instances already would be slower.
-    private func round(authority: String, certificate: String) throws -> Round {
+    private func round(_ secured: ServerLauncher) throws -> Round {
         var round = Round()
         let plain = try self.launcher.start()
-        let url = "http://127.0.0.1:\(plain.port)"
+        let url = plain.endpoint.url
         try self.launcher.run(["deploy", self.modelPath, "--url", url])
         round.plain = try self.load(url, tenant: "<default>", nil).successRate()
         plain.stop()
 
-        try self.withTenant(authority, certificate) { url, developer in
+        try self.withTenant(secured) { url, developer in
             round.guarded = try self.load(url, tenant: Self.tenant, developer).successRate()
         }
         return round
@@ -66,22 +62,17 @@ struct LoginMeasurement {
 
     /// Runs `body` with the address of a new server and the credentials of a developer in a tenant.
     private func withTenant(
-        _ authority: String,
-        _ certificate: String,
+        _ secured: ServerLauncher,
         _ body: (_ url: String, _ authorization: String) throws -> Void
     ) throws {
-        let tls = ["--tls-cert", certificate + ".pem", "--tls-key", certificate + ".key"]
-        let data = self.launcher.newPath("data")
-        let server = try self.launcher.start(data: data, arguments: tls + ["--auth", "--multi-tenancy"])
+        let server = try secured.start(arguments: ["--multi-tenancy"])
         defer { server.stop() }
-        let url = "https://127.0.0.1:\(server.port)"
-        let root = try self.launcher.makeAdministrator(url: url, authority: authority)
+        let root = try secured.makeAdministrator(at: server.endpoint, certificates: secured.certificates ?? "")
         let name = Self.tenant
         try self.launcher.run(["tenants", "create", name], root)
         try self.launcher.run(["users", "create", name, "--no-password", "--role", "developer"], root)
         try self.launcher.run(["tenants", "add", name, "--user", name], root)
         try self.launcher.run(["deploy", self.modelPath, "--tenant", name], root)
-        let token = try self.launcher.run(["tokens", "create", "--user", name], root)
-        try body(url, "Bearer " + token.prefix { !$0.isWhitespace })
+        try body(server.endpoint.url, "Bearer " + secured.token(root, options: ["--user", name]))
     }
 }

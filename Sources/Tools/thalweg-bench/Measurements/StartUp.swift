@@ -8,7 +8,7 @@ enum StartUp {
         ServerProcess, Double
     ) {
         let server = try launcher.start(data: data, arguments: arguments)
-        let client = try SequentialClient(port: server.port)
+        let client = try SequentialClient(server.endpoint)
         let request = client.requests.get("/thalweg/v1/ready")
         while true {
             let (status, _) = try client.exchange(request) { _ in }

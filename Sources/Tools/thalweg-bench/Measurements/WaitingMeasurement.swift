@@ -18,7 +18,7 @@ struct WaitingMeasurement {
 
     func run(_ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         let data = launcher.newPath("waiting")
-        let server = try launcher.start(data: data)
+        let server = try launcher.startLoggedIn(data: data)
         defer { server.stop() }
         Progress.line("server \(server.processID) listens on port \(server.port)")
         let throughput = CrowdedThroughput(
@@ -26,7 +26,7 @@ struct WaitingMeasurement {
             load: self.load,
             waiting: self.waiting,
             ratioAim: .besideWaiting,
-            startEmpty: { try launcher.start() }
+            startEmpty: { try launcher.startLoggedIn(data: launcher.newPath("empty")) }
         )
         try throughput.run(model, server, &report)
 

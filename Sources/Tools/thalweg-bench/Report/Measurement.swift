@@ -109,6 +109,8 @@ struct Measurement {
     let unit: Unit
     var aim: Aim?
     var details: [Detail] = []
+    /// What the value was derived from, in the order of time and in the unit of the details. Only for programs.
+    var samples: [Double] = []
 
     mutating func add(_ name: String, _ value: Double, _ unit: Unit) {
         self.details.append(Detail(name: name, value: value, unit: unit))

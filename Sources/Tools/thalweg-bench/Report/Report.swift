@@ -155,6 +155,9 @@ struct Report {
             writer.member("value", double: detail.value)
             writer.member("unit", detail.unit.rawValue)
         }
+        if !measurement.samples.isEmpty {
+            writer.objects("samples", measurement.samples) { writer, sample in writer.member("value", double: sample) }
+        }
         writer.endObject()
     }
 }

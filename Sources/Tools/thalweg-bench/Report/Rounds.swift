@@ -10,6 +10,9 @@ struct Rounds {
         self.turns[turn.id, default: []].append(turn)
     }
 
+    /// The turns of each measurement.
+    var all: [[Measurement]] { self.ids.compactMap { self.turns[$0] } }
+
     /// The median turn of each measurement, with its details.
     var medians: [Measurement] { self.ids.compactMap { self.median($0) } }
 

@@ -15,6 +15,8 @@ struct ProcessFacts {
 
     var threads: Int { Files.names(in: self.folder + "/task").count }
 
+    var descriptors: Int { Files.names(in: self.folder + "/fd").count }
+
     /// How often its threads have gone to sleep, and so were woken. Threads that have ended do not count.
     var wakeUps: Int {
         Files.names(in: self.folder + "/task").reduce(0) { sum, thread in
