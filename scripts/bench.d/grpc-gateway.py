@@ -3,19 +3,20 @@
 import argparse
 import json
 import os
+import re
 import socket
 import statistics
 import struct
 import sys
 import time
-from collections import defaultdict
+from collections import deque
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from functools import partial
 from importlib import import_module
 from pathlib import Path
-from typing import Any, BinaryIO
+from typing import Any
 
 PROJECT = Path(__file__).resolve().parents[2]
 sys.path.append(str(PROJECT / "Tests/Scenarios"))
@@ -24,9 +25,18 @@ sdk = import_module("camunda_orchestration_sdk")
 hpack = import_module("hpack")
 Instance = Callable[[], None]
 CLIENTS = 8
+# A client's instances in one turn. Short turns spread the server's saves over all protocols.
+TURN = 50
 DATA, HEADERS, SETTINGS, PING, WINDOW_UPDATE = 0, 1, 4, 6, 8
 END_STREAM = ACK = 1
 END_HEADERS = 4
+FRAME_HEAD = struct.Struct(">IBI")
+# With the prefix of a message.
+DATA_HEAD = struct.Struct(">IBIBI")
+# Neither bare client decodes a job. Its key is the first field, and a completion has it under the same number.
+JSON_KEY = re.compile(rb'"jobKey":"(\d+)"')
+PROTOBUF_KEY = re.compile(rb"^(?:\n[\x80-\xff]*.)?(\x08[\x80-\xff]*.)", re.DOTALL)
+CONTENT_LENGTH = re.compile(rb"\r\ncontent-length: (\d+)", re.IGNORECASE)
 
 
 def activation(kind: str) -> dict[str, object]:
@@ -55,30 +65,44 @@ def over_sdk(thalweg: Any, kind: str, cleanup: ExitStack) -> Instance:
     return run
 
 
-def connect(port: int, cleanup: ExitStack) -> tuple[socket.socket, BinaryIO]:
+def connect(port: int, cleanup: ExitStack) -> socket.socket:
     connection = cleanup.enter_context(socket.create_connection(("127.0.0.1", port)))
     connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    return connection, cleanup.enter_context(connection.makefile("rb"))
+    return connection
+
+
+def receive(connection: socket.socket) -> bytes:
+    if not (data := connection.recv(16_384)):
+        raise RuntimeError("The server has closed the connection")
+    return data
+
+
+def job_key(pattern: re.Pattern[bytes], response: bytes) -> bytes:
+    if not (found := pattern.search(response)):
+        raise RuntimeError(f"The response has no job: {response!r}")
+    return found[1]
 
 
 def over_bare_http(thalweg: Any, kind: str, cleanup: ExitStack) -> Instance:
-    connection, incoming = connect(int(thalweg.api.url.rpartition(":")[2]), cleanup)
-    creation, activating = json.dumps({"processDefinitionId": kind}), json.dumps(activation(kind))
+    connection = connect(int(thalweg.api.url.rpartition(":")[2]), cleanup)
+    creation, activating = json.dumps({"processDefinitionId": kind}).encode(), json.dumps(activation(kind)).encode()
+    request = b"POST %b HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%b"
 
-    def post(path: str, body: str) -> bytes:
-        head = f"POST {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n"
-        connection.sendall(f"{head}Content-Length: {len(body)}\r\n\r\n{body}".encode())
-        if not (status := incoming.readline()).startswith(b"HTTP/1.1 2"):
-            raise RuntimeError(f"{path} has failed: {status!r}")
-        length = 0
-        while line := incoming.readline().strip().lower():
-            if line.startswith(b"content-length:"):
-                length = int(line.partition(b":")[2])
-        return incoming.read(length)
+    def post(path: bytes, body: bytes) -> bytes:
+        connection.sendall(request % (path, len(body), body))
+        response = receive(connection)
+        while (end := response.find(b"\r\n\r\n")) < 0:
+            response += receive(connection)
+        if not response.startswith(b"HTTP/1.1 2"):
+            raise RuntimeError(f"{path!r} has failed: {response!r}")
+        length = CONTENT_LENGTH.search(response, 0, end)
+        while length and len(response) < end + 4 + int(length[1]):
+            response += receive(connection)
+        return response[end + 4 :]
 
     def run() -> None:
-        post("/v2/process-instances", creation)
-        post(f"/v2/jobs/{json.loads(post('/v2/jobs/activation', activating))['jobs'][0]['jobKey']}/completion", "{}")
+        post(b"/v2/process-instances", creation)
+        post(b"/v2/jobs/%b/completion" % job_key(JSON_KEY, post(b"/v2/jobs/activation", activating)), b"{}")
 
     return run
 
@@ -89,17 +113,23 @@ class BareGRPC:
     METHODS = ("CreateProcessInstance", "ActivateJobs", "StreamActivatedJobs", "CompleteJob")
 
     def __init__(self, port: int, cleanup: ExitStack) -> None:
-        self.connection, self.incoming = connect(port, cleanup)
+        self.connection = connect(port, cleanup)
+        self.unread = b""
         self.stream = -1
-        self.messages: defaultdict[int, list[bytes]] = defaultdict(list)
-        start = self.frame(SETTINGS, 0, 0, struct.pack(">HI", 4, 1 << 30))  # The window of each stream.
-        start += self.frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30))
+        self.response: bytes | None = None
+        self.is_answered = False
+        # The messages of an earlier call, which is the job stream.
+        self.pushed: deque[bytes] = deque()
+        start = self.frame(SETTINGS, 0, struct.pack(">HI", 4, 1 << 30))  # The window of each stream.
+        start += self.frame(WINDOW_UPDATE, 0, struct.pack(">I", 1 << 30))
         self.connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + start)
         # Empty requests put all headers into HPACK's table, so their encoding does not change afterwards.
         encoder = hpack.Encoder()
         for method in self.METHODS:
             self.heads = {method: encoder.encode(self.head(method))}
-            self.finish(self.begin(method, b""))
+            self.begin(method, b"")
+            while not self.is_answered:
+                self.read()
         self.heads = {method: encoder.encode(self.head(method)) for method in self.METHODS}
 
     @staticmethod
@@ -109,70 +139,80 @@ class BareGRPC:
         return target | {"content-type": "application/grpc", "te": "trailers", "grpc-timeout": "1H"}
 
     @staticmethod
-    def frame(kind: int, flags: int, stream: int, payload: bytes) -> bytes:
-        return struct.pack(">IBI", len(payload) << 8 | kind, flags, stream) + payload
+    def frame(kind: int, flags: int, payload: bytes) -> bytes:
+        """For the whole connection."""
+        return FRAME_HEAD.pack(len(payload) << 8 | kind, flags, 0) + payload
 
-    def begin(self, method: str, request: bytes) -> int:
+    def begin(self, method: str, request: bytes) -> None:
         self.stream += 2
-        head = self.frame(HEADERS, END_HEADERS, self.stream, self.heads[method])
-        self.connection.sendall(head + self.frame(DATA, END_STREAM, self.stream, zeebe.framed(request)))
-        return self.stream
+        self.response = None
+        self.is_answered = False
+        fields, size = self.heads[method], len(request)
+        head = FRAME_HEAD.pack(len(fields) << 8 | HEADERS, END_HEADERS, self.stream)
+        data = DATA_HEAD.pack(size + 5 << 8 | DATA, END_STREAM, self.stream, 0, size)
+        self.connection.sendall(head + fields + data + request)
 
-    def read(self) -> int | None:
-        """Reads a frame, and returns the stream that it ends."""
-        length_and_kind, flags, stream = struct.unpack(">IBI", self.incoming.read(9))
-        kind, payload = length_and_kind & 255, self.incoming.read(length_and_kind >> 8)
-        if kind == DATA:
-            self.messages[stream].append(payload[5:])
-        elif kind in (SETTINGS, PING) and not flags & ACK:
-            self.connection.sendall(self.frame(kind, ACK, 0, payload if kind == PING else b""))
-        return int(stream) if kind == HEADERS and flags & END_STREAM else None
-
-    def finish(self, stream: int) -> list[bytes]:
-        while self.read() != stream:
-            pass
-        return self.messages.pop(stream, [])
+    def read(self) -> None:
+        data, start = self.unread + receive(self.connection), 0
+        size = len(data)
+        while start + 9 <= size:
+            length_and_kind, flags, stream = FRAME_HEAD.unpack_from(data, start)
+            kind, end = length_and_kind & 255, start + 9 + (length_and_kind >> 8)
+            if end > size:
+                break
+            if kind == HEADERS:
+                if flags & END_STREAM:
+                    if stream != self.stream:
+                        raise RuntimeError("The job stream has ended")
+                    self.is_answered = True
+            elif kind == DATA:
+                if stream == self.stream:
+                    self.response = data[start + 14 : end]
+                else:
+                    self.pushed.append(data[start + 14 : end])
+            elif kind in (SETTINGS, PING) and not flags & ACK:
+                self.connection.sendall(self.frame(kind, ACK, data[start + 9 : end] if kind == PING else b""))
+            start = end
+        self.unread = data[start:]
 
     def call(self, method: str, request: bytes) -> bytes:
-        if not (messages := self.finish(self.begin(method, request))):
+        self.begin(method, request)
+        while not self.is_answered:
+            self.read()
+        if self.response is None:
             raise RuntimeError(f"{method} has failed")
-        return messages[0]
+        return self.response
 
-    def next_message(self, stream: int) -> bytes:
-        while not self.messages[stream]:
-            if self.read() == stream:
-                raise RuntimeError("The stream has ended")
-        return self.messages[stream].pop(0)
+    def next_pushed(self) -> bytes:
+        while not self.pushed:
+            self.read()
+        return self.pushed.popleft()
 
 
 def over_bare_grpc(thalweg: Any, kind: str, cleanup: ExitStack, is_streaming: bool = False) -> Instance:
     client, messages = BareGRPC(zeebe.grpc_port(thalweg), cleanup), zeebe.messages
     creation = messages.CreateProcessInstanceRequest(bpmnProcessId=kind).SerializeToString()
     activating = messages.ActivateJobsRequest(**activation(kind)).SerializeToString()
-    streaming = messages.StreamActivatedJobsRequest(type=kind, timeout=60_000).SerializeToString()
-    jobs = client.begin("StreamActivatedJobs", streaming) if is_streaming else None
+    if is_streaming:
+        streaming = messages.StreamActivatedJobsRequest(type=kind, timeout=60_000)
+        client.begin("StreamActivatedJobs", streaming.SerializeToString())
 
     def run() -> None:
         client.call("CreateProcessInstance", creation)
-        if jobs:
-            job = messages.ActivatedJob.FromString(client.next_message(jobs))
-        else:
-            job = messages.ActivateJobsResponse.FromString(client.call("ActivateJobs", activating)).jobs[0]
-        client.call("CompleteJob", messages.CompleteJobRequest(jobKey=job.key).SerializeToString())
+        job = client.next_pushed() if is_streaming else client.call("ActivateJobs", activating)
+        client.call("CompleteJob", job_key(PROTOBUF_KEY, job))
 
     return run
 
 
 Way = Callable[[Any, str, ExitStack], Instance]
 # Each is compared with the first of its table. Libraries cost more than the server, which shares the cores with them.
-TABLES: dict[str, dict[str, Way]] = {
-    "Bare sockets": {
-        "REST, HTTP/1.1": over_bare_http,
-        "gRPC, polling": over_bare_grpc,
-        "gRPC, streaming": partial(over_bare_grpc, is_streaming=True),
-    },
-    "Python libraries": {"REST, Camunda's SDK": over_sdk, "gRPC, grpcio": over_grpcio},
+BARE: dict[str, Way] = {
+    "REST, HTTP/1.1": over_bare_http,
+    "gRPC, polling": over_bare_grpc,
+    "gRPC, streaming": partial(over_bare_grpc, is_streaming=True),
 }
+LIBRARIES: dict[str, Way] = {"REST, Camunda's SDK": over_sdk, "gRPC, grpcio": over_grpcio}
 
 
 def server_seconds(thalweg: Any) -> float:
@@ -180,12 +220,11 @@ def server_seconds(thalweg: Any) -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def compare(thalweg: Any, title: str, ways: dict[str, Way], count: int) -> None:
+def compare(thalweg: Any, title: str, ways: dict[str, Way], rounds: int) -> None:
     wall, server, client = (dict.fromkeys(ways, 0.0) for _ in range(3))
-    rounds = 5
 
     def repeat(run: Instance) -> None:
-        for _ in range(count):
+        for _ in range(TURN):
             run()
 
     # They take turns, so that a busy moment hits all.
@@ -198,10 +237,10 @@ def compare(thalweg: Any, title: str, ways: dict[str, Way], count: int) -> None:
             wall[name] += time.monotonic() - start
             server[name] += server_seconds(thalweg) - used
             client[name] += time.process_time() - own
-    total, first = CLIENTS * rounds * count, next(iter(ways))
-    print(f"{title:22}{'instances/s':>12}{'to REST (aim: 1)':>18}{'CPU ms each: server':>21}{'client':>8}")
+    total, first = CLIENTS * rounds * TURN, next(iter(ways))
+    print(f"{title:22}{'instances/s':>12}{'to REST (aim: 0.95)':>21}{'CPU ms each: server':>21}{'client':>8}")
     for name in ways:
-        rates = f"{total / wall[name]:12.0f}{wall[first] / wall[name]:18.2f}"
+        rates = f"{total / wall[name]:12.0f}{wall[first] / wall[name]:21.2f}"
         print(f"{name:22}{rates}{1_000 * server[name] / total:21.3f}{1_000 * client[name] / total:8.3f}")
     print()
 
@@ -227,15 +266,18 @@ def stream(thalweg: Any, count: int) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(prog="scripts/bench grpc-gateway", description=__doc__)
     parser.add_argument("--quick", action="store_true", help="400 instances each way instead of 8,000")
-    count = 10 if parser.parse_args().quick else 200
+    parser.add_argument("--bare", action="store_true", help="only the clients on bare sockets")
+    options = parser.parse_args()
+    rounds = 1 if options.quick else 20
     with ExitStack() as cleanup:
         thalweg = harness.start_thalweg(cleanup.callback, runner=False, options=["--grpc-port", "0"])
         kinds = ["work", *(f"work{number}" for number in range(CLIENTS))]
         thalweg.api.deploy({f"{kind}.bpmn": zeebe.one_task(kind) for kind in kinds})
         print(f"{CLIENTS} clients, each with a connection and a process of its own.\n")
-        for title, ways in TABLES.items():
-            compare(thalweg, title, ways, count)
-        stream(thalweg, 20 * count)
+        compare(thalweg, "Bare sockets", BARE, rounds)
+        if not options.bare:
+            compare(thalweg, "Python libraries", LIBRARIES, rounds)
+            stream(thalweg, 200 * rounds)
 
 
 if __name__ == "__main__":
