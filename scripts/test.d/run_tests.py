@@ -9,7 +9,7 @@ from pathlib import Path
 
 import suites
 from scheduler import Job, Run, Scheduler
-from summary import LONG, Skip, report
+from summary import LONG, Skip, machine_seconds, report
 
 LOGS = Path(".build/test-logs")
 LONG_SEED_MINUTES = 40
@@ -90,12 +90,15 @@ def main() -> int:
 
     schedules, left_out = plan(arguments, seed)
     scheduler = Scheduler(LOGS, limit_seconds=3600 if arguments.long or arguments.seed_minutes else 2700)
+    before = machine_seconds()
     runs: list[Run] = []
     not_run: list[Job] = []
     for jobs in schedules:
         ended = scheduler.run(jobs)
         runs += ended
         not_run += [job for job in jobs if all(run.job is not job for run in ended)]
+    spent = ", ".join(f"{value - before[name]:.0f} s {name}" for name, value in machine_seconds().items())
+    print(f"\nThe machine's cores: {spent}")
     has_passed = report(runs, not_run, left_out, is_strict=os.environ.get("CI") == "true")
     seconds = max(run.end for run in runs)
     print(f"all tests passed in {seconds:.0f} s" if has_passed else f"tests FAILED; the full output is in {LOGS}")

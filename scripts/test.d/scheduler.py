@@ -89,7 +89,8 @@ class Scheduler:
                     return runs
                 runs.append(run := self._next_run())
                 verdict = "ok" if run.exit_code == 0 else "FAILED"
-                self._say(f"{verdict:6} {run.job.name} ({run.end - run.start:.0f} s)")
+                times = f"{run.end - run.start:.0f} s, processor {run.processor_seconds:.0f} s"
+                self._say(f"{verdict:6} {run.job.name} ({times})")
         finally:
             for _, process, _ in self.running.values():
                 _signal_group(process, signal.SIGTERM)

@@ -1,9 +1,11 @@
 """Reads the output of the jobs, and reports their failures, everything that was skipped, and the time of each stage."""
 
+import os
 import re
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
+from pathlib import Path
 
 from scheduler import Job, Run
 
@@ -82,6 +84,14 @@ def print_stages(runs: Sequence[Run]) -> None:
         own = [run for run in runs if run.job.stage == stage]
         start, end = min(run.start for run in own), max(run.end for run in own)
         print(f"{stage:34} {start:5.0f} s {end:5.0f} s {sum(run.processor_seconds for run in own):8.0f} s")
+
+
+def machine_seconds() -> dict[str, float]:
+    """How the machine's cores have spent their time since its start. A stage's figure lacks the processes that nobody
+    waits for, such as Chromium's."""
+    user, nice, system, idle, disk, hard, soft, stolen = map(int, Path("/proc/stat").read_text().split()[1:9])
+    ticks = {"busy": user + nice + system + hard + soft, "idle": idle + disk, "taken by its host": stolen}
+    return {name: value / os.sysconf("SC_CLK_TCK") for name, value in ticks.items()}
 
 
 def report(runs: Sequence[Run], not_run: Sequence[Job], left_out: Sequence[Skip], *, is_strict: bool) -> bool:
