@@ -14,6 +14,8 @@ from servers import PASSWORD, PATIENCE, PROJECT
 
 PICTURES = pathlib.Path(os.environ.get("THALWEG_PICTURES", PROJECT / ".build" / "console-pictures"))
 LONG = os.environ.get("THALWEG_LONG") == "1"
+# A picture costs half as much as a check of accessibility, and checks nothing.
+TAKES_ALL_PICTURES = LONG or "THALWEG_PICTURES" in os.environ
 RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]
 MARKUP = "<img src=x onerror=alert(1)>"
 WATCH_FOCUS = """() => {
@@ -121,6 +123,11 @@ def log_in(page, username, password=PASSWORD):
 class BrowserTest(unittest.TestCase):
     """A test fails if a page meets an error, runs a script that was smuggled in, or breaks its policy for content."""
 
+    def run(self, result):
+        before = len(result.failures + result.errors)
+        self.has_failed = lambda: len(result.failures + result.errors) > before
+        return super().run(result)
+
     def setUp(self):
         self.faults = []
         self.addCleanup(lambda: self.assertEqual(self.faults, []))
@@ -152,7 +159,7 @@ class BrowserTest(unittest.TestCase):
         expect(page.locator(".page h1")).to_be_visible()
 
     def picture(self, page, name, **options):
-        if not page.is_closed():
+        if (TAKES_ALL_PICTURES or self.has_failed()) and not page.is_closed():
             page.screenshot(path=PICTURES / f"{name}.png", **options)
 
     def check_accessibility(self, page):

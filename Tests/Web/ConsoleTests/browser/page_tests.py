@@ -103,10 +103,10 @@ class PageTests(BrowserTest):
                 if name == "fleet":
                     expect(page.locator(".nodes li")).to_have_count(4)
                 self.picture(page, f"{name}-{theme}-{width}", full_page=True)
+                self.check_accessibility(page)
                 self.assertEqual(page.locator("img[src=x]").count(), 0)
                 # During an election, the page rightly says that it is stale.
                 expect(page.locator(".banner, .problem")).to_have_text([])
-                self.check_accessibility(page)
 
 
 def add_tests():
