@@ -5,20 +5,23 @@ package import FeatureKit
 package struct SettingDeclaration: Sendable {
     package let option: OptionSummary
     package let traits: SettingTraits
+    package let defaultValue: String?
 
     /// Nil for an option that stays local.
     package init?(_ option: OptionSummary) {
         guard let traits = option.annotation as? SettingTraits else { return nil }
         self.option = option
         self.traits = traits
+        defaultValue = option.isFlag ? "false" : option.defaultText ?? Self.statedDefault(in: option.abstract)
     }
 
     package var name: String { option.name }
 
     /// An optional property has no default that the parser knows, but its help states one.
-    package var defaultValue: String? {
-        if option.isFlag { return "false" }
-        return option.defaultText ?? option.abstract.firstMatch(of: /Default: (\d\w*)/).map { String($0.1) }
+    private static func statedDefault(in help: String) -> String? {
+        let words = help.split(separator: " ")
+        let value = zip(words, words.dropFirst()).first { $0.hasSuffix("Default:") && $1.first?.isNumber == true }?.1
+        return value.map { String($0.prefix { $0.isLetter || $0.isNumber }) }
     }
 
     /// A stored value as people may see it.
