@@ -21,10 +21,22 @@ class Service(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
     def do_GET(self):
-        query = dict(parse_qsl(urlparse(self.path).query))
+        path, query = urlparse(self.path).path, dict(parse_qsl(urlparse(self.path).query))
         start = int(query.get("skip", 0)) + 10 * int(query.get("page", 0))
         following = start + 10 < len(ITEMS) and start // 10 + 1
+        if path != "/":
+            return self.answer_without_total(path, int(query["page"]))
         self.answer(200, {"data": ITEMS[start : start + 10], "meta": {"total": len(ITEMS), "nextPage": following}})
+
+    def answer_without_total(self, path, page):
+        """Only /zero and /short count from 0. The others take page 0 for page 1, or answer it with their status."""
+        if page == 0 and path[1:].isdigit():
+            return self.answer(int(path[1:]), {})
+        start = 10 * (page if path in ("/zero", "/short") else max(page - 1, 0))
+        self.answer(200, {"data": ITEMS[: 5 if path == "/short" else None][start : start + 10]})
+
+    def do_DELETE(self):
+        self.do_GET()
 
     def do_POST(self):
         rows = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
@@ -84,6 +96,38 @@ class ServiceTests(FileCase):
         self.assertRegex(warning, "have 15 items, but 'meta.total' is 25. If the server counts pages from 0")
         self.assertRegex(self.fetch(offset="skipp").failure(), "^BAD_ANSWER: Page 3 has the same items")
         self.assertRegex(self.fetch("page=first", parameter="page").failure(), "^INVALID: Paging cannot count")
+
+    def test_a_page_0_is_not_lost_silently(self):
+        lost, unchecked = "page 0 has other items", "page 0 was not checked"
+        for address, method, first, word in [
+            ("zero", "GET", 10, lost),
+            ("short", "GET", 25, lost),
+            ("zero?page=1", "GET", 10, None),
+            ("one", "GET", 0, None),
+            ("400", "GET", 0, None),
+            ("503", "GET", 0, unchecked),
+            ("one", "DELETE", 0, unchecked),
+        ]:
+            arguments = {"url": f"{self.url}/{address}", "method": method, "paging": {"items": "data", "parameter": "page"}}
+            result = Job(self.thalweg, "http", arguments).result()
+            self.assertEqual(result["body"], ITEMS[first:], address)
+            self.assertEqual([word in text for text in result.get("warnings", [])], [True] if word else [], address)
+
+    def test_a_run_shows_what_its_steps_have_not_found(self):
+        file = self.put("orders.json", '[{"id": 1, "lines": [{"n": 2}]}]')
+        schema = {"id": {"path": "../id"}, "count": {"path": "n"}}
+        steps = [
+            {"id": "flat", "transform": {"from": {"file": file}, "split": "lnes", "schema": schema}},
+            {"transform": {"from": {"file": self.put("orders.csv", "id\n1\n")}, "schema": {"id": {}, "note": {}}}},
+            {"each": {"rowsOf": file, "schema": {"id": {}, "day": {}}}, "steps": [{"id": "seen", "set": "=item.id"}]},
+        ]
+        bundle = self.thalweg.root / "lossy.bundle.yaml"
+        bundle.write_text(json.dumps({"name": "lossy", "steps": steps, "outputs": {"said": "=flat.warnings"}}))
+        run = self.thalweg.cli("bundle", "run", bundle)
+        said = ["No row has the field 'count'.", "No row has 'lnes', at which it would be split."]
+        self.assertEqual(json.loads(run.stdout.partition("\n")[2]), {"said": said})
+        printed = [line.split(": ", 2)[2] for line in run.stderr.splitlines() if line.startswith("warning: ")]
+        self.assertEqual(printed, said + ["There is no column for 'note'.", "No row has the field 'day'."])
 
     def test_refused_rows_are_bad_rows_also_after_a_retry(self):
         by_place = 'for i in 1..count(sent) return if body.results[i] then null else {row: i, reason: "unknown"}'

@@ -98,7 +98,8 @@ package final class RowFlow {
     /// - Returns: false after the last row.
     package func next(_ take: (Row) throws -> Void) throws -> Bool {
         guard try read() else {
-            for note in source.closingNotes + rules.lookups.compactMap(\.closingNote) { attempt.note(note) }
+            for warning in source.closingWarnings { attempt.warn(warning) }
+            for note in rules.lookups.compactMap(\.closingNote) { attempt.note(note) }
             return false
         }
         let number = source.position

@@ -205,6 +205,11 @@ struct BundleRun {
         for line in failed.lines where !self.session.isJSON {
             Console.note("warning: an expression has failed, and gave null: \(line)")
         }
+        let warnings = try await StepWarning.all(ofRun: self.key, self.session.connection)
+        if !warnings.isEmpty { document["warnings"] = .array(warnings.map(\.json)) }
+        for warning in warnings where !self.session.isJSON {
+            Console.note(TerminalText.sanitized("warning: \(warning.elementID): \(warning.message)"))
+        }
         try self.session.show(document.value) {
             outputs.map { [TerminalText.sanitizedLines(String(decoding: $0.serializedPretty(), as: UTF8.self))] } ?? []
         }

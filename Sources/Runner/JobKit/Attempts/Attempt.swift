@@ -29,6 +29,7 @@ package final class Attempt: Sendable {
         var connection: Connection?
         var named: [String: Connection] = [:]
         var secrets = SecretMask()
+        var warnings: [String] = []
     }
 
     /// Milliseconds by a clock that cannot be set, and that goes on while the process is frozen or the machine sleeps.
@@ -130,6 +131,21 @@ package final class Attempt: Sendable {
 
     /// The same, unless there was such a line before.
     package func noteOnce(_ text: String) { if state.withLock({ !exchange(&$0.hasNoted, with: true) }) { note(text) } }
+
+    /// Reports that data may be missing although the job succeeds. `thalweg bundle run` finds the line by its start.
+    package func warn(_ text: String) {
+        guard state.withLock({ !$0.warnings.contains(text) }) else { return }
+        state.withLock { $0.warnings.append(text) }
+        note("Warning: " + text)
+    }
+
+    /// The job's result, with `warnings` if there were any.
+    package func withWarnings(_ result: JSONValue) -> JSONValue {
+        let warnings = state.withLock { $0.warnings }
+        guard !warnings.isEmpty, var object = result.objectValue else { return result }
+        object.set("warnings", .array(warnings.map { .string($0) }))
+        return .object(object)
+    }
 
     /// - Parameter bytes: masked already.
     package func write(_ bytes: [UInt8], to stream: LogBuffer.Stream) {

@@ -33,13 +33,14 @@ extension FileJob {
         guard let page = try with.object("page") else {
             let rows = try RowSource(file, format, rules.schema, attempt)
             for name in rows.missingColumns(of: rules.schema) {
-                attempt.note("There is no column for \(quoted(name)).")
+                attempt.warn("There is no column for \(quoted(name)).")
             }
-            defer { for note in rows.closingNotes { attempt.note(note) } }
-            return try pages(stamp: file.stamp) {
+            let found = try pages(stamp: file.stamp) {
                 if rows.position % 8_192 == 8_191 { attempt.progress(rows.progress) }
                 return try next(rows)
             }
+            for warning in rows.closingWarnings { attempt.warn(warning) }
+            return attempt.withWarnings(found)
         }
         guard try page.text("stamp") == file.stamp else {
             let text = "\(quoted(file.path)) has changed since the loop began; cancel this run and start a new one"

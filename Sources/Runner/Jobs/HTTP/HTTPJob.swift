@@ -168,7 +168,7 @@ struct HTTPJob {
             result.set("path", .string(place.path))
             result.set("bytes", .count(size))
         }
-        return .object(result)
+        return attempt.withWarnings(.object(result))
     }
 
     /// The body in UTF-8.
@@ -226,8 +226,22 @@ struct HTTPJob {
         if draft == nil { result.set("body", .array(all)) }
         result.set("pages", .count(page))
         result.set("count", .count(paging.count))
-        for warning in paging.warnings { attempt.note(warning) }
-        if !paging.warnings.isEmpty { result.set("warnings", .array(paging.warnings.map { .string($0) })) }
+        if let address = paging.pageZero { paging.check(pageZero: try await pageZero(at: address)) }
+        for warning in paging.warnings { attempt.warn(warning) }
+    }
+
+    /// Empty if the server refuses that page, and nil if it cannot be asked. Nothing that it says fails the job.
+    private func pageZero(at address: URL) async throws -> [UInt8]? {
+        // Another method may have an effect that the step has not asked for.
+        guard isRead else { return nil }
+        attempt.note("Checking whether the server has a page 0.")
+        do {
+            // As a later page, it obeys `Retry-After`.
+            let (response, url) = try await fetch(address, page: 2)
+            return try await text(of: response, from: url, limit: Self.pageBytes)
+        } catch let failure as JobFailure where failure != .stopped {
+            return ["HTTP_400", "HTTP_404", "HTTP_422"].contains(failure.code) ? [] : nil
+        }
     }
 
     /// Fetches a response that the job accepts.

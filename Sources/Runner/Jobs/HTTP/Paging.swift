@@ -24,6 +24,10 @@ struct Paging {
     private(set) var count = 0
     /// Why items may be missing.
     private(set) var warnings: [String] = []
+    /// The address of page 0, as long as it is only a guess that the server counts from 1.
+    private(set) var pageZero: URL?
+    /// Kept for the comparison with page 0.
+    private var firstItems: [JSONValue] = []
     private let items: String
     private let next: String?
     private let total: String?
@@ -49,7 +53,8 @@ struct Paging {
             return
         }
         let query = URLComponents(url: url, resolvingAgainstBaseURL: true)?.queryItems
-        let given = query?.last { $0.name == parameter }?.value ?? (countsItems ? "0" : "1")
+        let named = query?.last { $0.name == parameter }?.value
+        let given = named ?? (countsItems ? "0" : "1")
         guard let number = Int(given), (0...1 << 53).contains(number) else {
             throw JobFailure.invalid(
                 "Paging cannot count on from \(quoted(given)) in \(quoted(parameter)). Give a whole number, or set "
@@ -58,6 +63,7 @@ struct Paging {
         }
         first = url.setting([(parameter, String(number))])
         start = number
+        if named == nil, !countsItems, total == nil { pageZero = url.setting([(parameter, "0")]) }
     }
 
     /// - Parameter page: counts from 1, whatever the server calls it.
@@ -69,6 +75,7 @@ struct Paging {
             throw Self.badAnswer("Page \(page) is not JSON with a list at \(quoted(items))")
         }
         count += list.count
+        if page == 1, pageZero != nil { firstItems = list }
         let pointer = try counted(after: list, page: page) ?? named(in: body, headers: headers, page: page)
         guard let pointer, !pointer.isEmpty else {
             try checkEnd(body, headers: headers, page: page)
@@ -79,6 +86,19 @@ struct Paging {
             throw Self.badAnswer("Page \(page) has no valid address of the next page")
         }
         return (list, address.absoluteURL)
+    }
+
+    /// A server that counts from 1 has no items on page 0, or takes it for page 1. Only a warning, because items may
+    /// have changed meanwhile.
+    ///
+    /// - Parameter bytes: nil if it is not known what the server has there.
+    mutating func check(pageZero bytes: [UInt8]?) {
+        let advice = "Set \(quoted(parameter ?? "")) in 'query' to the number of the server's first page."
+        guard let bytes else { return warnings.append("Paging began at 1, and page 0 was not checked. \(advice)") }
+        guard let body = try? JSONParser.parse(bytes), let list = Self.value(at: items, in: body)?.arrayValue,
+            !list.isEmpty, list != firstItems
+        else { return }
+        warnings.append("Paging began at 1, but page 0 has other items, which were left out. \(advice)")
     }
 
     /// The next page's number or offset.
@@ -137,9 +157,10 @@ struct Paging {
         stated += ["X-Total", "X-Total-Count", "X-WP-Total"].map { ($0, headers[$0].first) }
         for (path, text) in stated {
             let name = (path.split(separator: ".").last ?? "").lowercased().filter(\.isLetter)
-            guard Self.totalNames.contains(name), let expected = text.flatMap({ Int($0) }), expected > count else {
-                continue
-            }
+            guard Self.totalNames.contains(name), let expected = text.flatMap({ Int($0) }) else { continue }
+            // A total of 0 may count only this last, empty page.
+            if expected >= max(count, 1) { pageZero = nil }
+            guard expected > count else { continue }
             let advice =
                 start == 1
                 ? "If the server counts pages from 0, set \(quoted(parameter ?? "")) to 0 in 'query'."

@@ -45,8 +45,7 @@ struct BatchSender {
     /// Blocks.
     ///
     /// - Parameter open: starts the flow from its first row. No earlier flow is left when it is called.
-    /// - Returns: also why rows may be missing on the server.
-    func run(from checkpoint: JSONValue, _ open: () throws -> RowFlow) throws -> (RowFlow, warning: String?) {
+    func run(from checkpoint: JSONValue, _ open: () throws -> RowFlow) throws -> RowFlow {
         let (attempt, cluster) = (context.attempt, try context.cluster)
         let job = try attempt.wait { [request, context] in try await HTTPJob(request, context) }
         let flow = try resumed(at: checkpoint, open) ?? restarted(open)
@@ -80,12 +79,12 @@ struct BatchSender {
             unsaved = .object(progress)
             if Attempt.now - savedAt >= Self.checkpointInterval { save() }
         }
-        guard unjudged > 0 else { return (flow, nil) }
-        let warning =
+        guard unjudged > 0 else { return flow }
+        attempt.warn(
             "\(unjudged) of the responses had the status 207, so the server may have refused rows that count as "
-            + "written. Set 'to.refused' to find them."
-        attempt.note(warning)
-        return (flow, warning)
+                + "written. Set 'to.refused' to find them."
+        )
+        return flow
     }
 
     private func refuse(_ reasons: [Int: String], of batch: Batch, in flow: RowFlow) throws {

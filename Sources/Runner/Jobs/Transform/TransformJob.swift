@@ -61,8 +61,7 @@ struct TransformJob {
             if load.mergedCount > 0 { result.set("merged", .count(load.mergedCount)) }
         } else if let to, let checkpoint {
             let sender = try BatchSender(to, variables: with["variables"], context)
-            let (sent, warning) = try sender.run(from: checkpoint.value, openFlow)
-            if let warning { result.set("warnings", .array([.string(warning)])) }
+            let sent = try sender.run(from: checkpoint.value, openFlow)
             (end, flow) = (sent.position, sent)
         } else {
             let written = try openFlow()
@@ -84,7 +83,7 @@ struct TransformJob {
         if let rejects = flow?.rejects {
             result.set("rejects", try rejects.finish(overwrite == .keepBoth ? .keepBoth : .replace))
         }
-        return .object(result)
+        return attempt.withWarnings(.object(result))
     }
 
     private func openFlow() throws -> RowFlow {
@@ -93,7 +92,7 @@ struct TransformJob {
         let errorLimit = skips ? try with.integer("maxErrors") ?? .max : 0
         let source = try openSource(of: with, named: "with", for: rules)
         let rejects = try openRejects(for: source, beside: with.object("to"))
-        for name in source.missingColumns(of: rules.schema) { attempt.note("There is no column for \(quoted(name)).") }
+        for name in source.missingColumns(of: rules.schema) { attempt.warn("There is no column for \(quoted(name)).") }
         rules.type = try type.map { RowType($0, readsText: try readsText()) }
         let version = (decisionVersion ?? 0) + Int(type?.name?.version ?? 0) * 1_000_000
         return RowFlow(source, rules, version: version, rejects: rejects, errorLimit: errorLimit, attempt)
@@ -105,7 +104,7 @@ struct TransformJob {
             let own = try RowRules(arguments, zones: context.zones)
             let source = try openSource(of: arguments, named: "with.lookup.\(name)", for: own)
             for field in source.missingColumns(of: own.schema) {
-                attempt.note("The lookup \(quoted(name)) has no column for \(quoted(field)).")
+                attempt.warn("The lookup \(quoted(name)) has no column for \(quoted(field)).")
             }
             let lookup = try Lookup(name, arguments, store: LookupStore())
             let flow = RowFlow(source, own, version: nil, rejects: nil, errorLimit: 0, attempt)

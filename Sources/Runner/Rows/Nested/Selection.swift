@@ -112,7 +112,7 @@ final class Selection {
         }
     }
 
-    var closingNote: String? {
+    var closingWarning: String? {
         split.flatMap { hasRows && !hasItems ? "No row has \(quoted($0.source)), at which it would be split." : nil }
     }
 }

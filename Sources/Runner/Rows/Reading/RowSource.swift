@@ -127,7 +127,7 @@ package final class RowSource: @unchecked Sendable {
 
     /// Reads ahead until the rows have shown a schema's fields, so that none is written if the source is the wrong one.
     ///
-    /// - Parameter isStrict: false only counts the fields, for the log. A list of a few rows may well lack any of them.
+    /// - Parameter isStrict: false only warns of missing fields. A list of a few rows may well lack any of them.
     package func expect(_ schema: RowSchema, isStrict: Bool) throws {
         guard !schema.fields.isEmpty, table == nil, self.census == nil else { return }
         var census = FieldCensus(schema)
@@ -194,13 +194,13 @@ package final class RowSource: @unchecked Sendable {
         table?.layout.flatMap { try? schema.bind($0) }?.missing.map { schema.fields[$0].name } ?? []
     }
 
-    /// For the log, once all rows have been read.
-    package var closingNotes: [String] {
-        (census?.missing ?? []).map { "No row has the field \(quoted($0.name))." } + [formatNote].compactMap { $0 }
+    /// What may have been lost or misread. Ask once all rows have been read.
+    package var closingWarnings: [String] {
+        (census?.missing ?? []).map { "No row has the field \(quoted($0.name))." } + [formatWarning].compactMap { $0 }
     }
 
-    private var formatNote: String? {
-        if let selection { return selection.closingNote }
+    private var formatWarning: String? {
+        if let selection { return selection.closingWarning }
         if let names = xmlFields?.dropped, !names.isEmpty {
             return "The attributes \(listed(names)) were left out. To keep one, add that name to the schema."
         }

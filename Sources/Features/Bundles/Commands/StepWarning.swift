@@ -1,0 +1,39 @@
+import CommandLineClient
+import JSON
+
+/// A job's report that data may be missing although it has succeeded.
+struct StepWarning: Hashable {
+    /// How `Attempt.warn` begins a line.
+    private static let mark = "Warning: "
+
+    let elementID: String
+    let message: String
+
+    var json: JSONValue { JSONFields(texts: ["elementId": self.elementID, "message": self.message]).value }
+
+    /// The first ones of a run, each once. They are taken from the logs, because a step without an id keeps no result.
+    static func all(ofRun key: String, _ connection: ServerConnection) async throws -> [StepWarning] {
+        var search = SearchRequest(collection: "/job-logs", subject: "the warnings of run \(key)", sortField: "logKey")
+        search.root = APIRequest.ownRoot
+        search.filter = JSONFields(texts: ["rootProcessInstanceKey": key, "stream": "NOTE"])
+        search.filter["text"] = JSONValue(members: ["$like": .string("*\(Self.mark)*")])
+        let items: [JSONValue]
+        do {
+            items = try SearchPage(try await connection.send(search.page(limit: 100))).items
+        } catch let failure as ClientFailure {
+            // The run has ended, and its outcome decides the exit code.
+            Console.note("warning: cannot read the warnings of the run's steps: \(failure.message)")
+            return []
+        }
+        var warnings: [StepWarning] = []
+        var seen: Set<StepWarning> = []
+        for item in items {
+            for line in item.text("text").split(whereSeparator: \.isNewline) where line.hasPrefix(Self.mark) {
+                let message = String(line.dropFirst(Self.mark.count))
+                let warning = StepWarning(elementID: item.text("elementId"), message: message)
+                if seen.insert(warning).inserted { warnings.append(warning) }
+            }
+        }
+        return warnings
+    }
+}
