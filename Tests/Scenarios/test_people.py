@@ -386,8 +386,10 @@ class DirectoryTests(Outsiders, unittest.TestCase):
         self.assertIn(f"mapping rule {self.team}, from the claim 'memberOf' has '{rule['claimValue']}'", lines)
 
     def test_the_log_says_why_a_login_has_failed(self):
-        for name, reason in [("lin", "refused the password"), ("twin", "2 entries match"), ("gone", "no entry")]:
+        for name, reason in [("lin", "refused the password"), ("twin", "2 entries match"), ("my-Secret1", "no entry")]:
             status, problem = logged_in(ADMIN.url, name, "wrong").send("GET", ME)
             self.assertEqual((status, problem["detail"]), (401, "The user name or password is wrong"))
-            self.assertRegex(THALWEG.log(), f"a login failed.*{reason}.*user={name}")
+            self.assertRegex(THALWEG.log(), f"a login failed.*{reason}.*user={'unknown' if reason == 'no entry' else name}")
+        self.assertEqual(logged_in(ADMIN.url, "my-Secret1", "").send("GET", ME)[0], 401)
+        self.assertNotIn("my-Secret1", THALWEG.log())
         self.assertIn("2 entries match", ADMIN.send("GET", f"{OWN}/people/twin")[1]["detail"])

@@ -176,15 +176,20 @@ package final class Gatekeeper: Gate {
         _ call: Call,
         _ registry: IdentityRegistry
     ) async throws(Problem) -> Proof {
+        // An unknown name may be a password in the wrong field.
+        func knownName() -> String? {
+            let isKnown = registry[EntityID(.user, username)] != nil || registry.people.contains { $0.name == username }
+            return isKnown ? username : nil
+        }
         switch await directory.check(typed, from: call.peer.network) {
         // Another spelling must not lead to the tasks of a local user.
         case .right(let claims) where registry.hides(claims):
             self.log.noteFailure(of: username, "the local user '\(claims.name)' hides the directory's", call)
         case .right(let claims): return .directory(claims, typed)
-        case .wrong(let reason): self.log.noteFailure(of: username, reason, call)
+        case .wrong(let reason, let hasEntry): self.log.noteFailure(of: hasEntry ? username : knownName(), reason, call)
         case .throttled: throw .tooManyLogins
         case .unavailable(let reason):
-            self.log.noteFailure(of: username, "cannot use the directory: \(reason)", call)
+            self.log.noteFailure(of: knownName(), "cannot use the directory: \(reason)", call)
             throw .directoryUnavailable
         }
         throw .unauthorized(Self.wrongPassword)

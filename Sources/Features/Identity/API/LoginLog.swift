@@ -12,9 +12,9 @@ struct LoginLog: Sendable {
 
     init(_ logger: Logger) { self.logger = logger }
 
-    func noteFailure(of name: String?, _ reason: String, _ call: Call) {
+    func noteFailure(of name: @autoclosure () -> String?, _ reason: String, _ call: Call) {
         guard self.rate.admits("", rate: Self.linesPerSecond) else { return }
-        let user = Problem.shortened(name ?? "unknown", to: 256)
+        let user = Problem.shortened(name() ?? "unknown", to: 256)
         self.logger.warning(
             "a login failed",
             metadata: ["user": "\(user)", "reason": "\(reason)", "address": "\(call.peer.address)"]

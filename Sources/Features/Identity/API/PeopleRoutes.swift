@@ -57,7 +57,7 @@ enum PeopleRoutes {
             let (outcome, user) = await directory.explain(String(typed.trimmingPrefix(DirectoryLogin.realm + ":")))
             switch outcome {
             case .right(let claims): return .json(Explanation(claims, user, registry).json)
-            case .wrong(let reason): refusal = reason
+            case .wrong(let reason, _): refusal = reason
             case .unavailable(let reason) where local == nil:
                 throw Problem(status: 503, title: "UNAVAILABLE", detail: "The directory cannot be used: \(reason)")
             case .unavailable, .throttled: break

@@ -19,7 +19,7 @@ package struct DirectoryUser: Sendable {
 enum DirectoryAnswer: Sendable {
     case user(DirectoryUser)
     /// With the reason, which is for administrators only.
-    case refused(String)
+    case refused(String, hasEntry: Bool = true)
 }
 
 /// Finds users and their groups in LDAP or Active Directory. Every call blocks.
@@ -57,8 +57,10 @@ package struct Directory: Sendable {
     ///
     /// - Parameter password: nil to check none.
     func user(typed: String, password: [UInt8]?, explains: Bool = false) throws(DirectoryFailure) -> DirectoryAnswer {
-        guard password?.isEmpty != true else { return .refused("the password is empty") }
-        guard (1...256).contains(typed.utf8.count) else { return .refused("the name is empty or too long") }
+        guard password?.isEmpty != true else { return .refused("the password is empty", hasEntry: false) }
+        guard (1...256).contains(typed.utf8.count) else {
+            return .refused("the name is empty or too long", hasEntry: false)
+        }
         return try ask { (connection) throws(DirectoryFailure) -> DirectoryAnswer in
             try answer(about: entries(typed: typed, connection), password: password, explains: explains, connection)
         }
@@ -154,7 +156,9 @@ package struct Directory: Sendable {
         explains: Bool,
         _ connection: DirectoryConnection
     ) throws(DirectoryFailure) -> DirectoryAnswer {
-        guard let entry = found.first else { return .refused("no entry below '\(userBase)' passes the user filter") }
+        guard let entry = found.first else {
+            return .refused("no entry below '\(userBase)' passes the user filter", hasEntry: false)
+        }
         guard found.count == 1 else {
             return .refused("\(found.count) entries match, among them '\(entry.name)' and '\(found[1].name)'")
         }

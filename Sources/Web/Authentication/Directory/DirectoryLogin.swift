@@ -9,7 +9,7 @@ package final class DirectoryLogin: Sendable {
     package enum Outcome: Sendable {
         case right(ProviderClaims)
         /// Both with the reason, which is for administrators only.
-        case wrong(String), unavailable(String)
+        case wrong(String, hasEntry: Bool), unavailable(String)
         case throttled
     }
 
@@ -94,9 +94,9 @@ package final class DirectoryLogin: Sendable {
         let outcome = await nextLane.run(rank: rank) { [directory, watch] () -> Outcome in
             do {
                 switch try directory.user(typed: typed.username, password: typed.password) {
-                case .refused(let reason):
+                case .refused(let reason, let hasEntry):
                     watch.withdraw(typed.key)
-                    return .wrong(reason)
+                    return .wrong(reason, hasEntry: hasEntry)
                 case .user(let user):
                     let claims = try Self.claims(of: user)
                     let standing = DirectoryStanding(claims)
@@ -145,7 +145,7 @@ package final class DirectoryLogin: Sendable {
         let found = await nextLane.run { [directory] () -> (Outcome, DirectoryUser?) in
             do {
                 switch try directory.user(typed: typed, password: nil, explains: true) {
-                case .refused(let reason): return (.wrong(reason), nil)
+                case .refused(let reason, let hasEntry): return (.wrong(reason, hasEntry: hasEntry), nil)
                 case .user(let user): return (.right(try Self.claims(of: user)), user)
                 }
             } catch {
