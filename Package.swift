@@ -499,8 +499,8 @@ let targets: [Target] = [
         "Features/Changes",
         named: "ChangesFeature",
         uses: [
-            "BundlesFeature", "Changes", "ChangesCommands", "CommandLineClient", "FeatureKit", "Gateway", "HTTPAPI",
-            "HTTPMessages", "JSON", "ModelEditing", "ProcessEngine", "ProcessesFeature",
+            "BPMNParsing", "BundlesFeature", "Changes", "ChangesCommands", "CommandLineClient", "FeatureKit", "Gateway",
+            "HTTPAPI", "HTTPMessages", "JSON", "ModelEditing", "ProcessEngine", "ProcessesFeature",
         ]
     ),
     .library(
@@ -685,10 +685,10 @@ let targets: [Target] = [
         "Features/Inbox",
         named: "InboxFeature",
         uses: [
-            "CInboxConsole", "Console", "Encodings", "EventReading", "EventStream", "FeatureKit", "FEEL", "Forms",
-            "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "Inbox", "JSON",
-            "JSONSchema", "Logs", "MailTransport", "Node", "Objects", "ObjectsFeature", "Outcomes", "ProcessEngine",
-            "ProcessesFeature", "Records", "StateMachine", "TimeZones", "XMLReading",
+            "BPMNParsing", "CInboxConsole", "Console", "Encodings", "EventReading", "EventStream", "FeatureKit", "FEEL",
+            "Forms", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "Inbox",
+            "JSON", "JSONSchema", "Logs", "MailTransport", "Node", "Objects", "ObjectsFeature", "Outcomes",
+            "ProcessEngine", "ProcessesFeature", "Records", "StateMachine", "TimeZones", "XMLReading",
         ]
     ),
     .clang("Features/Inbox/Console", named: "CInboxConsole", exclude: ["assets"]),
@@ -885,9 +885,10 @@ let targets: [Target] = [
         "Features/Projects/Testing",
         named: "ProjectTesting",
         uses: [
-            "BPMNModel", "BuiltInJobs", "Bundles", "ClusterState", "CommandLineClient", "DMN", "Encodings", "FEEL",
-            "Forms", "Identifiers", "JobKit", "JobSchema", "JSON", "JSONSchema", "ProcessEngine", "ProcessesFeature",
-            "ProcessKit", "Records", "StateStore", "Suggestions", "TextFiles", "TimeZones", "XMLReading",
+            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterState", "CommandLineClient", "DMN",
+            "Encodings", "FEEL", "Forms", "Identifiers", "JobKit", "JobSchema", "JSON", "JSONSchema", "ProcessEngine",
+            "ProcessesFeature", "ProcessKit", "Records", "StateStore", "Suggestions", "TextFiles", "TimeZones",
+            "XMLReading",
         ]
     ),
     .library(

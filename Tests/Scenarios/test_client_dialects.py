@@ -4,6 +4,7 @@ import json
 import unittest
 from decimal import Decimal
 
+from event_stream import READ, latest
 from harness import start_thalweg, wait_for
 from recordings import PASSWORD, Player, Request, basic
 from zeebe_clients import Gateway, field, grpc_port, messages, model, one_task
@@ -57,6 +58,59 @@ class Dialects(unittest.TestCase):
         unused = {"$in": [], "$notIn": []}
         self.assertEqual([taken(agent, processDefinitionId=unused | {"$eq": "batch"}) for agent in (JAVA, SCRIPT)], [1, 0])
         self.assertEqual([taken(JAVA, processInstanceKey=unused), taken(JAVA), taken(SCRIPT)], [0, 400, 0])
+        # Where a list that came out empty would leave nearly all instances.
+        spared = unused | {"$notIn": ["7"]}
+        for conditions in [
+            {"processInstanceKey": spared},
+            {"processDefinitionId": unused | {"$eq": "batch"}, "processInstanceKey": unused | {"$neq": "7"}},
+            {"businessId": unused | {"$exists": True}},
+            {"variables": [{"name": "v", "value": spared}]},
+            {"$or": [{"processInstanceKey": spared}]},
+            {"$or": [{"variables": [], "tags": []}]},
+            {"state": {}},
+        ]:
+            self.assertEqual(taken(JAVA, **conditions), 400, conditions)
+        named = {"processDefinitionId": unused | {"$like": "batc*"}, "parentProcessInstanceKey": unused | {"$exists": False}}
+        self.assertEqual(taken(JAVA, **named), 1)
+
+    def test_forms_and_posted_events_keep_points(self):
+        fields = [{"type": "number", "key": key} for key in "abcd"] + [
+            {"type": "number", "key": "whole", "decimalDigits": 0},
+            {"type": "expression", "key": "product", "expression": "=a * 100000"},
+        ]
+        settings = '<extensionElements><zeebe:userTask/><zeebe:formDefinition formId="sums"/></extensionElements>'
+        form = json.dumps({"id": "sums", "components": fields})
+        self.api.deploy({"sums.form": form, "sums.bpmn": one_task("sums", "userTask", settings)})
+        key = self.start("sums", variables={"a": 100.0})
+        [task] = self.api.search("/v2/user-tasks", processInstanceKey=key)
+        values = {"b": "5.00", "c": 6.0, "d": "10000000", "whole": "2.0"}
+        self.api.call("POST", f"/thalweg/v1/inbox/tasks/{task['userTaskKey']}/completion", {"values": values})
+        stored = {row["name"]: row["value"] for row in self.api.search("/v2/variables", processInstanceKey=key)}
+        self.assertEqual(stored, {"a": "100.0", "b": "5.0", "c": "6.0", "d": "10000000", "whole": "2", "product": "10000000"})
+
+        cursor = latest(self.api)
+        self.api.call("POST", "/thalweg/v1/events", {"type": "order.paid", "data": {"sum": 100.0, "count": 2}, "rank": 3.0})
+        [event] = wait_for("the event", lambda: self.api.call("POST", READ, {"after": cursor, "types": ["order.paid"]})["items"])
+        self.assertEqual(repr([event["data"], event["rank"]]), "[{'sum': 100.0, 'count': 2}, 3]")
+
+    def test_a_change_says_that_a_model_is_for_camunda_7(self):
+        waiting = '<userTask id="a" xmlns:c="http://camunda.org/schema/1.0/bpmn" c:asyncBefore="true"/>'
+        waiting += '<sequenceFlow id="g" sourceRef="a" targetRef="z"/><task id="z"/>'
+        seven = model("seven", f'<startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="a"/>{waiting}')
+        self.api.deploy({"seven.bpmn": seven})
+        path = f"/thalweg/v1/process-instances/{self.start('seven')}/changes"
+
+        def warnings(query="", **change):
+            report = self.api.call("POST", path + query, {"reason": "a"} | change)
+            return [(item["rule"], item["message"].partition(", and")[0]) for item in report["warnings"]], report
+
+        insertion = [{"operation": "INSERT", "elementId": "b", "after": "a"}]
+        self.assertEqual(warnings("?dryRun=true", edits=insertion)[0], [("CAMUNDA_7", "This file is for Camunda 7")])
+        adapted = seven.replace("c:asyncBefore", "c:assignee").replace('<task id="z"/>', job_task("z", "z"))
+        found, report = warnings(model=adapted)
+        self.assertEqual(found, [("CAMUNDA_7", "This file has settings for Camunda 7")])
+        promoted = self.api.call("POST", f"/thalweg/v1/process-definitions/{report['targetProcessDefinitionKey']}/promotion", {})
+        self.assertIn("does not read 'camunda:assignee'", promoted["warnings"][0])
 
     def test_numbers_keep_their_point_and_compare_by_value(self):
         self.api.deploy({"point.bpmn": one_task("point")})

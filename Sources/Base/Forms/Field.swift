@@ -43,8 +43,9 @@ struct Field {
             return .string(String(value.text.map { $0.isNewline ? " " : $0 }))
         case .number:
             guard let number = value.decimal else { return nil }
-            let isString = self.component["serializeToString"] == .bool(true)
-            return isString ? .string(number.description) : JSONValue(feel: .number(number))
+            if self.component["serializeToString"] == .bool(true) { return .string(number.description) }
+            let isWhole = self.component["decimalDigits"].decimal?.isZero == true
+            return JSONValue(number, hasPoint: !isWhole && !CanonicalJSON.isPlainInteger(value.text.trimmed))
         case .checkbox: return value.boolValue.map(JSONValue.bool)
         case .datetime: return value.stringValue.flatMap(self.normalizedMoment).map(JSONValue.string)
         case .radio, .select: return self.chosen([value]).map { $0.first ?? .null }

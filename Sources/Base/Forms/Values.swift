@@ -75,12 +75,21 @@ extension JSONValue {
         return (self.objectValue?.members.map(\.value) ?? self.arrayValue ?? []).flatMap(\.strings)
     }
 
+    /// A whole number has no exponent, since a variable would take `1e7` for `10000000.0`.
+    ///
+    /// - Parameter hasPoint: whether a whole number ends in `.0`.
+    init(_ number: Decimal, hasPoint: Bool) {
+        let plain = CanonicalJSON.number(number.description)
+        let text = CanonicalJSON.isPlainInteger(plain) ? plain + (hasPoint ? ".0" : "") : number.description
+        self = JSONNumber(text: text).map(JSONValue.number) ?? .null
+    }
+
     /// Dates and durations become ISO 8601 strings.
     init(feel value: FEELValue) {
         switch value {
         case .null, .function, .range: self = .null
         case .boolean(let truth): self = .bool(truth)
-        case .number(let number): self = JSONNumber(text: number.description).map(JSONValue.number) ?? .null
+        case .number(let number): self = JSONValue(number, hasPoint: false)
         case .string(let text): self = .string(text)
         case .list(let items): self = .array(items.map(JSONValue.init(feel:)))
         case .date(let date): self = .string(date.description)

@@ -1,5 +1,7 @@
+import BPMNParsing
 import BundlesFeature
 import Changes
+import Gateway
 import HTTPAPI
 import HTTPMessages
 import JSON
@@ -52,12 +54,13 @@ enum ChangeRoutes {
             let instance = try await call.seeingAll.existingRow(.processInstance, command.key)
             try await call.checkQuota(of: instance.text("tenantId", of: .processInstance), startsInstance: false)
         }
+        let warning = try await Self.camunda7Warning(of: command, call)
         let answer = try await call.submit(Command(command))
-        if case .made(let key, _) = answer { return try await Self.repetition(of: key, call) }
+        if case .made(let key, _) = answer { return try await Self.repetition(of: key, warning, call) }
         guard let report = answer.as(ChangeReport.self) else { throw Call.unexpectedAnswer(ChangeModel.name) }
         if let key = report.changeKey { call.note?.set(related: key.description) }
         guard let refusal = report.refusal, !command.isDryRun else {
-            return .bytes(report.json, contentType: "application/json")
+            return try Self.response(report.json, adding: warning)
         }
         var writer = JSONWriter()
         writer.beginObject()
@@ -73,6 +76,40 @@ enum ChangeRoutes {
         return response
     }
 
+    /// Edits are judged by the model before them: a new task's extensions would make it look converted.
+    ///
+    /// Only a caller whose command is accepted may see the result.
+    private static func camunda7Warning(of command: ChangeModel, _ call: Call) async throws -> JSONValue? {
+        guard command.definitionKey == nil else { return nil }
+        let view = View.processInstance
+        let key = command.key
+        guard let instance = try await call.seeingAll.queries({ try await $0.row(view, key: key, consistency: $1) })
+        else { return nil }
+        var model = command.model
+        if model.isEmpty {
+            let definition = Key(instance.integer("processDefinitionKey", of: view) ?? 0)
+            model = try await call.seeingAll.queries { try await $0.definitionXML(definition, consistency: $1) } ?? []
+        }
+        guard let message = await Self.camunda7Warning(about: model) else { return nil }
+        let processID = instance.text("processDefinitionId", of: view)
+        return JSONValue(members: [
+            "rule": .string("CAMUNDA_7"), "elementId": .string(processID), "message": .string(message),
+        ])
+    }
+
+    /// A large file must not hold up the other connections of this thread.
+    static func camunda7Warning(about model: [UInt8]) async -> String? {
+        await Task.detached { BPMNParser.camunda7Warning(about: model) }.value
+    }
+
+    private static func response(_ report: [UInt8], adding warning: JSONValue?) throws -> Response {
+        guard let warning, var object = try JSONParser.parse(report).objectValue else {
+            return .bytes(report, contentType: "application/json")
+        }
+        object.set("warnings", .array((object["warnings"]?.arrayValue ?? []) + [warning]))
+        return .json(.object(object))
+    }
+
     /// The BPMN model of a bundle. XML stays as it is.
     private static func compiled(_ model: [UInt8], _ call: Call) async throws -> [UInt8] {
         let start = model.first { $0 > UInt8(ascii: " ") && $0 < 0x80 }
@@ -82,7 +119,7 @@ enum ChangeRoutes {
     }
 
     /// Responds to a retried request from the record of the change.
-    private static func repetition(of key: Key, _ call: Call) async throws -> Response {
+    private static func repetition(of key: Key, _ warning: JSONValue?, _ call: Call) async throws -> Response {
         let view = View.instanceChange
         let row = try await call.seeingAll.existingRow(view, key)
         let details = try JSONParser.parse(Array(row.text("details", of: view).utf8)).objectValue
@@ -94,7 +131,9 @@ enum ChangeRoutes {
                 writer.keyMember(name, Key(row.integer(name, of: view) ?? 0))
             }
             for name in ["revision", "model"] { writer.nullMember(name) }
-            let lists = ["added", "removed", "changed", "warnings", "violations", "activated", "terminated"]
+            let warnings = (details?["warnings"]?.arrayValue ?? []) + (warning.map { [$0] } ?? [])
+            writer.member("warnings", JSONValue.array(warnings))
+            let lists = ["added", "removed", "changed", "violations", "activated", "terminated"]
             for name in lists + ["calledProcessInstanceKeys"] {
                 writer.member(name, details?[name] ?? JSONValue.array([]))
             }

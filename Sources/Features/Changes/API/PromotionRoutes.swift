@@ -16,7 +16,9 @@ enum PromotionRoutes {
             needs: .oneOf([.deploy]),
             audit: .resource.action("CREATE"),
             takes: ["reason?": .text],
-            gives: ["processDefinitionKey": .key, "processDefinitionId": .text, "version": .integer],
+            gives: [
+                "processDefinitionKey": .key, "processDefinitionId": .text, "version": .integer, "warnings?": [.text],
+            ],
             note: "Also needs permission to read the definition",
             handler: promote
         )
@@ -44,10 +46,12 @@ enum PromotionRoutes {
         let answer = try await call.submit(.deploy(resources: [resource], tenantID: tenantID))
         guard let process = answer.deployment?.processes.first else { throw Call.unexpectedAnswer(Command.Deploy.name) }
         call.note?.set(created: process.definitionKey, tenantID: tenantID)
+        let warning = await ChangeRoutes.camunda7Warning(about: file)
         return .object { writer in
             writer.keyMember("processDefinitionKey", process.definitionKey)
             writer.member("processDefinitionId", process.processID)
             writer.member("version", process.version)
+            if let warning { writer.member("warnings", JSONValue.array([.string(warning)])) }
         }
     }
 

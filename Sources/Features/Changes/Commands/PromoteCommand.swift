@@ -37,6 +37,9 @@ package struct PromoteCommand: AsyncParsableCommand {
                 about: "the model of process instance \(key)"
             )
             let answer = try await session.connection.send(request)
+            for warning in answer.member("warnings")?.arrayValue ?? [] where !session.isJSON {
+                Console.note(TerminalText.sanitized("warning: \(warning.stringValue ?? "")"))
+            }
             try session.show(answer) {
                 let process = TerminalText.sanitized(answer.text("processDefinitionId"))
                 let definition = answer.text("processDefinitionKey")

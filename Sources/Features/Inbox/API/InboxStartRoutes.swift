@@ -94,7 +94,7 @@ enum InboxStartRoutes {
         let variables = try await process.form()?.submission().variables ?? FormRequest.values(of: call)
         let command = Command.CreateInstance(
             definition: .key(process.key),
-            variables: try FormRequest.document(variables),
+            variables: try FormRequest.document(variables, keepsPoints: call.keepsPoints),
             tenantID: process.tenantID
         )
         try await call.checkQuota(of: process.tenantID, startsInstance: true)

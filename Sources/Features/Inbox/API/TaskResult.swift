@@ -30,7 +30,7 @@ struct TaskResult {
         async throws -> Command
     {
         let key = Key(task.integer("userTaskKey", of: .userTask) ?? 0)
-        let document = try FormRequest.document(variables)
+        let document = try FormRequest.document(variables, keepsPoints: call.keepsPoints)
         guard await call.backend.status.clusterStatus().featureLevel >= 4 else {
             return .completeUserTask(key, variables: document, action: nil)
         }

@@ -1,3 +1,4 @@
+import BPMNParsing
 import Gateway
 import HTTPAPI
 import HTTPMessages
@@ -50,11 +51,12 @@ enum TaskSummaryRoute {
 
     /// The engine's models keep no documentation, which would only take memory in every group.
     private static func documentation(of id: String, in model: [UInt8]) -> String? {
-        let namespace = "http://www.omg.org/spec/BPMN/20100524/MODEL"
-        var format = XMLFormat(name: "BPMN 2.0", root: "definitions", rootNamespaces: [namespace])
+        var format = XMLFormat.bpmn
+        // An extension may have the same id as the task.
+        format.otherNamespaces = []
         format.keepsText = { document, element in document[element].name == "documentation" }
         guard let document = try? XMLReader.read(model, format: format),
-            let task = document.elements.firstIndex(where: { $0.namespace == namespace && $0["id"] == id })
+            let task = document.elements.firstIndex(where: { $0["id"] == id })
         else { return nil }
         let text = document.children(of: task, "documentation").map { document[$0].text }.joined(separator: "\n\n")
         return text.allSatisfy(\.isWhitespace) ? nil : text

@@ -177,7 +177,7 @@ struct TaskMailRounds {
         for (tenantID, inputs) in runs where refusals[tenantID] == nil {
             let run = Command.CreateInstance(
                 definition: .processID(Self.bundleName, version: nil),
-                variables: try FormRequest.document(inputs),
+                variables: try FormRequest.document(inputs, keepsPoints: false),
                 tenantID: tenantID
             )
             if case .rejected(let rejection) = try await submit(.createInstance(run)) {

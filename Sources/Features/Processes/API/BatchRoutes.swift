@@ -262,16 +262,16 @@ enum BatchRoutes {
         }
         let search = Array("{\"filter\":".utf8) + filter + [UInt8(ascii: "}")]
         // A list that a script has computed may be empty. Ignoring it would cancel or delete everything.
-        let hasUnusedLists = call.has(.unusedLists) && (try? JSONParser.parse(filter))?.objectValue?.isEmpty == false
-        if hasUnusedLists, try SearchTranslator.request(search, schema: .of(view)).filter == .all([]) {
-            throw .invalid("'filter' has only empty lists. Add a condition, such as the id of the process")
-        }
-        return try SearchTranslator.request(
+        let parsed = (try? JSONParser.parse(filter)) ?? .null
+        let hasUnusedLists = call.has(.unusedLists) && parsed.objectValue?.isEmpty == false
+        let request = try SearchTranslator.request(
             search,
             schema: .of(view),
             within: .all(conditions),
             ignoresEmptyLists: hasUnusedLists
         )
+        if hasUnusedLists { try UnusedLists.check(parsed) }
+        return request
     }
 
     private static func incidents(of instances: SearchFilter) -> SearchRequest {

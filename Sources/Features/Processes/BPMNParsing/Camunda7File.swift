@@ -60,7 +60,16 @@ struct Camunda7File {
         return BPMNError(findings: [finding])
     }
 
+    var warning: String { "\(self.message) \(Self.advice)" }
+
     func warning(in resourceName: String) -> String {
-        "\(shown(resourceName, limit: 1_024)):\(self.position.line): warning: \(self.message) \(Self.advice)"
+        "\(shown(resourceName, limit: 1_024)):\(self.position.line): warning: \(self.warning)"
+    }
+}
+
+extension BPMNParser {
+    /// Says that a model was made for Camunda 7, and which of its settings are not read. Nil for any other file.
+    package static func camunda7Warning(about bytes: [UInt8]) -> String? {
+        (try? XMLTree(bytes, resourceName: "", limits: .default))?.camunda7?.warning
     }
 }

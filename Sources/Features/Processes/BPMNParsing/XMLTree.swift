@@ -1,4 +1,4 @@
-import XMLReading
+package import XMLReading
 
 /// A line and column, both counted from 1.
 struct XMLPosition: Hashable {
@@ -11,6 +11,15 @@ enum XMLNamespace: String, CaseIterable {
     case bpmn = "http://www.omg.org/spec/BPMN/20100524/MODEL"
     case zeebe = "http://camunda.org/schema/zeebe/1.0"
     case thalweg = "urn:thalweg:bpmn:1"
+}
+
+extension XMLFormat {
+    /// A model with the extensions that Thalweg reads, and without its diagram.
+    package static var bpmn: XMLFormat {
+        var format = XMLFormat(name: "BPMN 2.0", root: "definitions", rootNamespaces: [XMLNamespace.bpmn.rawValue])
+        format.otherNamespaces = XMLNamespace.allCases.map(\.rawValue)
+        return format
+    }
 }
 
 struct XMLAttribute {
@@ -102,8 +111,7 @@ extension XMLTree {
     }
 
     private static func format(_ limits: BPMNLimits) -> XMLFormat {
-        var format = XMLFormat(name: "BPMN 2.0", root: "definitions", rootNamespaces: [XMLNamespace.bpmn.rawValue])
-        format.otherNamespaces = XMLNamespace.allCases.map(\.rawValue)
+        var format = XMLFormat.bpmn
         format.keepsText = { document, element in
             guard document[element].name == "documentation" else {
                 return XMLTree.textElements.contains(document[element].name)

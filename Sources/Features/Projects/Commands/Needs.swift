@@ -1,3 +1,4 @@
+import BPMNParsing
 import Bundles
 import JSON
 import JSONSchema
@@ -82,12 +83,7 @@ struct Needs {
     // MARK: Models
 
     private static let format: XMLFormat = {
-        var format = XMLFormat(
-            name: "BPMN",
-            root: "definitions",
-            rootNamespaces: ["http://www.omg.org/spec/BPMN/20100524/MODEL"]
-        )
-        format.otherNamespaces = ["http://camunda.org/schema/zeebe/1.0", "urn:thalweg:bpmn:1"]
+        var format = XMLFormat.bpmn
         format.keepsText = { document, element in !["documentation", "bundle"].contains(document[element].name) }
         format.fileBytes = .max
         return format

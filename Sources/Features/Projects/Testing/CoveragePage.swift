@@ -1,3 +1,4 @@
+import BPMNParsing
 import CommandLineClient
 import Encodings
 import JSON
@@ -59,9 +60,10 @@ package enum CoveragePage {
 
     /// One picture for each plane of the file that shows the process.
     private static func diagrams(of process: Coverage.Subject) throws -> String {
-        let bpmn = "http://www.omg.org/spec/BPMN/20100524/"
-        var format = XMLFormat(name: "BPMN", root: "definitions", rootNamespaces: [bpmn + "MODEL"])
-        format.otherNamespaces = [bpmn + "DI"] + ["DC", "DI"].map { "http://www.omg.org/spec/DD/20100524/" + $0 }
+        var format = XMLFormat.bpmn
+        format.otherNamespaces = ["BPMN/20100524/DI", "DD/20100524/DC", "DD/20100524/DI"].map {
+            "http://www.omg.org/spec/" + $0
+        }
         let document = try XMLReader.read(process.model, format: format)
         let byID = Dictionary(document.elements.compactMap { element in element["id"].map { ($0, element) } }) { $1 }
         let flows = Set(process.items)

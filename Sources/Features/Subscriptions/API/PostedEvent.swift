@@ -20,7 +20,7 @@ struct PostedEvent {
 
     /// In the JSON format, whichever mode it came in.
     private let bytes: [UInt8]
-    private let body: RequestObject
+    private var body: RequestObject
 
     /// The content type decides the mode. Plain JSON without `ce-` headers counts as structured.
     init(_ call: Call) throws {
@@ -35,6 +35,7 @@ struct PostedEvent {
         let isBinary = !type.hasPrefix("application/cloudevents") && call.request.header("ce-specversion") != nil
         bytes = isBinary ? try Self.structured(call) : try call.jsonBody()
         body = try RequestObject(bytes, shape: call.requestShape, depth: call.limits.jsonDepth)
+        body.keepsPoints = call.keepsPoints
     }
 
     var id: String? { get throws { try body.string("id") } }
@@ -69,7 +70,9 @@ struct PostedEvent {
         }
         var object = JSONObject()
         for name in names.sorted() where body.has(name) {
-            let value = try JSONParser.parse(body.requiredValue(name), limits: JSONLimits(depth: JSONLimits.deepest))
+            // An attribute's number is an integer, however it was written.
+            let text = CanonicalJSON.text(try body.requiredValue(name)[...])
+            let value = try JSONParser.parse(text, limits: JSONLimits(depth: JSONLimits.deepest))
             try Self.check(name, value)
             object.set(name, value)
         }

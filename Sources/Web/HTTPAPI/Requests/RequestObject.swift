@@ -15,7 +15,7 @@ package struct RequestObject {
     /// Prefix of the properties' names in messages: empty, or for example "changeset.".
     private let path: String
     /// Whether a variable like `100.0` keeps its point. From feature level 4: earlier nodes would not find it.
-    var keepsPoints = false
+    package var keepsPoints = false
 
     package init(_ bytes: [UInt8], shape: Shape, depth: Int, path: String = "") throws(Problem) {
         do {

@@ -3,7 +3,7 @@ import JSON
 
 /// Everything that only some clients get, because it would break other programs.
 package enum ClientQuirk: Sendable {
-    /// Lists that were not set are sent as `[]`, so a batch operation leaves them out, as a search does. A script's
+    /// Lists that were not set are sent as `[]`, so a batch operation leaves them out (see `UnusedLists`). A script's
     /// empty list was computed, and must match nothing.
     case unusedLists
     /// The keys that a decision instance lacks are `"-1"`. One null makes the client throw away the whole page.

@@ -19,7 +19,7 @@ package struct Call: Sendable {
     /// See `seeingAll`.
     var seesAll = false
     /// See `RequestObject.keepsPoints`.
-    var keepsPoints = false
+    package internal(set) var keepsPoints = false
     /// What the route `takes`.
     package internal(set) var requestShape = Call.noProperties
 
