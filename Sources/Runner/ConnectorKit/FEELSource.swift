@@ -29,7 +29,9 @@ struct FEELSource {
 
     /// The same without those in the arguments of these functions, unless they are compared there.
     func strings(notPassedTo functions: [String]) -> [String] {
-        var (strings, code, isPassed) = ([String](), [UInt8](), [Bool]())
+        var strings: [String] = []
+        var code: [UInt8] = []
+        var isPassed: [Bool] = []
         for piece in pieces {
             for byte in piece.bytes where !piece.isString {
                 if byte == UInt8(ascii: "(") { isPassed.append(functions.contains { Self.ends(code[...], with: $0) }) }

@@ -36,7 +36,8 @@ package struct GroupsScenario: Scenario {
         report.violations += one.report.violations
         guard report.violations.isEmpty else { return report }
         for name in Set(one.lines.keys).union(several.lines.keys).sorted() {
-            let (expected, found) = (one.lines[name] ?? [], several.lines[name] ?? [])
+            let expected = one.lines[name] ?? []
+            let found = several.lines[name] ?? []
             guard expected != found else { continue }
             let equal = zip(expected, found).prefix { $0 == $1 }.count
             report.violations.append(
@@ -54,7 +55,8 @@ package struct GroupsScenario: Scenario {
         _ raisesLevel: Bool
     ) -> (report: ScenarioReport, lines: [String: [String]]) {
         let world = NodeWorld(Self.options(seed: seed, scenario, groups: groups))
-        let (client, recorder) = (SequentialClient(world, seed: seed), PathRecorder())
+        let client = SequentialClient(world, seed: seed)
+        let recorder = PathRecorder()
         for host in world.hosts { world.start(host) }
         world.placement.begin()
         world.slots.begin()

@@ -117,7 +117,8 @@ package struct ProviderClaims: Sendable {
 
     /// Whether a claim is this value, or a list with it. A directory's values are compared as it compares them.
     package func has(_ claim: String, _ value: String) -> Bool {
-        let (known, name) = (Self.values(claim, in: claims), claim.dropFirst(claim.hasPrefix("$.") ? 2 : 0))
+        let known = Self.values(claim, in: claims)
+        let name = claim.dropFirst(claim.hasPrefix("$.") ? 2 : 0)
         if name == "email", isEmailUnverified { return false }
         guard isOfDirectory else { return known.contains { $0.utf8.elementsEqual(value.utf8) } }
         if name == "memberOf" { return known.lazy.map(DistinguishedName.init).contains(DistinguishedName(value)) }

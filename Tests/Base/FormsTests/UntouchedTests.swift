@@ -45,7 +45,9 @@ import Testing
             """
         var values = Values(state: UInt64(kind))
         for _ in 0..<40 {
-            let (top, inner, row) = (values.next(), values.next(), values.next())
+            let top = values.next()
+            let inner = values.next()
+            let row = values.next()
             let resolved = try resolve(
                 components,
                 variables: #"{"v":\#(top),"g":{"v":\#(inner)},"l":[{"v":0,"n":1},{"v":\#(row),"n":2}]}"#,

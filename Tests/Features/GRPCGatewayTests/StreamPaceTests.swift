@@ -10,7 +10,8 @@ import Testing
         var pace = StreamPace(timeout: .milliseconds(timeout), most: 100)
         var freeAt = Array(repeating: 0, count: threads)
         var ends: [Int] = []
-        var (now, longest) = (0, 0)
+        var now = 0
+        var longest = 0
         for number in 0..<jobs {
             while ends.count >= pace.limit(at: .milliseconds(now)) {
                 now = ends.removeFirst()

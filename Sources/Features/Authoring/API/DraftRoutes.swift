@@ -38,7 +38,8 @@ enum DraftRoutes {
             query: ["consistency?": .consistency],
             gives: .item(.editorDraftText)
         ) { call in
-            let (view, name) = (View.editorDraftText, try name(call))
+            let view = View.editorDraftText
+            let name = try name(call)
             let filters = [view.equals("person", .text(owner(call))), view.equals("name", .text(name))]
             return try await call.seeingAll.item(of: view, named: name, where: filters)
         },

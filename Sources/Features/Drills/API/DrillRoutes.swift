@@ -69,7 +69,8 @@ enum DrillRoutes {
 
     @Sendable
     private static func begin(_ call: Call) async throws -> Response {
-        let (body, status) = (try call.object(), await call.backend.status.clusterStatus())
+        let body = try call.object()
+        let status = await call.backend.status.clusterStatus()
         let claimed = try body.string("username").map { Problem.shortened($0, to: 100) }
         let command = BeginDrill(
             scenario: try name("scenario", in: body),

@@ -52,14 +52,17 @@ enum FaultRoutes {
 
     @Sendable
     private static func inject(_ call: Call) async throws -> Response {
-        let (key, body, health) = (try call.key("drillKey"), try call.object(), try call.health())
+        let key = try call.key("drillKey")
+        let body = try call.object()
+        let health = try call.health()
         let name = try body.requiredString("fault")
         guard let fault = NodeFault(rawValue: name) else {
             let known = NodeFault.allCases.map(\.rawValue).joined(separator: ", ")
             throw Problem.invalid("'fault' must be one of \(known), not \(Problem.quoted(name))")
         }
         let seconds = try body.integer("seconds", in: secondsBounds) ?? secondsBounds.lowerBound
-        let (wanted, picture) = (try body.requiredInteger("nodeId", in: 1...UInt64(Int32.max)), health.picture)
+        let wanted = try body.requiredInteger("nodeId", in: 1...UInt64(Int32.max))
+        let picture = health.picture
         guard picture.observer.rawValue == wanted else {
             throw refusal("This is node \(picture.observer). Send the request to node \(wanted), not through a proxy")
         }

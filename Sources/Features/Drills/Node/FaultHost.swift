@@ -72,7 +72,8 @@ package struct FaultHost: Sendable {
         var timer: timer_t?
         guard timer_create(CLOCK_MONOTONIC, &event, &timer) == 0 else { return logger.error("cannot create a timer") }
         defer { timer_delete(timer) }
-        let (first, again) = (timespec(tv_sec: seconds, tv_nsec: 0), timespec(tv_sec: 1, tv_nsec: 0))
+        let first = timespec(tv_sec: seconds, tv_nsec: 0)
+        let again = timespec(tv_sec: 1, tv_nsec: 0)
         var times = itimerspec(it_interval: again, it_value: first)
         guard timer_settime(timer, 0, &times, nil) == 0 else { return logger.error("cannot set a timer") }
         // Unlike `kill`, this returns only after the stop, so the timer is not deleted too early.

@@ -44,7 +44,8 @@ extension Call {
 
     /// The key of whoever has a subject such as `ldap:mia` now; nil if they cannot be recorded.
     package func personKey(of subject: String) async throws -> Key? {
-        let (registry, prefix) = (try await self.identityRegistry(), DirectoryLogin.realm + ":")
+        let registry = try await self.identityRegistry()
+        let prefix = DirectoryLogin.realm + ":"
         guard subject.hasPrefix(prefix), let gate = self.gatekeeper, let directory = gate.settings.directory else {
             return registry.present.last { $0.subject == subject }?.key
         }

@@ -65,7 +65,8 @@ final class People: Sendable {
         let row = stableID.flatMap(self.identities.lastKnown.person)
         if let standing, standing.claims == nil {
             if var row, !row.isGone, row.seenAt.rawValue < standing.seenAt {
-                (row.isGone, row.seenAt) = (true, GroupTime(standing.seenAt))
+                row.isGone = true
+                row.seenAt = GroupTime(standing.seenAt)
                 await self.submit(row)
             }
             return .gone

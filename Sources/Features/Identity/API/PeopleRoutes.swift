@@ -50,8 +50,10 @@ enum PeopleRoutes {
 
     @Sendable
     private static func explain(_ call: Call) async throws -> Response {
-        let (typed, registry) = (call.segments.last ?? "", try await call.identityRegistry())
-        let (local, directory) = (registry[EntityID(.user, typed)], call.gatekeeper?.settings.directory)
+        let typed = call.segments.last ?? ""
+        let registry = try await call.identityRegistry()
+        let local = registry[EntityID(.user, typed)]
+        let directory = call.gatekeeper?.settings.directory
         var refusal: String?
         if let directory, local?.passwordHash.isEmpty != false, !typed.hasPrefix("oidc:") {
             let (outcome, user) = await directory.explain(String(typed.trimmingPrefix(DirectoryLogin.realm + ":")))
@@ -86,7 +88,8 @@ private struct Explanation {
     init(_ user: EntityRecord, _ registry: IdentityRegistry) {
         self.registry = registry
         self.fields = ["source": "LOCAL", "username": user.entity.name, "actorId": user.entity.name]
-        (self.fields["displayName"], self.fields["email"]) = (user.title, user.email)
+        self.fields["displayName"] = user.title
+        self.fields["email"] = user.email
         if user.passwordHash.isEmpty { self.fields["note"] = "This user has no password, and logs in with tokens." }
         self.roots = [user.entity]
     }
@@ -94,8 +97,10 @@ private struct Explanation {
     init(_ claims: ProviderClaims, _ user: DirectoryUser?, _ registry: IdentityRegistry) {
         self.registry = registry
         self.fields = ["source": "DIRECTORY", "username": claims.name, "actorId": claims.subject]
-        (self.fields["displayName"], self.fields["email"]) = (claims.displayName, claims.email)
-        (self.fields["stableId"], self.fields["entry"]) = (claims.stableID, user?.entry)
+        self.fields["displayName"] = claims.displayName
+        self.fields["email"] = claims.email
+        self.fields["stableId"] = claims.stableID
+        self.fields["entry"] = user?.entry
         if registry.hides(claims) { self.fields["note"] = "A local user has this name, so this one cannot log in." }
         self.formerNames = claims.stableID.flatMap(registry.person)?.formerNames ?? []
         self.roots = registry.roots(of: claims)
@@ -109,7 +114,8 @@ private struct Explanation {
     init(_ row: PersonRecord, _ claims: ProviderClaims?, _ registry: IdentityRegistry) {
         self.registry = registry
         self.fields = ["source": "PROVIDER", "username": row.name, "actorId": row.subject, "stableId": row.stableID]
-        (self.fields["displayName"], self.fields["email"]) = (row.displayName, row.email)
+        self.fields["displayName"] = row.displayName
+        self.fields["email"] = row.email
         self.fields["note"] =
             claims == nil
             ? "These are the groups of the last token. Mapping rules are shown only during a console session."

@@ -109,7 +109,9 @@ struct Principal: Sendable {
         var subject = proof.username ?? ""
         var (roots, userName) = ([EntityID(.user, subject)], proof.username)
         let account = proof.username.flatMap { registry[EntityID(.user, $0)] }
-        var (key, person, origins) = (account?.accountKey, Person(), [EntityID]?.none)
+        var key = account?.accountKey
+        var person = Person()
+        var origins: [EntityID]?
         person.id = account?.personID
         person.terms = account?.namedSince.map { [NameTerm(subject, start: $0)] } ?? []
         if let claims = proof.claims {

@@ -81,7 +81,8 @@ enum InboxStartRoutes {
     /// Leaves out retired versions. Beyond the limit the oldest are listed again, and their start is refused.
     private static func notRetired(_ call: Call) async throws -> [SearchFilter] {
         guard await call.backend.status.clusterStatus().featureLevel >= 4 else { return [] }
-        let (view, key) = (View.retiredDefinition, "processDefinitionKey")
+        let view = View.retiredDefinition
+        let key = "processDefinitionKey"
         let newestFirst = SearchSort(field: view.position(key), isDescending: true)
         let rows = try await call.seeingAll.page(SearchRequest(view: view, sort: [newestFirst], limit: 10_000)).rows
         let keys = rows.map { $0.values[view.position(key)] }

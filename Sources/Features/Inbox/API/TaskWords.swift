@@ -106,7 +106,8 @@ struct TaskWords {
 
     private static func spellings(ofDay days: Int64) -> [String] {
         let (year, month, day) = CivilDate.civil(days: days)
-        let (dd, mm) = (padded(day), padded(month))
+        let dd = padded(day)
+        let mm = padded(month)
         return [
             "\(dd).\(mm).\(year)", "\(dd)/\(mm)/\(year)", "\(day)/\(mm)/\(year)", "\(year)", "\(day)", dd,
             months[month - 1],

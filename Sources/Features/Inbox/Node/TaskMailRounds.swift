@@ -140,7 +140,8 @@ struct TaskMailRounds {
             } else {
                 let root = EntityID(.user, saved.subject)
                 guard let account = registry[root], account.accountKey == saved.accountKey else { return nil }
-                let (all, hasTenants) = (registry.closure(of: [root]), node.configuration.hasTenants)
+                let all = registry.closure(of: [root])
+                let hasTenants = node.configuration.hasTenants
                 var person = Person()
                 if let start = account.namedSince { person.terms = [NameTerm(root.name, start: start)] }
                 recipient.access =

@@ -44,7 +44,8 @@ enum ProcessViewRules {
 
     /// A batch operation belongs to no tenant, so where tenants are isolated, callers see only their own.
     private static let ownOperations: ViewRule.Scope = { viewer, _, _ in
-        let (view, access) = (viewer.view, viewer.access)
+        let view = viewer.view
+        let access = viewer.access
         guard access.isConfined else { return [] }
         let start = view.position("startDate")
         let isNew = SearchFilter.compare(field: start, .exists, values: [.integer(0)])

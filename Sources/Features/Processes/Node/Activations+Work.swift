@@ -33,7 +33,8 @@ extension Command.ActivateJobs: WorkRequest {
 
     /// The next group may add a whole response, so none is asked once half of one is used.
     fileprivate func room(after answer: Answer) -> Int32 {
-        let (jobs, limits) = (answer.activatedJobs ?? [], EngineLimits())
+        let jobs = answer.activatedJobs ?? []
+        let limits = EngineLimits()
         var bytes = 0
         for job in jobs {
             bytes += job.variables.entries.reduce(job.customHeaders.count) { $0 + $1.name.utf8.count + $1.value.count }

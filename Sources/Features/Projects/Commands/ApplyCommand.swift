@@ -114,7 +114,8 @@ package struct ApplyCommand: AsyncParsableCommand {
     }
 
     private func summarize(_ plan: Plan, of project: Project, warnings: [String]) throws {
-        let (tenant, count) = (plan.inventory.tenant, plan.changes.count(where: \.changesTenant))
+        let tenant = plan.inventory.tenant
+        let count = plan.changes.count(where: \.changesTenant)
         let adopted = plan.ownership.adopted.map { JSONFields(texts: ["kind": $0.noun, "name": $0.name]).value }
         let result = JSONValue(members: [
             "project": .string(project.name), "tenantId": .string(tenant.id), "applied": .bool(isApplied),

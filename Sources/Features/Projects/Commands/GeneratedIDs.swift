@@ -22,7 +22,8 @@ struct GeneratedIDs {
     }
 
     private static func ids(in value: JSONValue) -> [[UInt8]] {
-        let (text, shape) = (value.serialized(), Array("00000000-0000-0000-0000-000000000000".utf8))
+        let text = value.serialized()
+        let shape = Array("00000000-0000-0000-0000-000000000000".utf8)
         let masked: [UInt8] = text.map { (48...57).contains($0) || (97...102).contains($0) ? 48 : $0 }
         return stride(from: 0, through: text.count - shape.count, by: 1)
             .filter { masked[$0...].starts(with: shape) }

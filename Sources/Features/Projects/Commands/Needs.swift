@@ -178,8 +178,10 @@ struct Needs {
 
     /// The string literals of an expression, except for the keys of contexts.
     private static func quotedTexts(in expression: String) -> [String] {
-        let (bytes, quote) = (Array(expression.utf8), UInt8(ascii: "\""))
-        var (texts, place) = ([String](), 0)
+        let bytes = Array(expression.utf8)
+        let quote = UInt8(ascii: "\"")
+        var texts: [String] = []
+        var place = 0
         while place < bytes.count, let start = bytes[place...].firstIndex(of: quote) {
             var end = start + 1
             while end < bytes.count, bytes[end] != quote { end += bytes[end] == UInt8(ascii: "\\") ? 2 : 1 }

@@ -18,7 +18,8 @@ struct PlanRun {
     mutating func run() async throws {
         let others = plan.ownership.changedOthers
         if ledger != plan.ownership.stored || !others.isEmpty { try await send(([ledger] + others).map(\.form)) }
-        var (isDeployed, isReviewed) = (false, false)
+        var isDeployed = false
+        var isReviewed = false
         for place in plan.changes.indices {
             let change = plan.changes[place]
             let isSetting = (change.action == .create || change.action == .update) && change.id.kind != ItemID.file

@@ -29,7 +29,8 @@ struct Project {
 
     init(at root: String) throws {
         guard Files.exists(root + "/.") else { throw ClientFailure.usage("\(root) is not a folder") }
-        let (path, absolute) = ("\(root)/\(Self.manifestName)", try Files.absolute(root))
+        let path = "\(root)/\(Self.manifestName)"
+        let absolute = try Files.absolute(root)
         let manifest = Files.exists(path) ? try YAMLValue(contentsOf: path, named: Self.manifestName) : nil
         try manifest?.allow(["name", "resources", "ignore", "adopt", "values", "environments"] + SettingKind.sections)
         self.manifest = manifest
@@ -117,7 +118,8 @@ struct Project {
 
     /// The entries of these sections, with the environment's values filled in.
     func settings(_ options: EnvironmentOptions, sections: [String] = SettingKind.sections) throws -> [Setting] {
-        let (values, entries) = (try values(options), try Self.entries(of: files, beside: manifest, sections: sections))
+        let values = try values(options)
+        let entries = try Self.entries(of: files, beside: manifest, sections: sections)
         var settings: [Setting] = []
         for kind in SettingKind.allCases {
             for (name, written) in entries[kind.section] ?? [] {

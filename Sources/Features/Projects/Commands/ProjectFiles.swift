@@ -68,7 +68,8 @@ struct ProjectFiles {
 
     /// Build tools copy tests and manifests too.
     private mutating func dropCopies(addedTo earlier: ProjectFiles) {
-        let (known, added) = (Set(earlier.tests.map(Self.name)), tests.dropFirst(earlier.tests.count))
+        let known = Set(earlier.tests.map(Self.name))
+        let added = tests.dropFirst(earlier.tests.count)
         let copies =
             added.filter { known.contains(Self.name(of: $0)) } + subprojects.dropFirst(earlier.subprojects.count)
         skipped += copies.map { ($0, "it is a copy") }

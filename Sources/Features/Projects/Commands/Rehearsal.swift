@@ -69,7 +69,8 @@ struct Rehearsal {
     }
 
     private mutating func deploy() throws {
-        let (resources, limit) = (plan.contents.resources.map(\.stored), Command.Deploy.resourceLimit)
+        let resources = plan.contents.resources.map(\.stored)
+        let limit = Command.Deploy.resourceLimit
         guard resources.count <= limit else {
             throw Rejection(.invalidArgument, "A project can have \(limit) resources, not \(resources.count). Split it")
         }
@@ -99,7 +100,8 @@ struct Rehearsal {
     }
 
     private func command(saving setting: Setting, isNew: Bool) -> Command? {
-        let (definition, address) = (setting.definition, ScheduleAddress(setting.name, tenantID: tenant.id))
+        let definition = setting.definition
+        let address = ScheduleAddress(setting.name, tenantID: tenant.id)
         func texts(_ key: String) -> [String] { definition.member(key)?.arrayValue?.compactMap(\.stringValue) ?? [] }
         switch setting.kind {
         case .schedule: return Command(SaveSchedule(address, definition: definition.serialized()))
@@ -153,7 +155,8 @@ struct Rehearsal {
 
     /// Of a process, only that it exists.
     private func mirror(_ version: DeployedItem.Version, of id: ItemID) async throws {
-        let (key, number) = (Key(Int64(version.key) ?? 0), Int32(clamping: version.number))
+        let key = Key(Int64(version.key) ?? 0)
+        let number = Int32(clamping: version.number)
         if id.kind == ItemID.process {
             let row = DefinitionRecord(key: key, processID: id.name, version: number, tenantID: tenant.id)
             return try state.rows(DefinitionRecord.self).put(row)

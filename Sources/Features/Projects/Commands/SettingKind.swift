@@ -111,7 +111,8 @@ enum SettingKind: String, CaseIterable {
 
     /// Nil if a file could not state it so.
     static func withUnit(_ milliseconds: Int64) -> String? {
-        let (duration, day) = (DurationArgument(milliseconds: milliseconds), Int64(86_400_000))
+        let duration = DurationArgument(milliseconds: milliseconds)
+        let day = Int64(86_400_000)
         let days = milliseconds.isMultiple(of: day) ? "\(milliseconds / day)d" : nil
         return duration.milliseconds == milliseconds ? duration.description : days
     }

@@ -48,7 +48,8 @@ enum ConnectionRoutes {
             takes: shape,
             query: .inTenant
         ) { call in
-            let (name, tenantID) = (try name(call), try call.queriedTenantID())
+            let name = try name(call)
+            let tenantID = try call.queriedTenantID()
             try call.authorize { access in
                 try access.require(tenant: tenantID)
                 if !access.allows(.updateSystem) { try access.require(.listConnection, on: name) }

@@ -55,7 +55,8 @@ final class OwnerAccess: Sendable {
 
     /// Nil if nothing is known but the permissions with which it was saved.
     private func standing(of owner: String, in registry: IdentityRegistry) async -> OwnerStanding? {
-        let (key, isWebhook) = (row.ownerAccountKey, row.settings.webhookURL != nil)
+        let key = row.ownerAccountKey
+        let isWebhook = row.settings.webhookURL != nil
         // A provider cannot be asked between requests, so what its token said holds.
         let saved = row.savedAccess.first?.origins.map(OwnerStanding.present)
         if owner.hasPrefix("ldap:") {

@@ -145,7 +145,8 @@ final class SQLiteSession: DatabaseSession {
         _ = try execute("create temp table thalweg_rows (\(names: original.columns.indices.map { "c\($0)" }))")
         _ = try execute("insert into temp.thalweg_rows \(sql)")
         let copy = try prepare("select * from temp.thalweg_rows order by rowid")
-        (copy.columns, copy.forms) = (original.columns, original.forms)
+        copy.columns = original.columns
+        copy.forms = original.forms
         return copy
     }
 

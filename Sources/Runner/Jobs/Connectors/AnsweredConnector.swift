@@ -52,7 +52,8 @@ package struct AnsweredConnector {
     package func outcome(ofResponse response: JSONValue) throws -> JobOutcome {
         guard isHTTP else { return try headers.outcome(of: .success(response), retries: retries, attempt) }
         let parts = response.objectValue ?? JSONObject()
-        let (status, fields) = (parts["status"]?.integerValue ?? 200, parts["headers"] ?? .object(JSONObject()))
+        let status = parts["status"]?.integerValue ?? 200
+        let fields = parts["headers"] ?? .object(JSONObject())
         let ending: Result<JSONValue, ConnectorError>
         do {
             ending = .success(

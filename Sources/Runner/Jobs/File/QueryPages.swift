@@ -41,8 +41,10 @@ struct QueryPages {
         try source.expect(rules.schema, isStrict: true)
         rules.view = (source.reader as? QueryReader)?.view
         let flow = RowFlow(source, rules, version: nil, rejects: nil, errorLimit: 0, context.attempt)
-        var (pages, before) = ([JSONValue](), 0)
-        var (rows, lines) = ([JSONValue](), [UInt8]())
+        var pages: [JSONValue] = []
+        var before = 0
+        var rows: [JSONValue] = []
+        var lines: [UInt8] = []
         var draft: FileDraft?
         func add(_ row: Row) throws {
             if rows.count == FileJob.pageItems || lines.count >= FileJob.pageBytes {

@@ -207,7 +207,9 @@ struct HTTPJob {
         into result: inout JSONObject
     ) async throws {
         var (response, url, page) = (first, firstURL, 1)
-        var (paging, all, size) = (paging, [JSONValue](), 0)
+        var paging = paging
+        var all: [JSONValue] = []
+        var size = 0
         while true {
             let bytes = try await text(of: response, from: url, limit: Self.pageBytes)
             let (items, next) = try paging.read(bytes, headers: response.headers, at: url, page: page)

@@ -115,7 +115,8 @@ struct BatchSender {
 
     /// Nil after the last row.
     private func nextBatch(of flow: RowFlow) throws -> Batch? {
-        var (batch, count) = (Batch(body: frame.start), 0)
+        var batch = Batch(body: frame.start)
+        var count = 0
         func add(_ row: Row) {
             let json = row.json
             if count > 0 { batch.body.append(UInt8(ascii: ",")) }

@@ -89,7 +89,8 @@ package final class Lookup {
     package func load(_ flow: RowFlow, columns known: [String]?, view: (any ColumnView)?) throws {
         self.view = view
         let record = ByteStore()
-        var (layout, cells): (Layout?, [Int?]) = (nil, [])
+        var layout: Layout?
+        var cells: [Int?] = []
         var sum = CRC32C()
         func add(_ row: Row) throws {
             if row.layout !== layout {
@@ -199,7 +200,8 @@ package final class Lookup {
         func context(_ row: Row) -> FEELValue {
             var context = FEELContext()
             for cell in read {
-                let (name, stored) = (columns[cell], row.feel(cell))
+                let name = columns[cell]
+                let stored = row.feel(cell)
                 context[name] = view?.value(stored, of: name, isSecondReading: isSecondReading) ?? stored
             }
             return .context(context)

@@ -68,7 +68,8 @@ final class LookupKey {
     private func encode() throws(RowFault) -> Bool {
         store.count = 0
         for index in parts.cells.indices {
-            let (kind, text) = (parts.cells[index].kind, parts[index])
+            let kind = parts.cells[index].kind
+            let text = parts[index]
             guard kind != .json, kind != .error else {
                 throw RowFault("The key \(quoted(names[index])) must be one value, not \(quoted(text.text))")
             }

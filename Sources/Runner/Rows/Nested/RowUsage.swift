@@ -40,7 +40,8 @@ struct RowUsage {
         var rest = source[...]
         var found: [[String]] = []
         // Whether the last token was a name of `found`, and whether a point has followed it or anything else.
-        var (isOpen, followsPoint) = (false, false)
+        var isOpen = false
+        var followsPoint = false
         while let sign = rest.first {
             if sign == "`" || isInName(sign) {
                 let name = sign == "`" ? rest.dropFirst().prefix { $0 != "`" } : rest.prefix(while: isInName)

@@ -31,7 +31,8 @@ package final class ColumnFormats {
         guard file.kind != .xlsx else {
             throw JobFailure.invalid("A workbook keeps numbers and dates, which Excel formats. Remove 'formats'")
         }
-        let (localeName, zone) = (try to.text("locale") ?? FormatLocale.defaultName, try to.text("timeZone"))
+        let localeName = try to.text("locale") ?? FormatLocale.defaultName
+        let zone = try to.text("timeZone")
         do throws(FormatMistake) {
             let locale = try FormatLocale(localeName)
             for (name, pattern) in patterns {

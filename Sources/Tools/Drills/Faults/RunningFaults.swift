@@ -38,7 +38,8 @@ extension FaultInjector {
         _ rehearsal: Rehearsal,
         _ record: inout FaultRecord
     ) throws {
-        let (name, started) = (self.cluster.name(node), self.startTime(of: node))
+        let name = self.cluster.name(node)
+        let started = self.startTime(of: node)
         let alarm = try rehearsal.inject(fault, seconds: plan.lasting, at: node)
         // The node acts a moment after its response. Commands that it serves until then must not count as recovery.
         let onset = waitFor(seconds: 10, every: 0.002) { () -> Double? in
@@ -107,7 +108,8 @@ extension FaultInjector {
         self.begin(&record)
         for node in 0..<self.nodes where !self.isAborted.value {
             try rehearsal.cluster.awaitHealth(seconds: Self.returnLimit)
-            let (name, started) = (self.cluster.name(node), self.startTime(of: node))
+            let name = self.cluster.name(node)
+            let started = self.startTime(of: node)
             self.note("rolling-restart: \(name)")
             _ = try rehearsal.inject("restart", at: node)
             let restarted = waitFor(seconds: Self.returnLimit, every: 0.1) { () -> String? in
@@ -123,7 +125,8 @@ extension FaultInjector {
     /// If this fails or the drill dies, the cluster switches back by itself.
     private func switchAndReturn(_ plan: FaultPlan, _ rehearsal: Rehearsal, _ record: inout FaultRecord) throws {
         let members = rehearsal.cluster.members
-        let (main, standby) = (members.filter(\.isVoter), members.filter { !$0.isVoter })
+        let main = members.filter(\.isVoter)
+        let standby = members.filter { !$0.isVoter }
         _ = try rehearsal.inject("switch-over", at: 0)
         self.begin(&record)
         let away = try self.moveVotes(to: standby, &record)
@@ -137,9 +140,11 @@ extension FaultInjector {
 
     /// - Returns: the ids of the voters afterwards.
     private func moveVotes(to members: [RunningCluster.Member], _ record: inout FaultRecord) throws -> [Int] {
-        let (sites, began) = (Set(members.compactMap(\.site)).sorted(), self.stopwatch.seconds)
+        let sites = Set(members.compactMap(\.site)).sorted()
+        let began = self.stopwatch.seconds
         let body = JSONValue(members: ["sites": .array(sites.map { .string($0) })])
-        let (address, names) = (members[0].address, sites.joined(separator: " and "))
+        let address = members[0].address
+        let names = sites.joined(separator: " and ")
         let reply = waitFor(seconds: Self.switchLimit, every: 0.5) { () -> HTTPReply? in
             let request = HTTPRequest.post("/thalweg/v1/cluster/placement/switch-over", body)
             guard let reply = try? HTTPConnection.send(request, to: address, timeoutSeconds: 120) else { return nil }

@@ -80,7 +80,8 @@ struct RunningCluster: Sendable {
     /// Sends a request to any node, and repeats it while its outcome is open.
     @discardableResult
     func require(_ request: HTTPRequest, _ what: String, seconds: Double = 60) throws -> JSONValue {
-        let (stopwatch, addresses) = (Stopwatch(), AddressBook(self.members.map(\.address)))
+        let stopwatch = Stopwatch()
+        let addresses = AddressBook(self.members.map(\.address))
         var client = RetryingClient(addresses: addresses, node: 0, stopwatch: stopwatch, ledger: Ledger())
         var request = request
         request.idempotencyKey = "drill-\(UInt64.random(in: 0 ... .max))"

@@ -43,7 +43,8 @@ extension JobsMeasurement {
 
     func compare(_ work: RowWork, rows: Int, _ report: inout Report) throws {
         let count = self.options.scaled(rows)
-        let (few, many) = (try self.time(work, count, rounds: 3), try self.time(work, 10 * count, rounds: 1))
+        let few = try self.time(work, count, rounds: 3)
+        let many = try self.time(work, 10 * count, rounds: 1)
         let title = work.title.replacing("#", with: Unit.count.text(Double(count))) + ", processor time"
         var time = Measurement(
             id: work.id,

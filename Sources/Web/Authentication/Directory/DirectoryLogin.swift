@@ -165,7 +165,8 @@ package final class DirectoryLogin: Sendable {
                 } ?? nil
             }
         }
-        var (problems, isUsable) = ([String](), false)
+        var problems: [String] = []
+        var isUsable = false
         for (position, check) in checks.enumerated() {
             if let problem = await check.value {
                 problems.append(problem)

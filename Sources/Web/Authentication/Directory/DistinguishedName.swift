@@ -38,7 +38,8 @@ struct DistinguishedName: Hashable {
     }
 
     private static func folded(_ text: ArraySlice<UInt8>) -> String {
-        var (rest, bytes) = (text, [UInt8]())
+        var rest = text
+        var bytes: [UInt8] = []
         while let byte = rest.popFirst() {
             guard byte == UInt8(ascii: "\\") else {
                 bytes.append(byte)

@@ -23,7 +23,8 @@ struct GroupWalk {
     func groups(of user: String, named name: String) throws(DirectoryFailure) -> [DirectoryGroup] {
         let home = DistinguishedName(base)
         var roots = home.lineage[...]
-        var (groups, seen) = ([DirectoryGroup](), Set<String>())
+        var groups: [DirectoryGroup] = []
+        var seen = Set<String>()
         var open = [user][...]
         while !open.isEmpty {
             let members = open.prefix(explains ? 1 : Self.membersInFilter)

@@ -227,7 +227,8 @@ final class Exchange {
         }
         carrier.respond(status: response.status, headers: headers, body: .pieces)
         let writer = FeedWriter(self, on: self.loop)
-        let (isDownload, onLoss) = (response.download != nil, response.onLoss)
+        let isDownload = response.download != nil
+        let onLoss = response.onLoss
         self.perform {
             (try? await send { try await writer.sendPiece($0, ofDownload: isDownload) }) != nil
         } then: { exchange, isComplete in

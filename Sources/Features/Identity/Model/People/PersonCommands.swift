@@ -27,7 +27,9 @@ package struct NotePerson: CommandKind, FieldCoded {
         let known = registry.person(seen.stableID)
         if let known {
             guard known.seenAt < seen.seenAt, !known.agrees(with: seen) else { return .done }
-            (row.key, row.personID, row.firstSubject) = (known.key, known.personID, known.firstSubject)
+            row.key = known.key
+            row.personID = known.personID
+            row.firstSubject = known.firstSubject
             let names = ([known.name] + known.formerNames).filter { !$0.hasSameBytes(as: seen.name) }
             row.formerNames = Array(names.prefix(Self.formerNameLimit))
             row.terms = known.terms
@@ -75,7 +77,8 @@ package struct NotePerson: CommandKind, FieldCoded {
             let advice = "Remove leavers with 'thalweg users forget'"
             throw Rejection(.invalidState, "At most \(IdentityRegistry.rowLimit) people can be known. \(advice)")
         }
-        let (name, subject) = (row.name, row.subject)
+        let name = row.name
+        let subject = row.subject
         let isSubjectFree = !registry.people.contains { $0.subject == subject || $0.firstSubject == subject }
         let isNameFree =
             registry[EntityID(.user, name)] == nil && !name.utf8.starts(with: "#".utf8)
@@ -121,8 +124,12 @@ package struct ForgetPerson: CommandKind, FieldCoded {
             try transaction.emit(IdentityRemoved(token.key))
         }
         var row = known
-        (row.stableID, row.isGone) = ("", true)
-        (row.displayName, row.email, row.groups, row.formerNames) = (nil, nil, [], [])
+        row.stableID = ""
+        row.isGone = true
+        row.displayName = nil
+        row.email = nil
+        row.groups = []
+        row.formerNames = []
         row.terms = []
         try transaction.emit(PersonSaved(row))
         return .done

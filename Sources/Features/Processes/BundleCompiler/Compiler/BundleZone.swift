@@ -29,7 +29,8 @@ struct BundleZone {
 
     /// The same expression with `now()`, `today()` and `format date(…)` in this zone.
     func applied(to source: String) -> String {
-        var (result, rest) = ("", source[...])
+        var result = ""
+        var rest = source[...]
         var brackets: [Bracket] = []
         // The last words, or a dot and the name of an entry.
         var words: [Substring] = []

@@ -67,7 +67,8 @@ package struct SaveSchedule: ScheduleCommand {
         let schedule = LiveSchedule(row, in: transaction)
         row.processID = try checkedProcess(wanted, isNewTime: hasOtherTimes, in: transaction)
         (row.definition, row.summary, row.limits) = (text, wanted.summary, wanted.limits)
-        (row.calendar, row.changedAt) = (wanted.calendar, changedAt)
+        row.calendar = wanted.calendar
+        row.changedAt = changedAt
         if let trigger = wanted.trigger { try check(trigger, in: transaction.state) }
         try wanted.trigger?.install(tenantID: tenantID, in: transaction)
         row.source = wanted.trigger?.source
