@@ -58,6 +58,8 @@ final class SoakLoad {
     private let searches: [[UInt8]]
     private let start: UInt64
     private var queue: [Request] = []
+    /// Sent only while `queue` is empty, so that a slow cluster finishes what it has begun.
+    private var creations: [Request] = []
     private var repeats: [(time: UInt64, request: Request)] = []
     private var inFlight: [Int: Request] = [:]
     /// Used in turn, which spreads the requests over the nodes.
@@ -107,8 +109,9 @@ final class SoakLoad {
 
     // MARK: Requests
 
-    private func add(_ work: Work, _ path: String, _ body: String, dueTime: UInt64 = monotonicNanoseconds()) {
-        self.queue.append(Request(work: work, bytes: self.pool.requests.post(path, body), dueTime: dueTime))
+    private func add(_ work: Work, _ path: String, _ body: String) {
+        let bytes = self.pool.requests.post(path, body)
+        self.queue.append(Request(work: work, bytes: bytes, dueTime: monotonicNanoseconds()))
     }
 
     /// When the request with this number was due; nil if it is not yet.
@@ -131,7 +134,8 @@ final class SoakLoad {
             let body =
                 isTypical ? TypicalProcess.creationBody(order: Int64(self.dueInstances)) : self.model.creationBody
             self.openCreations += 1
-            self.add(.creation, "/v2/process-instances", body, dueTime: time)
+            let bytes = self.pool.requests.post("/v2/process-instances", body)
+            self.creations.append(Request(work: .creation, bytes: bytes, dueTime: time))
         }
     }
 
@@ -148,7 +152,7 @@ final class SoakLoad {
     }
 
     private func askForJobs(of model: Model) {
-        let body = model.activationBody(jobs: 32, timeoutMilliseconds: Self.jobTimeoutMilliseconds)
+        let body = model.activationBody(jobs: 100, timeoutMilliseconds: Self.jobTimeoutMilliseconds)
         self.add(.activation(model), "/v2/jobs/activation", body)
     }
 
@@ -168,9 +172,9 @@ final class SoakLoad {
         while let first = self.repeats.first, first.time <= now {
             self.queue.append(self.repeats.removeFirst().request)
         }
-        while !self.queue.isEmpty, !self.idleClients.isEmpty {
+        while !self.queue.isEmpty || !self.creations.isEmpty, !self.idleClients.isEmpty {
             let client = self.idleClients.removeFirst()
-            let request = self.queue.removeFirst()
+            let request = self.queue.isEmpty ? self.creations.removeFirst() : self.queue.removeFirst()
             self.inFlight[client] = request
             do { try self.pool.send(request.bytes, on: client) } catch { self.noteBroken(client) }
         }
