@@ -1093,7 +1093,10 @@ let targets: [Target] = [
     ),
     .tests(
         "Features/IdentityModuleTests",
-        uses: ["Identifiers", "Identity", "PlainState", "Records", "StateMachine", "TestCatalogue"]
+        uses: [
+            "Hashing", "Identifiers", "Identity", "PlainState", "Randomness", "Records", "StateMachine",
+            "TestCatalogue",
+        ]
     ),
     .tests("Features/SettingLayersTests", uses: ["CommandParsing", "FeatureKit", "SettingLayers"]),
     .tests(

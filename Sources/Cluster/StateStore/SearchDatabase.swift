@@ -34,6 +34,7 @@ final class SearchDatabase {
     private let database: Database
     /// The packed rows, for a connection that reads those.
     private let packs: PackStorage?
+    private var packTables: [RowPackTable] = []
     private let overlay: SchemaOverlay?
     private let statementLimit: Int
     private var statements: [String: CachedStatement] = [:]
@@ -63,8 +64,20 @@ final class SearchDatabase {
         }
     }
 
+    /// Lets statements read the rows in the packs of a live state.
+    func addPackTables(of schema: Schema) throws {
+        try self.database.execute("PRAGMA query_only=OFF")
+        for case let type as any RowPack.Type in schema.records {
+            let table = RowPackTable(type, in: self)
+            try self.database.addVirtualTable(table.name) { table }
+            self.packTables.append(table)
+        }
+        try self.database.execute("PRAGMA query_only=ON")
+    }
+
     /// Every read until `endSnapshot` shows what is committed now.
     func beginSnapshot() throws {
+        for table in self.packTables { table.forget() }
         self.lastContained = nil
         self.packs?.beginSnapshot()
         if let overlay { try overlay.beginReading() } else { try self.database.begin(.deferred) }

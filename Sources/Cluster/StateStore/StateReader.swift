@@ -53,6 +53,7 @@ final class StateReader: @unchecked Sendable {
             deadline: self.deadline
         )
         self.history = history
+        try self.live.addPackTables(of: live.schema)
     }
 
     /// Closes partitions that are no longer part of the history.

@@ -118,6 +118,7 @@ extension ViewTable {
     /// What views read in place of their table.
     private static let subqueries: [String: String] = [
         "messageSubscription": messageSubscriptions,
+        "auditLog": "(SELECT * FROM audit_log UNION ALL SELECT * FROM audit_pack_rows)",
         "decisionRequirements": """
         (SELECT resourceKey AS decisionRequirementsKey, resourceId AS decisionRequirementsId, \
         title AS decisionRequirementsName, resourceName, version, tenantId FROM file_version \

@@ -74,6 +74,7 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(TaskMailWish.blank)
     try state.insert(TaskMailPosition.blank)
     try state.insert(PersonRecord.blank)
+    try state.insert(AuditPack.blank)
     try state.insert(EditorDraftRecord.blank)
     try state.insert(SecretRecord.blank)
     try state.insert(JobLimitRecord.blank)

@@ -1,3 +1,4 @@
+import Hashing
 import Identifiers
 import PlainState
 import Records
@@ -173,13 +174,13 @@ import Testing
         let entries = all.filter { $0.trail == .access }
         func fault(_ entries: [AuditRecord]) -> String? {
             var chain = AuditVerification()
-            for entry in entries { chain.add(ViewRow(values: entry.hashedValues + [.text(entry.chainHash)])) }
+            for entry in entries { chain.add(entry.row) }
             return chain.fault
         }
         var (changed, rehashed) = (entries, entries)
         changed[2].actorID = "somebody else"
         rehashed[2] = changed[2]
-        rehashed[2].chainHash = AuditRecord.hash(of: rehashed[2].hashedValues)
+        rehashed[2].chainHash = Digest.hexadecimal(AuditRecord.hash(of: rehashed[2].row))
 
         #expect(all.map(\.sequence) == [1, 8, 9, 10, 11, 12])
         #expect(fault(entries) == nil)

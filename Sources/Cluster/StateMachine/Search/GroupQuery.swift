@@ -228,33 +228,11 @@ extension SearchFilter {
 }
 
 extension ByteWriter {
-    fileprivate mutating func write(values: [ViewValue]) {
-        write(UInt64(values.count))
-        for value in values {
-            switch value {
-            case .null: write(UInt8(0))
-            case .integer(let number):
-                write(UInt8(1))
-                write(number)
-            case .text(let text):
-                write(UInt8(2))
-                write(text)
-            }
-        }
-    }
+    fileprivate mutating func write(values: [ViewValue]) { write(list: values) }
 }
 
 extension ByteReader {
-    fileprivate mutating func values() throws -> [ViewValue] {
-        try list { reader -> ViewValue in
-            switch try reader.byte() {
-            case 0: return .null
-            case 1: return .integer(try reader.int64())
-            case 2: return .text(try reader.string())
-            case let other: throw DecodingFailure("Unknown kind of value: \(other)")
-            }
-        }
-    }
+    fileprivate mutating func values() throws -> [ViewValue] { try list { try ViewValue(from: &$0) } }
 
     fileprivate mutating func view(_ catalogue: Catalogue) throws -> View {
         let name = try string()

@@ -30,7 +30,14 @@ enum AuditRoutes {
                 .equal,
                 values: [.text(trail.rawValue)]
             )
-            try await call.forEachRow(of: .auditLog, filter, pageSize: 1_000) { chain.add($0) }
+            try await call.forEachPage(of: .auditLog, filter, pageSize: 5_000) { rows in
+                // A full trail under load can evict entries between two pages. The chain then starts later.
+                if let first = rows.first, chain.hasGap(before: first) {
+                    let oldest = try await call.page(SearchRequest(view: .auditLog, filter: filter, limit: 1)).rows
+                    if oldest.contains(where: chain.hasGap) { chain = AuditVerification() }
+                }
+                for row in rows { chain.add(row) }
+            }
             trails.append(
                 JSONValue(members: [
                     "trail": .string(trail.rawValue), "firstSequence": .int(chain.first),

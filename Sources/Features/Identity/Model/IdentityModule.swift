@@ -8,12 +8,13 @@ extension Module {
         eventNumbers: 1_400...1_499,
         records: [
             EntityRecord.self, MemberRecord.self, AuthorizationRecord.self, TokenRecord.self,
-            IdentityVersionRecord.self, AuditRecord.self, PersonRecord.self,
+            IdentityVersionRecord.self, AuditRecord.self, PersonRecord.self, AuditPack.self,
         ],
         views: [.auditLog],
         events: [
             EntitySaved.self, MemberAdded.self, AuthorizationSaved.self, TokenIssued.self, IdentityRemoved.self,
             AuditEntryAdded.self, AuditEntryDropped.self, PersonSaved.self, PersonRemoved.self,
+            AuditPackAdded.self, AuditPackDropped.self,
         ],
         commands: [ChangeIdentity.self, AppendAudit.self, NotePerson.self, ForgetPerson.self]
     )

@@ -1,3 +1,4 @@
+import Hashing
 package import Identifiers
 package import Records
 package import StateMachine
@@ -28,26 +29,56 @@ package struct AppendAudit: CommandKind, FieldCoded {
     package var culprit: Culprit { .command(.command, name: "entries of the audit log") }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
-        let rows = transaction.state.rows(AuditRecord.self)
         for trail in AuditTrail.allCases {
-            let new = entries.filter { $0.trail == trail }
-            guard !new.isEmpty else { continue }
-            let prefix = [IndexValue.text(trail.rawValue)]
-            var last = try rows.scan(AuditRecord.byTrail, prefix, isReversed: true, limit: 1).first ?? .blank
-            for var entry in new {
-                (entry.key, entry.sequence) = (transaction.newKey(), last.sequence + 1)
-                entry.previousHash = last.chainHash
-                entry.chainHash = AuditRecord.hash(of: entry.hashedValues)
-                try transaction.emit(AuditEntryAdded(entry))
-                last = entry
-            }
-            let dropped = last.sequence - max(1, kept)
-            guard dropped > 0 else { continue }
-            for old in try rows.scan(AuditRecord.byTrail, prefix, limit: new.count) where old.sequence <= dropped {
-                try transaction.emit(AuditEntryDropped(old.key))
-            }
+            let places = entries.indices.filter { entries[$0].trail == trail }
+            guard !places.isEmpty else { continue }
+            let last = try append(places, to: trail, in: transaction)
+            try drop(through: last - max(1, kept), from: trail, in: transaction)
         }
         return .done
+    }
+
+    /// - Returns: the sequence of the last one.
+    private func append(_ places: [Int], to trail: AuditTrail, in transaction: Transaction) throws -> Int64 {
+        var (sequence, previousHash) = try newest(of: trail, in: transaction.state)
+        let isPacked = places.count >= AuditPack.fewestEntries && transaction.featureLevel >= AuditPackAdded.since
+        var pack = isPacked ? AuditPack.Writer() : nil
+        for place in places {
+            var entry = entries[place]
+            sequence += 1
+            entry.key = transaction.newKey()
+            entry.sequence = sequence
+            entry.previousHash = previousHash
+            let row = entry.row
+            let hash = AuditRecord.hash(of: row)
+            entry.chainHash = Digest.hexadecimal(hash)
+            previousHash = entry.chainHash
+            if isPacked { pack?.add(entry, row, hash: hash) } else { try transaction.emit(AuditEntryAdded(entry)) }
+        }
+        if let finished = pack?.finish() { try transaction.emit(AuditPackAdded(finished)) }
+        return sequence
+    }
+
+    private func newest(of trail: AuditTrail, in state: any GroupState) throws -> (sequence: Int64, hash: String) {
+        let prefix = [IndexValue.text(trail.rawValue)]
+        let entry = try state.rows(AuditRecord.self).scan(AuditRecord.byTrail, prefix, isReversed: true, limit: 1).first
+        let pack = try state.rows(AuditPack.self).scan(AuditPack.byTrail, prefix, isReversed: true, limit: 1).first
+        if let pack, pack.lastSequence > entry?.sequence ?? 0 { return (pack.lastSequence, pack.lastHash) }
+        return (entry?.sequence ?? 0, entry?.chainHash ?? "")
+    }
+
+    /// A pack stays until all its entries can go.
+    private func drop(through sequence: Int64, from trail: AuditTrail, in transaction: Transaction) throws {
+        guard sequence > 0 else { return }
+        let prefix = [IndexValue.text(trail.rawValue)]
+        let (rows, packs) = (transaction.state.rows(AuditRecord.self), transaction.state.rows(AuditPack.self))
+        let first = try rows.scan(AuditRecord.byTrail, prefix, limit: 1).first?.sequence ?? .max
+        for old in try rows.scan(AuditRecord.byTrail, prefix, limit: Int(sequence &- first &+ 1)) {
+            if old.sequence <= sequence { try transaction.emit(AuditEntryDropped(old.key)) }
+        }
+        while let oldest = try packs.scan(AuditPack.byTrail, prefix, limit: 1).first, oldest.lastSequence <= sequence {
+            try transaction.emit(AuditPackDropped(oldest.id))
+        }
     }
 }
 
@@ -69,7 +100,6 @@ package struct AuditEntryDropped: RemovesRow {
 package struct AuditVerification: Sendable {
     private static let sequenceField = View.auditLog.position("sequence")
     private static let previousField = View.auditLog.position("previousHash")
-    private static let hashField = View.auditLog.position("hash")
 
     /// Of the oldest and the newest entry; 0 while there is none.
     package private(set) var first: Int64 = 0
@@ -81,11 +111,16 @@ package struct AuditVerification: Sendable {
 
     package init() {}
 
+    /// Whether entries are missing between the last one and this one.
+    package func hasGap(before row: ViewRow) -> Bool {
+        guard fault == nil, last > 0, case .integer(let sequence) = row.values[Self.sequenceField] else { return false }
+        return sequence > last && sequence != last + 1
+    }
+
     package mutating func add(_ row: ViewRow) {
         guard fault == nil, case .integer(let sequence) = row.values[Self.sequenceField] else { return }
-        let added = row.values.dropFirst(Self.hashField + 1).filter { $0 != .null }
-        let hash = AuditRecord.hash(of: row.values[..<Self.hashField] + added)
-        if row.values[Self.hashField] != .text(hash) {
+        let hash = Digest.hexadecimal(AuditRecord.hash(of: row))
+        if row.values[AuditRecord.hashField] != .text(hash) {
             fault = "entry \(sequence) was changed"
         } else if last > 0, sequence != last &+ 1 || row.values[Self.previousField] != .text(head) {
             fault = "entry \(sequence) does not follow entry \(last)"

@@ -49,32 +49,26 @@ package struct AuditRecord: Hashable, Sendable {
     /// The reason for a change, or the rule of a model that has denied it.
     package var entityDescription: String?
 
-    /// The values of the view's fields, up to the entry's own hash, and the description if there is one.
-    var hashedValues: [ViewValue] {
+    /// The entry as searches show it.
+    var row: ViewRow {
         func text(_ text: String?) -> ViewValue { text.map { .text($0) } ?? .null }
-        return [
-            .integer(key.rawValue), text(trail.rawValue), .integer(sequence), .integer(time.rawValue), text(actorID),
-            text(actorType), text(source), text(operation), text(operationType), text(entityType), text(category),
-            text(entityKey), text(relatedEntityKey), text(tenantID), text(result), .integer(status), .integer(count),
-            text(previousHash),
-        ] + (entityDescription.map { [.text($0)] } ?? [])
+        return ViewRow(values: [
+            .integer(key.rawValue), .text(trail.rawValue), .integer(sequence), .integer(time.rawValue), text(actorID),
+            .text(actorType), .text(source), .text(operation), .text(operationType), .text(entityType), .text(category),
+            .text(entityKey), text(relatedEntityKey), text(tenantID), .text(result), .integer(status), .integer(count),
+            .text(previousHash), .text(chainHash), text(entityDescription),
+        ])
     }
 
-    /// SHA-256 in hexadecimal. Each value goes in with its type and length, so no two lists have the same bytes.
-    static func hash(of values: some Sequence<ViewValue>) -> String {
-        var writer = ByteWriter()
-        for value in values {
-            switch value {
-            case .null: writer.write(UInt8(0))
-            case .integer(let number):
-                writer.write(UInt8(1))
-                writer.write(number)
-            case .text(let text):
-                writer.write(UInt8(2))
-                writer.write(text)
-            }
-        }
-        return Digest.hexadecimal(Digest.of(writer.bytes))
+    static let hashField = View.auditLog.position("hash")
+
+    /// SHA-256 of the fields before the entry's own hash, and of the added ones that have a value. Each goes in with
+    /// its type and length, so no two entries have the same bytes.
+    static func hash(of row: ViewRow) -> [UInt8] {
+        var writer = ByteWriter(reserving: 512)
+        for value in row.values[..<hashField] { value.write(to: &writer) }
+        for value in row.values[(hashField + 1)...] where value != .null { value.write(to: &writer) }
+        return Digest.of(writer.bytes)
     }
 }
 

@@ -1,0 +1,130 @@
+import Identifiers
+import PlainState
+import Randomness
+import Records
+import StateMachine
+import Testing
+
+@testable import Identity
+
+@Suite struct AuditPackTests {
+    /// A group whose feature level can be set, and a follower that applies its events.
+    private final class Group {
+        private final class Level: ModuleRuntime {
+            var value = FeatureLevel(3)
+
+            func featureLevel(_ state: any GroupState) throws -> FeatureLevel? { value }
+        }
+
+        private let (state, follower, level) = (PlainState(), PlainState(), Level())
+        private lazy var machine = GroupMachine(group: 1, catalogue: Catalogue([.identity]), runtimes: [level])
+        private var counter: Int64 = 0
+
+        var packs: [AuditPack] { get throws { try follower.rows(AuditPack.self).scan(limit: .max) } }
+
+        func append(_ entries: [AuditRecord], kept: Int64, level: FeatureLevel) throws {
+            self.level.value = level
+            try machine.reload(from: state)
+            let id = RequestID.gateway(GatewayID(.local, incarnation: 1), sequence: 1)
+            let request = RequestedCommand(id: id, command: Command(AppendAudit(entries, kept: kept)))
+            for event in try machine.process(.client(request), state: state, now: 0, keyCounter: &counter).events {
+                var writer = ByteWriter()
+                event.write(to: &writer)
+                var reader = ByteReader(writer.bytes)
+                try machine.catalogue.event(from: &reader).apply(to: follower)
+            }
+        }
+
+        func rows(of trail: AuditTrail) throws -> [ViewRow] {
+            var rows = try follower.rows(AuditRecord.self).scan(limit: .max).filter { $0.trail == trail }
+                .map { (key: $0.key.rawValue, row: $0.row) }
+            for pack in try packs where pack.trail == trail {
+                let fields = try View.auditLog.fields.indices.dropFirst().map(pack.values)
+                for place in 0..<pack.rowCount {
+                    let key = pack.id.rawValue - Int64(pack.rowCount - 1 - place)
+                    rows.append((key, ViewRow(values: [.integer(key)] + fields.map { $0(place) })))
+                }
+            }
+            return rows.sorted { $0.key < $1.key }.map(\.row)
+        }
+    }
+
+    private static func entries(_ count: Int, _ random: inout SplitMix64) -> [AuditRecord] {
+        // The two forms of é are equal as strings, but not in a hash.
+        let texts = [nil, "", "\u{E9}", "e\u{301}", "a text of more than fifteen bytes"]
+        func text() -> String? { texts[Int.random(in: 0..<texts.count, using: &random)] }
+        var entry = AuditRecord.blank
+        return (0..<count).map { _ in
+            entry.trail = Int.random(in: 0..<4, using: &random) == 0 ? .access : .processes
+            entry.time = GroupTime(Int64.random(in: -1...1, using: &random))
+            switch Int.random(in: 0..<8, using: &random) {
+            case 0: entry.actorID = text()
+            case 1: entry.entityKey = text() ?? "1"
+            case 2: entry.entityDescription = text()
+            case 3: entry.tenantID = text()
+            case 4: entry.count += 1
+            default: break
+            }
+            return entry
+        }
+    }
+
+    @Test(arguments: 1...3 as ClosedRange<UInt64>)
+    func `packs continue a trail with the same entries and hashes, and leave it without a gap`(seed: UInt64) throws {
+        var random = SplitMix64(seed: seed)
+        let (plain, packed, kept, largest) = (Group(), Group(), 100, 70)
+        for round in 0..<16 {
+            let entries = Self.entries(Int.random(in: 1...largest, using: &random), &random)
+            try plain.append(entries, kept: .max, level: 3)
+            try packed.append(entries, kept: Int64(kept), level: round < 4 ? 3 : 4)
+
+            if round < 4 { #expect(try packed.packs.isEmpty) }
+            for trail in AuditTrail.allCases {
+                let (all, rows) = (try plain.rows(of: trail), try packed.rows(of: trail))
+                #expect(rows == all.suffix(rows.count))
+                #expect((min(kept, all.count)..<kept + largest).contains(rows.count))
+            }
+        }
+        #expect(try !packed.packs.isEmpty)
+    }
+
+    @Test func `a changed byte of a pack is found, and never traps`() throws {
+        var random = SplitMix64(seed: 4)
+        let group = Group()
+        try group.append(Self.entries(30, &random), kept: .max, level: 4)
+        let original = try #require(try group.packs.first)
+        var writer = ByteWriter()
+        original.write(to: &writer)
+        func isIntact(_ bytes: [UInt8]) -> Bool {
+            var reader = ByteReader(bytes)
+            guard let pack = try? AuditPack(from: &reader),
+                let fields = try? View.auditLog.fields.indices.dropFirst().map(pack.values)
+            else { return false }
+            var chain = AuditVerification()
+            for place in 0..<pack.rowCount {
+                let key = pack.id.rawValue &- Int64(pack.rowCount - 1 - place)
+                chain.add(ViewRow(values: [.integer(key)] + fields.map { $0(place) }))
+            }
+            return chain.fault == nil
+        }
+
+        #expect(isIntact(writer.bytes))
+        for place in writer.bytes.indices {
+            var bytes = writer.bytes
+            bytes[place] ^= 1 << UInt8.random(in: 0..<8, using: &random)
+            #expect(!isIntact(bytes), "byte \(place)")
+        }
+    }
+
+    @Test func `only a later entry than the next one means a gap`() throws {
+        var random = SplitMix64(seed: 5)
+        let group = Group()
+        try group.append(Self.entries(30, &random), kept: .max, level: 4)
+        let rows = try group.rows(of: .processes)
+        var chain = AuditVerification()
+
+        #expect(!chain.hasGap(before: rows[3]))
+        chain.add(rows[1])
+        #expect(rows.prefix(4).map(chain.hasGap) == [false, false, false, true])
+    }
+}
