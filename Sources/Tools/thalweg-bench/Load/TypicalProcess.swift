@@ -26,7 +26,7 @@ enum TypicalProcess {
         """
 
     /// The members of the variables that all instances share.
-    private static let variables: String = {
+    static let variables: String = {
         let items = (10..<28).map { number -> String in
             #"{"sku":"A-\#(number * 7_919)","name":"Spare part \#(number)","quantity":\#(number % 4 + 1),"#
                 + #""price":\#(number * 3).95,"warehouse":"north-\#(number % 3)"}"#
