@@ -185,6 +185,9 @@ class Ownership:
 
         self.assertEqual(found(), sorted(assigned + offered))
         self.assertEqual([found(assignee=self.name), found(candidateUser=self.name)], [assigned, offered])
+        # Open tasks are found through an index, and a pattern makes a search read only what is saved.
+        self.assertEqual(found(assignee=self.name, state="CREATED", tenantId={"$like": "*"}), assigned)
+        self.assertEqual(found(assignee=self.name, state="CREATED"), assigned)
         api.call("POST", f"{OWN}/inbox/tasks/{assigned[-1]}/completion", {})
 
 

@@ -8,6 +8,8 @@ struct RecordFilter {
         case any([Condition])
         /// Whether a column has one of the values. Null is none of them.
         case isOneOf(column: Int, [ViewValue], Bool)
+        /// Whether a column has one of the names, once its ASCII letters are in lower case.
+        case isNamed(column: Int, [[UInt8]])
         case isNull(column: Int, Bool)
         case compares(column: Int, ComparisonOperator, ViewValue)
     }
@@ -73,7 +75,10 @@ struct RecordFilter {
         case .less, .lessOrEqual, .greater, .greaterOrEqual:
             guard case .own = field.source else { return nil }
             return .compares(column: column, comparison, values[0])
-        case .like, .sameName: return nil
+        case .sameName:
+            guard case .own = field.source else { return nil }
+            return .isNamed(column: column, values.compactMap(\.foldedText))
+        case .like: return nil
         }
     }
 
@@ -85,6 +90,7 @@ struct RecordFilter {
         case .all(let conditions): return conditions.allSatisfy { passes($0, values) }
         case .any(let conditions): return conditions.contains { passes($0, values) }
         case .isNull(let column, let expected): return (values[column] == nil) == expected
+        case .isNamed(let column, let names): return ViewValue(values[column]).foldedText.map(names.contains) ?? false
         case .isOneOf(let column, let known, let expected):
             guard values[column] != nil else { return !expected }
             return known.contains(ViewValue(values[column])) == expected
@@ -99,6 +105,14 @@ struct RecordFilter {
             case .equal, .notEqual, .in, .notIn, .like, .exists, .sameName: false
             }
         }
+    }
+}
+
+extension ViewValue {
+    /// A text as SQLite's NOCASE compares it.
+    fileprivate var foldedText: [UInt8]? {
+        guard case .text(let text) = self else { return nil }
+        return text.utf8.map { (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains($0) ? $0 + 32 : $0 }
     }
 }
 

@@ -40,6 +40,16 @@ struct SQLText: Hashable, Sendable {
             }
             return
         }
+        self.text += "SELECT value FROM json_each(?)"
+        self.values.append(.jsonArray(of: values))
+    }
+
+    private static let placeholderLimit = 32
+}
+
+extension ViewValue {
+    /// The argument from which `json_each` gives the values.
+    static func jsonArray(of values: [ViewValue]) -> ViewValue {
         var writer = JSONWriter()
         writer.beginArray()
         for value in values {
@@ -50,9 +60,6 @@ struct SQLText: Hashable, Sendable {
             }
         }
         writer.endArray()
-        self.text += "SELECT value FROM json_each(?)"
-        self.values.append(.text(String(decoding: writer.bytes, as: UTF8.self)))
+        return .text(String(decoding: writer.bytes, as: UTF8.self))
     }
-
-    private static let placeholderLimit = 32
 }

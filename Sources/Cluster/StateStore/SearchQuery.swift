@@ -63,6 +63,10 @@ struct SearchQuery: Sendable {
             joins: &joins
         )
         if let base = self.table.condition { condition.append(" AND \(base(self.aliases))") }
+        if let lookup = AssigneeLookup.condition(for: request.filter, on: request.view, aliases: self.aliases) {
+            condition.append(" AND ")
+            condition.append(lookup)
+        }
         self.condition = condition
         self.joins = joins
         self.indexFilter = self.concernsHistory ? IndexFilter(request.filter, on: request.view) : nil

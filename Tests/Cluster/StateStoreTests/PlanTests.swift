@@ -70,6 +70,27 @@ import Testing
         }
     }
 
+    @Test func `a search for the open tasks of a name in any case looks at no others`() throws {
+        // given
+        let state = try SQLiteState.inMemory()
+        let (assignee, taskState) = (View.userTask.position("assignee"), View.userTask.position("state"))
+        let open = SearchFilter.compare(field: taskState, .equal, values: [.text("CREATED")])
+        let named = SearchFilter.compare(field: assignee, .sameName, values: [.text("mia"), .text("ldap:mia")])
+        let former = SearchFilter.compare(field: assignee, .equal, values: [.text("ann")])
+
+        for people in [named, .any([former, .all([named, open])])] {
+            // when
+            let query = try SearchQuery(SearchRequest(view: .userTask, filter: .all([open, people])))
+
+            // then
+            for sql in [query.scan(after: nil), query.count(), query.keys] {
+                let plan = try Self.plan(of: sql.text, state)
+                #expect(plan.contains { $0.contains("user_task_assignee (assignee=?)") }, "\(plan): \(sql.text)")
+                #expect(!plan.contains { $0.hasPrefix("SCAN t0") || $0.hasPrefix("SCAN user_task") }, "\(plan)")
+            }
+        }
+    }
+
     /// Every form of a scan of every index, and of the key's own order.
     private static func scans<Element: Record>(of record: Element.Type) -> [String] {
         let sql = Schema.sql(record)

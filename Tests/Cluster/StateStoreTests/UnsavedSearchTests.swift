@@ -55,7 +55,7 @@ import Testing
                 guard let key = active.randomElement(using: &random) else { return }
                 counter += 10
                 var task = Sample.userTask(counter, instance: key)
-                task.assignee = random.pick([nil, "ann", "bob"])
+                task.assignee = random.pick([nil, "ann", "bob", "aNN", "Anna"])
                 try state.insert(task)
                 tasks.append(counter)
             case 4:
@@ -113,6 +113,10 @@ import Testing
                 .compare(field: field(text), .notEqual, values: [.text(random.pick(["b", "é", "e\u{301}", "ann"]))]),
                 .compare(field: field(text), .exists, values: [.integer(Int64(random.next(below: 2)))]),
                 .compare(field: field(date), .less, values: [.integer(counter / 60)]),
+                .all([
+                    .compare(field: field("state"), .equal, values: [.text(words[0])]),
+                    .compare(field: field(text), .sameName, values: [.text("ann"), .text("é")]),
+                ]),
                 .any([
                     .compare(field: field(text), .equal, values: [.null]),
                     .compare(field: field(text), .in, values: [.text("é"), .text("bob")]),

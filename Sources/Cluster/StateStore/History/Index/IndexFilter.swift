@@ -74,7 +74,7 @@ struct IndexFilter: Sendable {
 
 extension SearchFilter {
     /// The conditions that must all hold.
-    fileprivate var conjuncts: [SearchFilter] {
+    var conjuncts: [SearchFilter] {
         switch self {
         case .all(let filters): filters.flatMap(\.conjuncts)
         case .any(let filters) where filters.count == 1: filters[0].conjuncts
