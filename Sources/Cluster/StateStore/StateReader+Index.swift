@@ -28,7 +28,7 @@ extension StateReader {
     /// The query with only the instances of a partition that can pass its filter, if those are few.
     func narrowed(_ query: SearchQuery, in partition: GroupTime) throws -> SearchQuery {
         guard query.indexFilter?.isEmpty == false else { return query }
-        return try self.withIndex(of: partition, for: query) { try $0.candidates() }
+        return try self.withIndex(of: partition, for: query) { try $0.candidates()?.all }
             .map(query.narrowed(toInstances:)) ?? query
     }
 
@@ -42,10 +42,13 @@ extension StateReader {
         count: Int,
         read: (SearchQuery) throws -> [SearchEntry]
     ) throws -> [SearchEntry] {
+        func first(of candidates: Candidates) throws -> [SearchEntry] {
+            try Self.firstEntries(query, of: candidates, between: places, count: count, read: read)
+        }
         if query.indexFilter?.isEmpty == false,
             let few = try self.withIndex(of: partition, for: query, { try $0.candidates(pageSize: count) })
         {
-            return try read(query.narrowed(toInstances: few))
+            return try first(of: few)
         }
         if let (column, isDescending) = query.indexedOrder {
             func rank(_ entry: SearchEntry) -> Int64 { column == "key" ? entry.key : entry.values[0].rank }
@@ -58,7 +61,7 @@ extension StateReader {
                 for: query,
                 { try $0.stretch(by: column, range, isDescending: isDescending, size: size) }
             ) {
-                let entries = try read(query.narrowed(toInstances: stretch.instances))
+                let entries = try first(of: stretch.instances)
                 guard let end = stretch.end else { return entries }
                 if entries.count == count, let last = entries.last.map(rank), isDescending ? last >= end : last <= end {
                     return entries
@@ -67,6 +70,28 @@ extension StateReader {
             }
         }
         return try read(query.order.isByKeyAlone ? query : self.narrowed(query, in: partition))
+    }
+
+    /// The same among some instances. In the order of their keys, only as many are read as it takes to fill the page.
+    private static func firstEntries(
+        _ query: SearchQuery,
+        of candidates: Candidates,
+        between places: (after: SearchEntry?, before: SearchEntry?),
+        count: Int,
+        read: (SearchQuery) throws -> [SearchEntry]
+    ) throws -> [SearchEntry] {
+        guard query.table.view == .processInstance, query.order.isByKeyAlone else {
+            return try read(query.narrowed(toInstances: candidates.all))
+        }
+        let isDescending = query.order.isKeyDescending
+        let (low, high) = isDescending ? (places.before, places.after) : (places.after, places.before)
+        var size = 2 * count
+        while true {
+            let keys = candidates.first(size, in: (low?.key ?? .min, high?.key ?? .max), isDescending: isDescending)
+            let entries = try read(query.narrowed(toInstances: keys))
+            if entries.count == count || keys.count < size { return entries }
+            size *= 8
+        }
     }
 }
 

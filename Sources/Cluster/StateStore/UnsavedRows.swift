@@ -165,7 +165,12 @@ extension RecordTable {
             chosen = wanted.isEmpty ? [] : chosen.filter { wanted.contains($0.key) }
         case .page(let selection):
             var (ranking, look) = (UnsavedSelection.Ranking(selection), RowInspector(columns: columns.count))
-            for (position, found) in all.places.enumerated() where ranking.needs(found.key) {
+            // Keys mostly ascend, so starting at the page's end of them soon excludes the others.
+            let isReversed = selection.query.order.isKeyDescending
+            for step in all.places.indices {
+                let position = isReversed ? all.places.count - 1 - step : step
+                let found = all.places[position]
+                guard ranking.needs(found.key) else { continue }
                 look.begin(selection.wanted)
                 if found.layer == .changed {
                     layer.withRow(at: found.place) { $0?.fields(&look) }

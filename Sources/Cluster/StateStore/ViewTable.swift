@@ -171,7 +171,7 @@ extension ViewTable {
             "(\($0.own).deletedAt IS NOT NULL AND \($0.own).version >= 0)"
         },
         "processInstance.hasIncident": .boolean(
-            { openIncident(inOrBelow: "SELECT \($0.own).processInstanceKey", if: "\($0.own).state IN (0, 3)") },
+            { openIncident(inOrBelow: "SELECT \($0.own).processInstanceKey", if: mayHaveIncident($0.own)) },
             whenTrue: { "\($0.own).processInstanceKey IN (\(withIncident) SELECT instance FROM affected)" }
         ),
         // A call activity has the incidents of what it called.
@@ -238,6 +238,16 @@ extension ViewTable {
         ON child.parentProcessInstanceKey = called.instance WHERE child.state IN (0, 3)) \
         SELECT 1 FROM called JOIN incident open ON open.processInstanceKey = called.instance AND open.state = 0) \
         ELSE 0 END
+        """
+    }
+
+    /// Most instances have neither an incident nor a callee. Two lookups cost far less than a recursive query.
+    private static func mayHaveIncident(_ instance: String) -> String {
+        """
+        \(instance).state IN (0, 3) AND (EXISTS(SELECT 1 FROM incident open \
+        WHERE open.processInstanceKey = \(instance).processInstanceKey AND open.state = 0) \
+        OR EXISTS(SELECT 1 FROM process_instance child \
+        WHERE child.parentProcessInstanceKey = \(instance).processInstanceKey AND child.state IN (0, 3)))
         """
     }
 

@@ -5,7 +5,7 @@ import SQLite
 struct IndexLookup {
     /// The first instances in the order of a column.
     struct Stretch {
-        var instances: [Int64]
+        var instances: Candidates
         /// All instances up to this value are included; nil if there are no others.
         var end: Int64?
     }
@@ -27,7 +27,7 @@ struct IndexLookup {
 
     /// The candidates by the most selective condition; nil if there are too many.
     /// - Parameter pageSize: set if reading in order can stop after this many rows, which is faster where many pass.
-    func candidates(pageSize: Int? = nil) throws -> [Int64]? {
+    func candidates(pageSize: Int? = nil) throws -> Candidates? {
         var limit = try mostCandidates()
         if let pageSize { limit = min(limit, Int(Double(try pageSize * instanceCount()).squareRoot())) }
         var selections = filter.terms.map { terms in
@@ -43,7 +43,7 @@ struct IndexLookup {
         for selection in selections {
             if let keys = try keys(selection, limit: best?.count ?? limit) { best = keys }
         }
-        return best.map { $0 + coverage.pending }
+        return best.map { Candidates(indexed: $0, pending: coverage.pending) }
     }
 
     /// About `size` instances from one end of a range of a column; nil if that is too many.
@@ -59,7 +59,7 @@ struct IndexLookup {
         let end = try integers(edge).first
         if let end { range = isDescending ? (end, range.last) : (range.first, end) }
         let found = try keys(select("key", by: column, range), limit: limit)
-        return found.map { Stretch(instances: $0 + coverage.pending, end: end) }
+        return found.map { Stretch(instances: Candidates(indexed: $0, pending: coverage.pending), end: end) }
     }
 
     private func select(_ result: String, by column: String, _ range: (first: Int64, last: Int64)) -> SQLText {
