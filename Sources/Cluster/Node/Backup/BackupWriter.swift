@@ -98,7 +98,9 @@ struct BackupWriter: Sendable {
                 into: path(of: run.group)
             )
         }
-        for group in sources.filter({ $0.node == base.node }).map(\.run.group) {
+        let local = sources.filter { $0.node == base.node }.map(\.run.group)
+        if survivors == nil { await access.save(local) }
+        for group in local {
             pins.append(
                 (group, try await access.pin(group, for: path(of: group), mayLink: destination != nil, pace: pace))
             )

@@ -151,6 +151,16 @@ struct ReplicaAccess: Sendable {
         return try await fetch.run(first, of: &search).manifest
     }
 
+    /// Has this node's replicas save what is committed, which a restore then need not replay. A failure only costs
+    /// that time.
+    func save(_ groups: [GroupID]) async {
+        await withDiscardingTaskGroup { tasks in
+            for runner in groups.compactMap({ base.groups[$0] }) {
+                tasks.addTask { _ = await runner.requests.passReadBarrier(.saved, timeout: Self.confirmationTimeout) }
+            }
+        }
+    }
+
     /// Pins this node's current state and history of a group, to be copied into a new folder.
     ///
     /// - Parameter mayLink: whether the copy may share closed partitions with the node. No backup may.

@@ -100,6 +100,10 @@ package enum Restore {
         let target = try RestoreTarget(path: data, installation)
         defer { target.discard() }
         let hold = try RestoreHold(of: backup, in: repository, isTrial: isTrial)
+        let others = (try? repository.all().sound.filter { keys.isEmpty || $0.files.key != nil }) ?? [backup]
+        let effects = LostEffects(after: backup, backups: others, installation)
+        if let until { effects.countAhead(after: until) }
+        defer { effects.stop() }
         let restored = try RollForward(
             backup,
             until: until,
@@ -118,8 +122,7 @@ package enum Restore {
         var report = restored.report
         report.set("backup", .string(backup.path))
         progress("reading the log of the lost period")
-        let others = (try? repository.all().sound.filter { keys.isEmpty || $0.files.key != nil }) ?? [backup]
-        let lost = LostPeriod(after: restored, backups: others, installation)
+        let lost = LostPeriod(after: restored, effects)
         progress("saving")
         try restored.announce(lostFrom: restored.time, knownUntil: lost.knownUntil, in: data)
         report.set("hold", .string(try hold.save(in: data)))
