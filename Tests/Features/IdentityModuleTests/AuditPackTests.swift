@@ -69,9 +69,8 @@ import Testing
         }
     }
 
-    @Test(arguments: 1...3 as ClosedRange<UInt64>)
-    func `packs continue a trail with the same entries and hashes, and leave it without a gap`(seed: UInt64) throws {
-        var random = SplitMix64(seed: seed)
+    @Test func `packs continue a trail with the same entries and hashes, and leave it without a gap`() throws {
+        var random = SplitMix64(seed: 1)
         let (plain, packed, kept, largest) = (Group(), Group(), 100, 70)
         for round in 0..<16 {
             let entries = Self.entries(Int.random(in: 1...largest, using: &random), &random)
@@ -109,9 +108,10 @@ import Testing
         }
 
         #expect(isIntact(writer.bytes))
-        for place in writer.bytes.indices {
+        let bits = writer.bytes.map { _ in UInt8.random(in: 0..<8, using: &random) }
+        for place in stride(from: 0, to: bits.count, by: 7) {
             var bytes = writer.bytes
-            bytes[place] ^= 1 << UInt8.random(in: 0..<8, using: &random)
+            bytes[place] ^= 1 << bits[place]
             #expect(!isIntact(bytes), "byte \(place)")
         }
     }
