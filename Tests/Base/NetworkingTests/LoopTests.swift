@@ -25,6 +25,23 @@ import Testing
         #expect(try await waited.next() >= .microseconds(3_500))
     }
 
+    @Test func `cancelling a finished timer does not affect the next, and a loop stops after both`() async throws {
+        let (loop, fired) = (try EventLoop(name: "own"), Mailbox<Int>())
+        loop.execute {
+            let first = loop.after(.milliseconds(1)) { fired.put(1) }
+            first.cancel()
+            loop.after(.milliseconds(1)) {
+                fired.put(2)
+                loop.after(.milliseconds(1)) { fired.put(3) }
+                first.cancel()
+                loop.stop()
+            }
+            first.cancel()
+        }
+        loop.start()
+        for number in 2...3 { #expect(try await fired.next() == number) }
+    }
+
     @Test func `a task stays on its loop, and cannot starve timers`() async throws {
         let loop = EventLoop.next()
         let busy = Task(executorPreference: loop) {

@@ -58,7 +58,8 @@ package struct RequestParser {
     /// Whether the input would be cut off if it ended here, once `next` has no more.
     package var isWithinRequest: Bool { if case .requestLine = self.state { self.hasInput } else { true } }
 
-    package mutating func append(_ bytes: some Collection<UInt8>) {
+    @_specialize(where Bytes == UnsafeBufferPointer<UInt8>)
+    package mutating func append<Bytes: Collection<UInt8>>(_ bytes: Bytes) {
         if case .failed = self.state { return }
         self.input.append(bytes)
     }

@@ -87,6 +87,8 @@ package final class HTTP2Session {
             let count = nghttp2_session_mem_send(handle, &start)
             if count < 0 { self.hasFailed = true }
             guard count > 0 else { break }
+            // Even a small response has several frames.
+            if bytes.isEmpty { bytes.reserveCapacity(max(count, 1_024)) }
             bytes.append(contentsOf: UnsafeBufferPointer(start: start, count: count))
         }
         self.isOutputDue = false

@@ -51,6 +51,7 @@ package final class HTTP2Stream {
     init(id: Int32, session: HTTP2Session) {
         self.id = id
         self.session = session
+        self.head?.headers.reserveCapacity(8)
     }
 
     /// Sends an interim response, such as 100 Continue.

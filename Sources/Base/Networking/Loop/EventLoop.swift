@@ -39,6 +39,7 @@ package final class EventLoop: TaskExecutor, @unchecked Sendable {
     private static let turn = Atomic<UInt>(0)
     /// Jobs that keep queueing jobs must not starve sockets and timers.
     private static let roundsPerTurn = 32
+    private static let spareTimerLimit = 1_024
 
     /// The shared loops in turn.
     package static func next() -> EventLoop {
@@ -60,6 +61,8 @@ package final class EventLoop: TaskExecutor, @unchecked Sendable {
     private var isStopping = false
     /// Timers and watchers.
     private var openHandles = 0
+    /// Most requests start a timer and cancel it. Closing its handle would make libuv poll once more.
+    private var spareTimers: [UnsafeMutablePointer<uv_timer_t>] = []
 
     /// A loop of the caller's own, which must be started and stopped. Jobs wait until `start`.
     package init(name: String) throws(NetworkError) {
@@ -171,6 +174,24 @@ package final class EventLoop: TaskExecutor, @unchecked Sendable {
         }
     }
 
+    /// An adopted handle of a timer that is not running.
+    func takeTimer(for owner: LoopTimer) -> UnsafeMutablePointer<uv_timer_t> {
+        let spare = self.spareTimers.popLast()
+        let timer = spare ?? .allocate(capacity: 1)
+        if spare == nil { uv_timer_init(self.handle, timer) }
+        self.adopt(timer, of: owner)
+        return timer
+    }
+
+    /// Stops the timer, and releases its owner.
+    func giveBack(_ timer: UnsafeMutablePointer<uv_timer_t>) {
+        guard self.spareTimers.count < Self.spareTimerLimit else { return self.close(timer) }
+        uv_timer_stop(timer)
+        self.openHandles -= 1
+        self.spareTimers.append(timer)
+        Unmanaged<AnyObject>.fromOpaque(timer.pointee.data).release()
+    }
+
     private func finishTurn() {
         for _ in 0..<Self.roundsPerTurn {
             if self.runJobs() || self.runDeferred() { continue }
@@ -184,6 +205,9 @@ package final class EventLoop: TaskExecutor, @unchecked Sendable {
         // Timers would be late by the time that the jobs took.
         uv_update_time(self.handle)
         guard self.isStopping, self.openHandles == 0 else { return }
+        for timer in exchange(&self.spareTimers, with: []) {
+            uv_close(UnsafeMutableRawPointer(timer).assumingMemoryBound(to: uv_handle_t.self)) { $0?.deallocate() }
+        }
         uv_close(UnsafeMutableRawPointer(self.wake).assumingMemoryBound(to: uv_handle_t.self), nil)
         uv_close(UnsafeMutableRawPointer(self.beforePolling).assumingMemoryBound(to: uv_handle_t.self), nil)
     }

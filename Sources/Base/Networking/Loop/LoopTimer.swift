@@ -17,10 +17,8 @@ package final class LoopTimer {
             loop.later { self.fire() }
             return
         }
-        let handle = UnsafeMutablePointer<uv_timer_t>.allocate(capacity: 1)
+        let handle = loop.takeTimer(for: self)
         self.handle = handle
-        uv_timer_init(loop.handle, handle)
-        loop.adopt(handle, of: self)
         // libuv counts from its cached time, which is behind the clock.
         let (seconds, attoseconds) = min(delay, Self.longest).components
         let due = uv_hrtime() + UInt64(seconds) * 1_000_000_000 + UInt64(attoseconds / 1_000_000_000)
@@ -42,7 +40,7 @@ package final class LoopTimer {
     package func cancel() {
         self.loop.assertCurrent()
         self.work = nil
-        if let handle = self.handle.take() { self.loop.close(handle) }
+        if let handle = self.handle.take() { self.loop.giveBack(handle) }
     }
 
     private func fire() {
