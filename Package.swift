@@ -649,8 +649,8 @@ let targets: [Target] = [
         "Features/GRPC",
         named: "GRPCGateway",
         uses: [
-            "Compression", "Encodings", "Gateway", "GRPCMessages", "HTTPAPI", "HTTPFraming", "HTTPMessages", "JSON",
-            "Lifecycle", "Networking", "ProcessEngine", "Protobuf",
+            "Compression", "Encodings", "Gateway", "GRPCMessages", "HTTPAPI", "HTTPFraming", "HTTPMessages",
+            "Identifiers", "JSON", "Lifecycle", "Networking", "ProcessEngine", "Protobuf",
         ]
     ),
     .library(

@@ -68,11 +68,9 @@ final class GRPCCall {
         async throws(CallError) -> RouteAnswer
     {
         let head = RequestHead(method: method, target: path, version: .http2, headers: headers ?? self.headers)
-        let response = await self.stream.respond(to: head, body: bytes)
-        let answer = RouteAnswer(bytes: response.body ?? [])
-        guard response.status >= 400 else { return answer }
-        let problem = try? answer.object()
-        let (title, detail) = (problem?.text("title") ?? "", problem?.text("detail") ?? "")
-        throw CallError(Problem(status: response.status, title: title, detail: detail))
+        let (response, result) = await self.stream.respond(to: head, body: bytes)
+        let answer = RouteAnswer(bytes: response.body ?? [], result: result)
+        guard response.status < 400 else { throw CallError(answer.problem(status: response.status)) }
+        return answer
     }
 }

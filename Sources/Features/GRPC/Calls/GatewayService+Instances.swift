@@ -1,13 +1,24 @@
 import GRPCMessages
+import HTTPAPI
 import HTTPMessages
 import JSON
+import ProcessEngine
 import Protobuf
 
 /// The calls about process instances.
 extension GatewayService {
     func createProcessInstance(request: ZeebeCreateRequest, call: GRPCCall) async throws -> ZeebeInstance {
         let answer = try await call.send(.POST, "/v2/process-instances") { try Self.write(request, to: &$0) }
-        return Self.instance(try answer.object())
+        let created = try Self.instance(in: answer)
+        var instance = ZeebeInstance()
+        instance.processDefinitionKey = created.definitionKey.rawValue
+        instance.processDefinitionID = created.processID
+        instance.version = created.version
+        instance.processInstanceKey = created.processInstanceKey.rawValue
+        instance.tenantID = created.tenantID
+        instance.tags = created.tags
+        instance.businessID = created.businessID ?? ""
+        return instance
     }
 
     func createProcessInstanceWithResult(request: ZeebeAwaitRequest, call: GRPCCall) async throws
@@ -18,17 +29,17 @@ extension GatewayService {
             body.member("awaitCompletion", true)
             body.member("requestTimeout", max(0, request.requestTimeout))
             body.texts("fetchVariables", request.fetchVariables)
-        }.object()
-        let instance = Self.instance(answer)
+        }
+        let created = try Self.instance(in: answer)
         var result = ZeebeInstanceResult()
-        result.processDefinitionKey = instance.processDefinitionKey
-        result.processDefinitionID = instance.processDefinitionID
-        result.version = instance.version
-        result.processInstanceKey = instance.processInstanceKey
-        result.variables = answer.document("variables")
-        result.tenantID = instance.tenantID
-        result.tags = instance.tags
-        result.businessID = instance.businessID
+        result.processDefinitionKey = created.definitionKey.rawValue
+        result.processDefinitionID = created.processID
+        result.version = created.version
+        result.processInstanceKey = created.processInstanceKey.rawValue
+        result.variables = call.text(of: created.variables ?? VariableDocument())
+        result.tenantID = created.tenantID
+        result.tags = created.tags
+        result.businessID = created.businessID ?? ""
         return result
     }
 
@@ -50,15 +61,10 @@ extension GatewayService {
         }
     }
 
-    private static func instance(_ answer: RouteObject) -> ZeebeInstance {
-        var instance = ZeebeInstance()
-        instance.processDefinitionKey = answer.key("processDefinitionKey")
-        instance.processDefinitionID = answer.text("processDefinitionId")
-        instance.version = answer.number("processDefinitionVersion")
-        instance.processInstanceKey = answer.key("processInstanceKey")
-        instance.tenantID = answer.text("tenantId")
-        instance.tags = answer.texts("tags")
-        instance.businessID = answer.text("businessId")
+    private static func instance(in answer: RouteAnswer) throws(CallError) -> Answer.InstanceCreated {
+        guard let instance = answer.result?.createdInstance else {
+            throw CallError(Call.unexpectedAnswer(Command.CreateInstance.name))
+        }
         return instance
     }
 

@@ -22,8 +22,8 @@ package struct MessageFraming: Sendable {
     }
 
     /// Refuses a message that is too large as soon as its prefix has come.
-    package mutating func append(_ part: some Collection<UInt8>) throws(Fault) {
-        var rest = part[...]
+    package mutating func append(_ part: ArraySlice<UInt8>) throws(Fault) {
+        var rest = part
         while self.prefixCount < Self.prefixBytes {
             guard let byte = rest.popFirst() else { return }
             if self.prefixCount == 0 {

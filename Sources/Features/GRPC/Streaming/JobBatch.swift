@@ -4,22 +4,19 @@ import HTTPAPI
 import HTTPMessages
 import JSON
 import ProcessEngine
-import Protobuf
 
 /// The jobs of one activation that are being sent to a worker.
 struct JobBatch {
     struct Job {
-        var message = ZeebeJob()
-        /// Identifies this activation, so that returning the job cannot take it from a later worker.
+        let message: ZeebeJob
+        /// Both identify this activation, so that returning the job cannot take it from a later worker.
         let lease: String
+        let activation: Int32
 
         var bytes: Int { 512 + self.message.variables.utf8.count + self.message.customHeaders.utf8.count }
 
-        /// Releases it without using a retry. A lease ends with the number of its activation.
-        var takingBack: InternalCommand? {
-            let activation = self.lease.split(separator: "-").last.flatMap { Int32($0) }
-            return activation.map { .returnJob(Key(rawValue: self.message.key), activation: $0) }
-        }
+        /// Releases it without using a retry.
+        var takingBack: InternalCommand { .returnJob(Key(rawValue: self.message.key), activation: self.activation) }
     }
 
     private let jobs: [Job]
@@ -39,7 +36,10 @@ struct JobBatch {
             if request.tenantFilter == .assigned { body.member("tenantFilter", "ASSIGNED") }
             body.member("withLease", true)
         }
-        self.jobs = try answer.items().map(Job.init)
+        guard let jobs = answer.result?.activatedJobs else {
+            throw CallError(Call.unexpectedAnswer(Command.ActivateJobs.name))
+        }
+        self.jobs = jobs.map { Job(message: ZeebeJob($0, for: call), lease: $0.lease ?? "", activation: $0.activation) }
         self.call = call
         self.hasKey = headers.contains(name: "idempotency-key")
     }
@@ -49,7 +49,7 @@ struct JobBatch {
         var rest = self.jobs[...]
         let budget = self.call.stream.roomForAnswer()
         defer {
-            if !self.hasKey { self.call.stream.backend.commands.takeBack(rest.compactMap(\.takingBack)) }
+            if !self.hasKey, !rest.isEmpty { self.call.stream.backend.commands.takeBack(rest.map(\.takingBack)) }
             withExtendedLifetime(budget) {}
         }
         guard budget.resize(to: rest.reduce(0) { $0 + $1.bytes }) else { throw CallError(Problem.noRoomForAnswer) }
@@ -64,45 +64,6 @@ struct JobBatch {
             try await write(part, part.count == rest.count)
             rest = rest.dropFirst(part.count)
         }
-    }
-}
-
-extension JobBatch.Job {
-    fileprivate init(_ job: RouteObject) {
-        self.lease = job.text("jobLeaseToken")
-        self.message.key = job.key("jobKey")
-        self.message.type = job.text("type")
-        self.message.processInstanceKey = job.key("processInstanceKey")
-        self.message.processDefinitionID = job.text("processDefinitionId")
-        self.message.processDefinitionVersion = job.number("processDefinitionVersion")
-        self.message.processDefinitionKey = job.key("processDefinitionKey")
-        self.message.elementID = job.text("elementId")
-        self.message.elementInstanceKey = job.key("elementInstanceKey")
-        self.message.customHeaders = job.document("customHeaders")
-        self.message.worker = job.text("worker")
-        self.message.retries = job.number("retries")
-        self.message.deadline = job.number("deadline")
-        self.message.variables = job.document("variables")
-        self.message.tenantID = job.text("tenantId")
-        self.message.kind = ZeebeJob.Kind(name: job.text("kind")) ?? .bpmnElement
-        self.message.listenerEventType = ZeebeJob.ListenerEvent(name: job.text("listenerEventType")) ?? .unspecified
-        self.message.tags = job.texts("tags")
-        if let task = job.object("userTask") { self.message.userTask = Self.userTask(task) }
-    }
-
-    private static func userTask(_ task: RouteObject) -> ZeebeJob.UserTask {
-        var message = ZeebeJob.UserTask()
-        message.userTaskKey = task.key("userTaskKey")
-        message.action = task.text("action")
-        message.candidateGroups = task.texts("candidateGroups")
-        message.candidateUsers = task.texts("candidateUsers")
-        message.changedAttributes = task.texts("changedAttributes")
-        message.priority = task.number("priority") as Int32
-        message.assignee = task.optionalText("assignee")
-        message.dueDate = task.optionalText("dueDate")
-        message.followUpDate = task.optionalText("followUpDate")
-        if task.optionalText("formKey") != nil { message.formKey = task.key("formKey") }
-        return message
     }
 }
 

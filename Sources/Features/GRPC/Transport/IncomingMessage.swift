@@ -20,7 +20,7 @@ struct IncomingMessage {
 
     mutating func append(_ part: [UInt8]) throws(CallError) {
         do {
-            try self.framing.append(part)
+            try self.framing.append(part[...])
         } catch {
             throw self.refusal(error)
         }

@@ -20,6 +20,7 @@ enum EventRoutes {
 
     /// A flooded client misses instances anyway, so it is notified less often.
     private static let beatsInFlood = 3
+    private static let beat = Ticker(pace: .milliseconds(100))
     private static let heartbeat = Duration.seconds(5)
     private static let valuesPerFilter = 50
 
@@ -34,7 +35,6 @@ enum EventRoutes {
         let clusterID = status.epoch == 0 ? status.clusterID : String(String(status.epoch, radix: 16).suffix(8))
         let lastID = call.request.header("Last-Event-ID")
         let resumed = lastID.flatMap { EventPosition($0, clusterID: clusterID) }
-        let beat = call.backend.shared { StreamTicker() }
         let permit = try call.backend.streams.take(for: call.access?.subject)
         return .events { write in
             let position = resumed ?? EventPosition(clusterID: clusterID)
@@ -44,7 +44,7 @@ enum EventRoutes {
             var writtenAt = ContinuousClock.now
             var beats = 0
             while !Task.isCancelled {
-                for _ in 0..<beats { await beat.next() }
+                for _ in 0..<beats { await Self.beat.next() }
                 var text = listener.hear(await changes.changes(after: listener.position.entries))
                 beats = listener.isFlooded ? Self.beatsInFlood : 1
                 if text.isEmpty, ContinuousClock.now - writtenAt >= Self.heartbeat {

@@ -122,6 +122,7 @@ enum JobRoutes {
             throw Problem.invalid("'attempt' counts the attempts under one key. Send an 'Idempotency-Key' with it")
         }
         let answer = try await Self.answer(to: command, options, requestTimeout: requestTimeout, call)
+        if let response = call.handOver(answer) { return response }
         var response = try Self.response(answer)
         if options.allowsTakingBack, answer.activatedJobs?.isEmpty == false {
             response.onLoss = { [commands = call.backend.commands] in commands.takeBack(answer.takingBack) }

@@ -119,6 +119,7 @@ enum ProcessInstanceRoutes {
             throw Call.unexpectedAnswer(Command.CreateInstance.name)
         }
         call.note?.set(created: instance.processInstanceKey, tenantID: instance.tenantID)
+        if let response = call.handOver(answer) { return response }
         var writer = JSONWriter(capacity: 512)
         writer.beginObject()
         writer.member("processDefinitionId", instance.processID)

@@ -30,6 +30,8 @@ package protocol Caller: AnyObject, Sendable {
     func isStillAdmitted() async -> Bool
 }
 
+private let admissionChecks = Ticker(pace: .milliseconds(500))
+
 extension Caller {
     /// Runs a long wait, and cancels it soon after the caller loses a permission.
     ///
@@ -41,7 +43,7 @@ extension Caller {
         let value = await withTaskGroup(of: Value?.self) { tasks -> Value? in
             tasks.addTask { await body() }
             tasks.addTask {
-                while (try? await Task.sleep(for: .milliseconds(500))) != nil, await self.isStillAdmitted() {}
+                while await admissionChecks.next(), await self.isStillAdmitted() {}
                 return nil
             }
             var result: Value?

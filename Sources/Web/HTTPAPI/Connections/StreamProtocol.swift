@@ -1,6 +1,7 @@
 package import HTTPFraming
 package import HTTPMessages
 package import Networking
+package import StateMachine
 
 /// What is spoken on the streams of HTTP/2: REST, or another protocol such as gRPC. Another protocol has a port of its
 /// own, and shares the API's certificate and its limits on connections and memory.
@@ -62,7 +63,9 @@ package struct ProtocolStream: Sendable {
     }
 
     /// Handles a request as if it had arrived over HTTP.
-    package func respond(to head: RequestHead, body: [UInt8]) async -> Response {
+    ///
+    /// - Returns: with the response, the result that the route has handed over in place of a body.
+    package func respond(to head: RequestHead, body: [UInt8]) async -> (response: Response, result: Answer?) {
         let target = self.responder.target(of: head)
         let request = Request(
             method: head.method,
@@ -73,7 +76,9 @@ package struct ProtocolStream: Sendable {
         )
         self.client.permit.set(isWorking: true)
         defer { self.client.permit.set(isWorking: false) }
-        return await self.responder.respond(to: request, from: self.client)
+        self.client.wantResult()
+        let response = await self.responder.respond(to: request, from: self.client)
+        return (response, self.client.takeResult())
     }
 
     /// Checks a login outside of a route.
@@ -93,4 +98,11 @@ package struct ProtocolStream: Sendable {
         self.client.permit.set(isWorking: false)
         withExtendedLifetime(wait) {}
     }
+}
+
+extension Call {
+    /// Gives a command's result to the client of another protocol, which saves writing it as JSON and reading it again.
+    ///
+    /// - Returns: the route's response, without a body; nil if the client speaks REST.
+    package func handOver(_ result: Answer) -> Response? { self.client.offer(result) ? Response(status: 200) : nil }
 }

@@ -1,4 +1,4 @@
-import HTTPMessages
+package import HTTPMessages
 import JSON
 
 /// Everything that only some clients get, because it would break other programs.
@@ -22,28 +22,24 @@ package enum ClientQuirk: Sendable {
         }
     }
 
-    fileprivate func applies(to agent: String) -> Bool {
-        agent.utf8.split(separator: UInt8(ascii: " ")).contains { product in
+    package func applies(to headers: HeaderList) -> Bool {
+        guard let agent = headers.first(name: "User-Agent") else { return false }
+        return agent.utf8.split(separator: UInt8(ascii: " ")).contains { product in
             self.agents.contains { product.starts(with: $0.utf8) }
         }
     }
-}
 
-extension Call {
-    package func has(_ quirk: ClientQuirk) -> Bool {
-        self.request.headers.first(name: "User-Agent").map(quirk.applies) ?? false
-    }
-}
-
-extension Response {
-    /// Integers stay exact, and so does what is too large for a double.
-    mutating func roundFractionsToDoubles() {
-        guard let body else { return }
-        self.body = CanonicalJSON.text(body[...]) { number in
+    /// For `fractionsAsDoubles`. Integers stay exact, and so does what is too large for a double.
+    package static func roundingFractions(_ json: [UInt8]) -> [UInt8] {
+        CanonicalJSON.text(json[...]) { number in
             guard !CanonicalJSON.isPlainInteger(number), let double = Double(number), double.isFinite else {
                 return number
             }
             return CanonicalJSON.number(double.description)
         }
     }
+}
+
+extension Call {
+    package func has(_ quirk: ClientQuirk) -> Bool { quirk.applies(to: self.request.headers) }
 }

@@ -161,7 +161,9 @@ final class APIResponder: Sendable {
             if call.request.target.keepsBody { call.keepsPoints = await self.backend.hasReached(level: 4) }
             let handler = self.table.routes[position].handler
             var response = try await handler(call)
-            if response.isWrittenJSON, call.has(.fractionsAsDoubles) { response.roundFractionsToDoubles() }
+            if response.isWrittenJSON, call.has(.fractionsAsDoubles) {
+                response.body = response.body.map(ClientQuirk.roundingFractions)
+            }
             return response
         } catch let problem as Problem {
             if problem.status == 403, let denial = problem.detail.firstRange(of: "DENIED: ") {

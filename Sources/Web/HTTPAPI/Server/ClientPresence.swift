@@ -1,3 +1,4 @@
+import StateMachine
 import Synchronization
 
 /// Tracks whether the client is still connected, so that a long wait can end on disconnect or shutdown. An HTTP/1.1
@@ -8,6 +9,8 @@ final class ClientPresence: Sendable {
         var isWaiting = false
         /// Handles the current request.
         var task: Task<Void, Never>?
+        var wantsResult = false
+        var result: Answer?
     }
 
     private let state = Mutex(State())
@@ -60,4 +63,18 @@ final class ClientPresence: Sendable {
         self.state.withLock { $0.isWaiting = false }
         return value
     }
+
+    // MARK: Results for other protocols
+
+    func wantResult() { self.state.withLock { $0.wantsResult = true } }
+
+    /// - Returns: whether the client has taken it.
+    func offer(_ result: Answer) -> Bool {
+        self.state.withLock { state in
+            if state.wantsResult { state.result = result }
+            return state.wantsResult
+        }
+    }
+
+    func takeResult() -> Answer? { self.state.withLock { $0.result.take() } }
 }
