@@ -30,7 +30,8 @@ enum AuditRoutes {
                 .equal,
                 values: [.text(trail.rawValue)]
             )
-            try await call.forEachPage(of: .auditLog, filter, pageSize: 5_000) { rows in
+            // A larger page would pass its limit of bytes, and be read a second time.
+            try await call.forEachPage(of: .auditLog, filter, pageSize: 2_000) { rows in
                 // A full trail under load can evict entries between two pages. The chain then starts later.
                 if let first = rows.first, chain.hasGap(before: first) {
                     let oldest = try await call.page(SearchRequest(view: .auditLog, filter: filter, limit: 1)).rows
