@@ -81,6 +81,26 @@ extension OutageTests {
         #expect(groups.ends(of: instance) == [isBuffered ? "one" : "two"])
     }
 
+    @Test(arguments: [false, true])
+    func `a correlation ends a receive task only if no message is buffered for its boundary`(isBuffered: Bool) throws {
+        let groups = try Groups()
+        let elements = """
+            <parallelGateway id="fork"/><receiveTask id="wait" messageRef="b"/>\
+            <boundaryEvent id="stop" attachedToRef="wait"><messageEventDefinition messageRef="a"/></boundaryEvent>
+            """
+        let others = Self.catching("c") + Self.ends("one", "two")
+        try groups.deploy(elements + others, "start fork on-c", "fork wait two", "stop one")
+        if isBuffered { try groups.publish("a", in: 1, lasting: Self.hour) }
+        groups.down = [2]
+        let (_, instance) = try groups.create(in: 1, key: 1, other: 2)
+        try groups.pass(Self.patience)
+
+        #expect((groups.answer(to: try groups.correlate("b", in: 1)) == nil) == isBuffered)
+        try groups.restart()
+        try groups.pass()
+        #expect(groups.ends(of: instance) == [isBuffered ? "one" : "two"])
+    }
+
     @Test func `a correlation does not end a subscription whose group has not answered`() throws {
         let groups = try Groups()
         let elements = "<eventBasedGateway id=\"wait\"/>" + Self.catching("a") + Self.catching("c")

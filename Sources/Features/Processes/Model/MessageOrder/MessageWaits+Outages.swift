@@ -34,9 +34,10 @@ extension MessageWaits {
         else { return true }
         if subscription.isInterrupting {
             let others = try state.subscriptions(elementInstance: host.key).filter { $0.key != subscription.key }
-            let isOwn = host.elementID.hasSameBytes(as: subscription.elementID)
+            // A receive task's own message also ends its boundary events.
+            let endsNoOther = host.elementID.hasSameBytes(as: subscription.elementID) && host.kind != .receiveTask
             if try others.contains(where: expectsMessage) { return true }
-            if try !isOwn && !mayInterrupt(host, ending: others, inTree: root) { return true }
+            if try !endsNoOther && !mayInterrupt(host, ending: others, inTree: root) { return true }
         }
         return try messages.keptMessages(for: subscription).messages.first.map { $0.firstKey != message } ?? false
     }
