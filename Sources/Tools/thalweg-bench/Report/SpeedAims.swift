@@ -16,8 +16,7 @@ extension Aim {
     static let delayedThroughput = Aim(direction: .atLeast, limit: 1)
     /// The time of a command on one node to its budget.
     static let oneCommand = Aim(direction: .atMost, limit: 1, floor: 1.15)
-    /// The processor time of an instance to that of a put: 190 and 330 µs where a put takes 187
-    /// (`docs/internals/benchmarks.md`).
+    /// The processor time of an instance to that of a put: 190 and 330 µs where a put takes 187.
     static let processorTime = Aim(direction: .atMost, limit: 190.0 / 187.0, floor: 330.0 / 187.0)
     /// Bytes that three nodes write for an instance.
     static let diskBytes = Aim(direction: .atMost, limit: 6_000, floor: 12_000)
