@@ -186,9 +186,21 @@ final class Groups {
     /// Migrates an instance of group 1.
     ///
     /// - Parameter ids: the elements and flows that are mapped, each to its namesake.
+    /// After a dry run, as `thalweg migrate` does it.
     func migrate(_ instance: Key, to definition: Key, keeping ids: String...) throws -> Answer {
-        let command = Command.migrateInstance(instance, to: definition, ids.map { MappingInstruction($0, to: $0) })
-        return try #require(answer(to: try send(command, to: 1)))
+        let mappings = ids.map { MappingInstruction($0, to: $0) }
+        let migration = Command.migrateInstance(instance, to: definition, mappings)
+        do {
+            _ = try send(
+                .rehearse(.init(instance, .init(.migrate, definitionKey: definition, mappings: mappings))),
+                to: 1
+            )
+            Issue.record("The dry run has taken effect")
+        } catch let rejection as Rejection {
+            #expect(throws: rejection) { try self.send(migration, to: 1) }
+            throw rejection
+        } catch is Rehearsal {}
+        return try #require(answer(to: try send(migration, to: 1)))
     }
 
     func activateJobs(in group: Int) throws -> [Answer.ActivatedJob] {

@@ -82,7 +82,7 @@ package final class Execution {
         }
         do {
             let firstEvent = transaction.events.count
-            if try execution.slots.hasSlots(), transaction.featureLevel >= MessageOrder.since, !isRehearsal {
+            if !isRehearsal, try execution.messageWaits.areEnabled() {
                 execution.order = MessageOrder(firstEvent: firstEvent)
             }
             let value = try body(execution)

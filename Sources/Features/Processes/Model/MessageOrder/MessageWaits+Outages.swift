@@ -80,7 +80,7 @@ extension MessageWaits {
 
     /// The postponed tokens in the active scopes of an instance.
     func tokens(of instance: InstanceContext, in elements: ActiveElements) throws -> [PostponedToken] {
-        guard order != nil else { return [] }
+        guard try areEnabled() else { return [] }
         let inputs = try state.postponedInput(ofTree: instance.record.rootInstanceKey, areEvents: false)
         return inputs.flatMap(\.steps).compactMap(\.token).filter { elements[$0.scope] != nil }
     }

@@ -15,9 +15,14 @@ struct MessageWaits: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
 
     func root(of instance: Key) throws -> Key { try state.processInstance(instance)?.rootInstanceKey ?? instance }
 
+    /// Whether trees can wait in this group. A dry run has no `order` and opens no lookups, but sees the stored ones.
+    func areEnabled() throws -> Bool {
+        try order != nil || slots.hasSlots() && transaction.featureLevel >= MessageOrder.since
+    }
+
     /// The oldest lookup that a tree waits for.
     func openLookup(ofTree root: Key) throws -> MessageLookupRecord? {
-        guard order != nil else { return nil }
+        guard try areEnabled() else { return nil }
         return try state.lookups(ofTree: root, .open, limit: 1).first
     }
 
