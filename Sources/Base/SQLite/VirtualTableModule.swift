@@ -162,7 +162,9 @@ private func planReading(_ handle: TableHandle?, _ info: UnsafeMutablePointer<sq
     guard let info else { return SQLITE_MISUSE }
     let conditions = (0..<Int(info.pointee.nConstraint)).map { place -> TableConstraints.Condition? in
         let constraint = info.pointee.aConstraint[place]
-        guard constraint.usable != 0 else { return nil }
+        // Tables compare bytes, so a condition with another collation is left to SQLite.
+        let collation = sqlite3_vtab_collation(info, Int32(place)).map { String(cString: $0) }
+        guard constraint.usable != 0, collation?.uppercased() == "BINARY" else { return nil }
         return TableConstraints.Condition(
             column: Int(constraint.iColumn),
             comparison: comparison(constraint.op),

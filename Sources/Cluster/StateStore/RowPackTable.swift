@@ -10,6 +10,8 @@ final class RowPackTable: VirtualTable {
             case key, lowestKey, highestKey
             /// A field that is a column of the packs too.
             case shared(String)
+            /// Any other field, by its position.
+            case field(Int)
         }
 
         var parts: [Part] = []
@@ -68,9 +70,9 @@ final class RowPackTable: VirtualTable {
         case (0, .equal): return .key
         case (0, .greater), (0, .greaterOrEqual): return .lowestKey
         case (0, .less), (0, .lessOrEqual): return .highestKey
-        case (fields.indices, .equal) where !condition.isOneOfMany:
+        case (fields.indices, .equal) where !condition.isOneOfMany && fields[condition.column].type.isText:
             let name = fields[condition.column].name
-            return stored.columns.contains { $0.name == name } ? .shared(name) : nil
+            return stored.columns.contains { $0.name == name } ? .shared(name) : .field(condition.column)
         default: return nil
         }
     }
@@ -138,6 +140,8 @@ private final class RowPackCursor: TableCursor {
     private var lowest = Int64.min
     private var highest = Int64.max
     private var conditions = SQLText()
+    /// Rows with other values are skipped here, which is cheaper than handing them to SQLite.
+    private var wanted: [(field: Int, value: ViewValue)] = []
     private var isReversed = false
     private var pack: OpenPack?
     private(set) var rowID: Int64 = 0
@@ -151,13 +155,19 @@ private final class RowPackCursor: TableCursor {
         lowest = .min
         highest = .max
         conditions = SQLText()
+        wanted = []
         isReversed = plan.isReversed
         for (place, part) in plan.parts.enumerated() {
-            if case .shared(let column) = part {
-                guard let text = values.text(place) else { continue }
+            let text = values.text(place).map { ViewValue.text(String(decoding: $0, as: UTF8.self)) }
+            switch part {
+            case .shared(let column):
+                guard let text else { continue }
                 conditions.append(" AND \(column) = ")
-                conditions.append(value: .text(String(decoding: text, as: UTF8.self)))
-            } else if let key = values.integer(place) {
+                conditions.append(value: text)
+            case .field(let field):
+                if let text { wanted.append((field, text)) }
+            case .key, .lowestKey, .highestKey:
+                guard let key = values.integer(place) else { continue }
                 if part != .highestKey { lowest = max(lowest, key) }
                 if part != .lowestKey { highest = min(highest, key) }
             }
@@ -166,9 +176,21 @@ private final class RowPackCursor: TableCursor {
         pack = try table.pack(from: rowID, conditions)
         if isReversed, pack?.keys.contains(rowID) != true { pack = try table.pack(through: rowID, conditions) }
         enterPack()
+        try skipUnwanted()
     }
 
     func advance() throws {
+        try step()
+        try skipUnwanted()
+    }
+
+    private func skipUnwanted() throws {
+        while let pack, try wanted.contains(where: { try pack.value(of: $0.field, key: rowID) != $0.value }) {
+            try step()
+        }
+    }
+
+    private func step() throws {
         guard let keys = pack?.keys, rowID != (isReversed ? lowest : highest) else {
             pack = nil
             return

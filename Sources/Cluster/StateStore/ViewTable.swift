@@ -118,7 +118,8 @@ extension ViewTable {
     /// What views read in place of their table.
     private static let subqueries: [String: String] = [
         "messageSubscription": messageSubscriptions,
-        "auditLog": "(SELECT * FROM audit_log UNION ALL SELECT * FROM audit_pack_rows)",
+        // In the other order, SQLite 3.40 sorts all packed rows for each page.
+        "auditLog": "(SELECT * FROM audit_pack_rows UNION ALL SELECT * FROM audit_log)",
         "decisionRequirements": """
         (SELECT resourceKey AS decisionRequirementsKey, resourceId AS decisionRequirementsId, \
         title AS decisionRequirementsName, resourceName, version, tenantId FROM file_version \

@@ -1,3 +1,4 @@
+import Identity
 import ProcessEngine
 import SQLite
 import TestCatalogue
@@ -89,6 +90,25 @@ import Testing
                 #expect(!plan.contains { $0.hasPrefix("SCAN t0") || $0.hasPrefix("SCAN user_task") }, "\(plan)")
             }
         }
+    }
+
+    @Test(arguments: [false, true])
+    func `a page of the audit log in key order sorts nothing`(isDescending: Bool) throws {
+        // given
+        let state = try SQLiteState.inMemory()
+        try state.save { try state.raiseLevel(to: nextLevel - 1) }
+        let searches = try SearchDatabase(state.database, tables: [], statementLimit: 1, deadline: Deadline())
+        try searches.addPackTables(of: state.schema)
+        let trail = SearchFilter.compare(field: View.auditLog.position("trail"), .equal, values: [.text("PROCESSES")])
+
+        // when
+        var request = SearchRequest(view: .auditLog, filter: trail)
+        request.sort = [.init(field: 0, isDescending: isDescending)]
+        let plan = try Self.plan(of: SearchQuery(request).scan(after: nil).text, state)
+
+        // then
+        #expect(plan.contains("MERGE (UNION ALL)") && !plan.contains { $0.contains("TEMP B-TREE") }, "\(plan)")
+        withExtendedLifetime(searches) {}
     }
 
     /// Every form of a scan of every index, and of the key's own order.
