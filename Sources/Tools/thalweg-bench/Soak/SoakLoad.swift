@@ -68,7 +68,7 @@ final class SoakLoad {
     private var dueSearches = 0
     private var openCreations = 0
     private var openSearches = 0
-    /// Nil while a check is under way.
+    /// Nil while a check is running.
     private var nextCheck: UInt64? = 0
     private(set) var ledger: InstanceLedger
     private(set) var tally = Tally()
