@@ -45,10 +45,11 @@ struct ReadLoad {
 /// The search that a list on a screen makes: the newest instances in one state.
 enum NewestInstances {
     static let pageSize = 50
+    static let states = ["ACTIVE", "COMPLETED"]
 
-    /// One search for those that are active, one for those that are completed.
+    /// One search for each state.
     static func requests(_ writer: RequestWriter) -> [[UInt8]] {
-        ["ACTIVE", "COMPLETED"].map { state in
+        Self.states.map { state in
             writer.post(
                 "/v2/process-instances/search",
                 "{\"filter\":{\"state\":\"\(state)\"},\"sort\":[{\"field\":\"processInstanceKey\",\"order\":\"DESC\"}],"

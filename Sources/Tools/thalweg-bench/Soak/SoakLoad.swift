@@ -21,7 +21,9 @@ final class SoakLoad {
     struct Tally {
         var creation = LatencyHistogram()
         var completion = LatencyHistogram()
-        var search = LatencyHistogram()
+        /// Searches for active instances read the state, and those for ended ones mostly the history.
+        var activeSearch = LatencyHistogram()
+        var endedSearch = LatencyHistogram()
         /// Responses with 429 or 503.
         var refusals = 0
         /// Responses with 504, and broken connections.
@@ -37,7 +39,7 @@ final class SoakLoad {
         /// With the order whose message follows this job, if any.
         case completion(order: Int64?)
         case publication
-        case search
+        case search(isForActive: Bool)
         case check(keys: [Int64])
     }
 
@@ -146,8 +148,9 @@ final class SoakLoad {
         {
             self.dueSearches += 1
             self.openSearches += 1
-            let bytes = self.searches[self.dueSearches % self.searches.count]
-            self.queue.append(Request(work: .search, bytes: bytes, dueTime: time))
+            let kind = self.dueSearches % self.searches.count
+            let work = Work.search(isForActive: NewestInstances.states[kind] == "ACTIVE")
+            self.queue.append(Request(work: work, bytes: self.searches[kind], dueTime: time))
         }
     }
 
@@ -230,9 +233,9 @@ final class SoakLoad {
             self.tally.completion.record(duration)
             if let order { self.add(.publication, "/v2/messages/publication", TypicalProcess.message(order: order)) }
         case .publication: break
-        case .search:
+        case .search(let isForActive):
             self.openSearches -= 1
-            self.tally.search.record(duration)
+            if isForActive { self.tally.activeSearch.record(duration) } else { self.tally.endedSearch.record(duration) }
         case .check(let keys):
             try self.settle(keys, answer, since: request.dueTime)
             let isBehind = keys.count == InstanceLedger.batchSize

@@ -12,7 +12,8 @@ struct SoakMeasurement {
     private var retention: Int { max(15, Int(self.seconds / 10)) }
     private var backupInterval: Int { self.retention / 3 }
     private var backupRetention: Int { 2 * self.backupInterval }
-    private var sampleCount: Int { min(120, max(8, Int(self.seconds / 5))) }
+    /// Each sample spans one backup, or the medians would leave out what backups cost.
+    private var sampleCount: Int { max(8, Int(self.seconds) / self.backupInterval) }
 
     func run(_ launcher: ServerLauncher, _ model: Model, _ report: inout Report) throws {
         let backups = launcher.newPath("backups")
@@ -94,7 +95,8 @@ struct SoakMeasurement {
         )
         rate.add("create", load.tally.creation)
         rate.add("complete", load.tally.completion)
-        rate.add("search", load.tally.search)
+        rate.add("search active", load.tally.activeSearch)
+        rate.add("search ended", load.tally.endedSearch)
         return rate
     }
 
@@ -105,6 +107,12 @@ struct SoakMeasurement {
             throw BenchError(
                 "Expected \(ledger.acknowledged) completed instances, but found \(ledger.completed): "
                     + "\(missing - ledger.open.count) are lost, and \(ledger.open.count) have not ended"
+            )
+        }
+        guard ledger.expired == 0, load.tally.leftOut == 0 else {
+            throw BenchError(
+                "The cluster did not keep up: \(load.tally.leftOut) instances were left out, and \(ledger.expired) "
+                    + "expired before they were checked. Lower --rate"
             )
         }
         guard load.tally.serverErrors == 0 else {

@@ -41,7 +41,8 @@ struct SoakSamples {
             "latency",
             Self.latencies("creation", creation)
                 + Self.latencies("completion", load.tally.completion.since(self.tally.completion))
-                + Self.latencies("search", load.tally.search.since(self.tally.search))
+                + Self.latencies("active", load.tally.activeSearch.since(self.tally.activeSearch))
+                + Self.latencies("ended", load.tally.endedSearch.since(self.tally.endedSearch))
         )
         for node in self.cluster.nodes { self.note("node \(node.number)", try Self.figures(of: node)) }
         let copies = Self.bytes(in: self.backups) { $0.hasSuffix("/\(ThalwegCluster.group)/state.db") }
