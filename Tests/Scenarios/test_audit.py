@@ -111,6 +111,14 @@ class AuditTests(unittest.TestCase):
         head = {"trail": "PROCESSES", "firstSequence": 1, "lastSequence": len(hashes), "hash": hashes[-1]}
         self.assertIn(head | {"fault": None}, trails)
 
+    def test_a_mistyped_anchor_is_not_taken_for_a_rewritten_log(self):
+        anchor = self.entries[-1]["hash"]
+        self.thalweg.cli("audit", "verify", "--anchor", f"  {anchor.upper()}\r")
+        for wrong, message in ((anchor[1:], "is not a hash"), ("", "is not a hash"), ("0" * 64, "was rewritten")):
+            result = self.thalweg.cli("audit", "verify", "--anchor", wrong, check=False)
+            self.assertEqual(result.returncode, 1)
+            self.assertIn(message, result.stderr)
+
     def test_an_entry_is_found_by_its_key_and_only_in_its_tenant(self):
         for entry in self.random.sample(self.entries, 10):
             path = f"/v2/audit-logs/{entry['auditLogKey']}"

@@ -71,6 +71,7 @@ extension Session {
         var cursor: String? = nil
         var layout: Table.Layout? = nil
         var total = 0
+        var hasMore = false
         while true {
             let pageLimit = min(options.room(after: shown), search.itemsAtOnce)
             guard pageLimit > 0 else { break }
@@ -81,6 +82,7 @@ extension Session {
             }
             let page = try SearchPage(answer)
             total = page.totalItems
+            hasMore = page.hasMoreTotalItems
             try self.show(page, format: format, layout: &layout)
             shown += page.items.count
             let next = page.cursor(afterPageOf: pageLimit)
@@ -94,8 +96,9 @@ extension Session {
         }
         if shown == 0 {
             Console.note(format.emptyText)
-        } else if !options.isUnlimited, total > shown {
-            Console.note("showing \(shown) of \(TerminalText.grouped(total)); more with --limit N or --all")
+        } else if !options.isUnlimited, total > shown || hasMore && options.room(after: shown) == 0 {
+            let count = total > shown ? " of \(hasMore ? "more than " : "")\(TerminalText.grouped(total))" : ""
+            Console.note("showing \(shown)\(count); more with --limit N or --all")
         }
     }
 

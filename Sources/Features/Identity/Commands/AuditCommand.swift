@@ -108,7 +108,15 @@ struct AuditCommand: AsyncParsableCommand, Noun {
                 var faults = trails.filter { $0.member("fault") != nil }.map {
                     "\($0.text("trail")): \($0.text("fault"))"
                 }
-                for hash in self.anchor {
+                for anchor in self.anchor {
+                    let hash = anchor.filter { !$0.isWhitespace }.lowercased()
+                    guard hash.utf8.count == 64, hash.allSatisfy(\.isHexDigit) else {
+                        faults.append(
+                            "the anchor '\(TerminalText.sanitized(anchor))' is not a hash, so it was not checked; "
+                                + "pass the 64 digits that an earlier run printed, one hash to each --anchor"
+                        )
+                        continue
+                    }
                     var search = SearchRequest(collection: "/audit-logs", subject: "the audit log")
                     search.filter = JSONFields(texts: ["hash": hash])
                     var page = search.page(limit: 1)
