@@ -67,6 +67,22 @@ class EncryptionTests(unittest.TestCase):
             )
             self.assertGreater(database.execute("SELECT count(*) FROM sqlite_schema").fetchone()[0], 10)
 
+    def test_a_renamed_backup_is_not_passed_over(self):
+        @contextmanager
+        def renamed(backup):
+            aside = (self.site.root / backup).rename(self.site.root / "backups/keep")
+            try:
+                yield
+            finally:
+                aside.rename(self.site.root / backup)
+
+        with renamed(self.backup):
+            self.assert_refused("'backups/keep' is a renamed backup")
+            self.assertIn("'keep' is a renamed", self.site.attempt("backup", "list", "backups", *self.site.key).stdout)
+            self.assertEqual(self.site.restored("backups/keep"), self.site.holdings)
+        with renamed(self.older):
+            self.assertEqual(self.site.verify("backups").returncode, 0)
+
     def test_a_wrong_or_missing_key_is_named(self):
         used = self.site.listed()[-1]["keyId"]
         self.assert_refused(f"encrypted with key {used}. Give --backup-key-file", key=[])

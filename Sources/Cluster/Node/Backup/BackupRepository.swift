@@ -61,7 +61,15 @@ struct BackupRepository: Sendable {
         return found
     }
 
-    /// The backup to restore. Never guesses: the operator has to name one if some are damaged or of other clusters.
+    /// Backups under names that somebody else has given them. Nodes neither extend nor delete these.
+    func renamed() throws -> [BackupFolder] {
+        guard only == nil, storage.isLocal else { return [] }
+        let names = try storage.names().filter { !BackupFolder.isName($0) && !$0.hasSuffix(".partial") }
+        return names.sorted().compactMap { try? open($0) }
+    }
+
+    /// The backup to restore. Never guesses: the operator has to name one if some are damaged, of other clusters, or
+    /// newer and renamed.
     func choose(until: WallTime?) throws -> BackupFolder {
         let (backups, faults) = try all()
         let limit = until ?? .max
@@ -72,6 +80,10 @@ struct BackupRepository: Sendable {
         if let fault = faults.first(where: { !($0.error is BackupFolder.Locked && $0.name < newestName) }) {
             let isAlone = backups.isEmpty && fault.error is BackupFolder.Locked
             throw NodeFailure(isAlone ? "\(faults.last?.error ?? fault.error)" : "\(fault.error); \(advice)")
+        }
+        for backup in try renamed() where backup.manifest.time <= limit {
+            if let newest = earlier.last, newest.manifest.time >= backup.manifest.time { continue }
+            throw NodeFailure("'\(backup.path)' is a renamed backup, and newer than those beside it; \(advice)")
         }
         guard let oldest = backups.first else { throw NodeFailure("There is no backup in '\(location)'") }
         let clusters = Set(backups.map(\.manifest.clusterID)).sorted()

@@ -10,7 +10,8 @@ package enum Restore {
 
     /// The backups in a folder, and the times that each can restore.
     package static func list(_ path: String, keys: [BackupKey]) throws -> [UInt8] {
-        let (backups, unreadable) = try BackupRepository(path, keys: keys).all()
+        let repository = try BackupRepository(path, keys: keys)
+        let (backups, unreadable) = try repository.all()
         var faults = unreadable.map { "\($0.error)" }
         let items = backups.map { backup in
             var reach = backup.manifest.time
@@ -26,7 +27,12 @@ package enum Restore {
                 "keyId": backup.files.key.map { .string($0.id) } ?? .null,
             ])
         }
-        return JSONValue(members: ["items": .array(items), "faults": .array(faults.map { .string($0) })]).serialized()
+        return JSONValue(members: [
+            "items": .array(items),
+            "faults": .array(faults.map { .string($0) }),
+            "renamed": .array(try repository.renamed().map { .string($0.name) }),
+        ])
+        .serialized()
     }
 
     /// A file of the backup that `run` would choose, if it has that, and the id of the backup's cluster.

@@ -55,7 +55,11 @@ final class RecoveryOutput: Sendable {
                 let key = hasKeys ? [item["keyId"].stringValue ?? "-"] : []
                 table.append(["name", "clusterId", "until"].map(item.text) + [item.mebibytes("bytes")] + key)
             }
-            return items.isEmpty ? ["no backups"] : table.lines(fitting: terminal.width)
+            let renamed = (list["renamed"].arrayValue ?? []).compactMap(\.stringValue).map {
+                "'\($0)' is a renamed backup. It does not expire, and is restored only if you name its folder."
+            }
+            let lines = (items.isEmpty ? [] : table.lines(fitting: terminal.width)) + renamed
+            return lines.isEmpty && list["faults"].arrayValue == [] ? ["no backups"] : lines
         }
         let faults = (list["faults"].arrayValue ?? []).compactMap(\.stringValue)
         guard faults.isEmpty else { throw ClientFailure.refused(faults.joined(separator: "\n")) }
