@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from datetime import datetime
 
-from directories import create_administrator
+from directories import create_administrator, logged_in
 from harness import SEED, start_thalweg, wait_for
 
 HASHED = ["auditLogKey", "trail", "sequence", "timestamp", "actorId", "actorType", "source", "operation"]
@@ -42,6 +42,20 @@ def hash_of(entry):
 
 def search(api, conditions=None, sort=(), **page):
     return api.call("POST", "/v2/audit-logs/search", {"filter": conditions or {}, "sort": list(sort), "page": page})
+
+
+class FirstUserTests(unittest.TestCase):
+    def test_creating_the_first_user_leaves_no_refused_request(self):
+        thalweg = start_thalweg(self.addCleanup, options=["--auth"], runner=False)
+        thalweg.cli("admin", "init", "ada", input="correct horse battery")
+        self.assertEqual(thalweg.api.send("GET", "/v2/topology")[0], 401)
+        ada = logged_in(thalweg.api.url, "ada", "correct horse battery")
+
+        def refused():
+            operations = [entry["operation"] for entry in search(ada, {"result": "FAIL"})["items"]]
+            return operations if "GET /v2/topology" in operations else None
+
+        self.assertEqual(wait_for("the entry", refused), ["GET /v2/topology"])
 
 
 class AuditTests(unittest.TestCase):

@@ -81,7 +81,7 @@ struct AuditCommand: AsyncParsableCommand, Noun {
 
                 Examples:
                   thalweg audit verify
-                  thalweg audit verify --anchor "$(cat last-hash)"
+                  thalweg audit verify --anchor "$HASH"
                 """
         )
 
@@ -122,7 +122,10 @@ struct AuditCommand: AsyncParsableCommand, Noun {
                     var page = search.page(limit: 1)
                     page.isForAllTenants = true
                     if try SearchPage(await session.connection.send(page)).items.isEmpty {
-                        faults.append("no entry has the hash \(hash): the log was rewritten, or the entry has aged out")
+                        faults.append(
+                            "no entry has the hash \(hash): the log was rewritten, or the entry has aged out "
+                                + "or was lost in a restore"
+                        )
                     }
                 }
                 guard faults.isEmpty else { throw ClientFailure.refused(faults.joined(separator: "\n")) }

@@ -45,8 +45,10 @@ final class MemberDiscovery: Sendable {
     }
 
     func note(_ status: Int, to request: APIRequest) {
-        // A change or a deletion may have been that of the client's own password or token.
-        let keepsLogin = request.credentials == nil && (request.method == .get || request.method == .post)
+        // A change or a deletion may have been that of the client's own password or token. Setup needs no login.
+        let keepsLogin =
+            request.credentials == nil && (request.method == .get || request.method == .post)
+            && request.path != "/setup/user"
         guard status == 401 || (200..<300).contains(status) else { return }
         self.state.withLock { $0.isWelcome = status != 401 && keepsLogin }
     }
