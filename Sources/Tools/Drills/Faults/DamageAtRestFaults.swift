@@ -96,6 +96,10 @@ extension FaultInjector {
         if let ending = process.waitForEnd(seconds: Self.survivalTime) {
             let text = Files.text(log) ?? ""
             guard case .exited = ending else { return ("the server crashed with \(ending)", false) }
+            if text.contains("/\(file)' is damaged. Delete it"), unlink("\(data)/\(file)") == 0 {
+                let (outcome, isRight) = try self.serve(data, damaged: file, instances: instances, last: last)
+                return ("refused, and after deleting the file as advised, \(outcome)", isRight)
+            }
             let isHelpful = Self.names(file, in: text) && ["estore", "Start"].contains { text.contains($0) }
             return isHelpful ? ("refused", true) : ("refused without the file or a remedy: \(text.suffix(400))", false)
         }
