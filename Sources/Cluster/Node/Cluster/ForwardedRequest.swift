@@ -347,10 +347,14 @@ enum ForwardedAnswer {
             // Retrying with another leader would fail too.
             if error.code == .invalid { return .failed(reason: "node \(node): \(error)") }
             if error.isSurelyNotExecuted { return .misdirected(reason: "node \(node): \(error)") }
-            return .unknown(reason: "node \(node): \(error)")
+            return unanswered(by: node, error)
         } catch {
-            return .unknown(reason: "node \(node): \(error)")
+            return unanswered(by: node, error)
         }
+    }
+
+    private static func unanswered(by node: NodeID, _ error: any Error) -> RequestOutcome {
+        .unknown(reason: "the request went to the leader, node \(node), and may have been executed: \(error)")
     }
 
     /// - Throws: `DecodingFailure`.
