@@ -12,9 +12,8 @@ extension GatewayService {
     func activateJobs(request: ZeebeActivateJobsRequest, response: ResponseStream<ZeebeJobs>, call: GRPCCall)
         async throws
     {
+        let batch = try await JobBatch(activating: request, for: call, headers: call.headers)
         // A worker that streams polls as well, and a job may reach it either way.
-        let isStreaming = call.windows.window(type: request.type, worker: request.worker) != nil
-        let batch = try await JobBatch(activating: request, for: call, headers: call.headers, withLease: isStreaming)
         let window = call.windows.window(type: request.type, worker: request.worker)
         try await batch.deliver(inPartsOf: Self.messageBytes) { jobs, isLast in
             for job in jobs { window?.add(job) }

@@ -10,7 +10,7 @@ struct JobBatch {
     struct Job {
         let message: ZeebeJob
         /// Both identify this activation, so that returning the job cannot take it from a later worker.
-        let lease: String?
+        let lease: String
         let activation: Int32
 
         var bytes: Int { 512 + self.message.variables.utf8.count + self.message.customHeaders.utf8.count }
@@ -24,10 +24,7 @@ struct JobBatch {
     /// Under an idempotency key, a repeat may have received the jobs.
     private let hasKey: Bool
 
-    /// - Parameter withLease: whether the jobs are to expire if the connection is lost.
-    init(activating request: ZeebeActivateJobsRequest, for call: GRPCCall, headers: HeaderList, withLease: Bool)
-        async throws
-    {
+    init(activating request: ZeebeActivateJobsRequest, for call: GRPCCall, headers: HeaderList) async throws {
         let answer = try await call.send(.POST, "/v2/jobs/activation", headers: headers) { body in
             body.text("type", request.type)
             body.text("worker", request.worker)
@@ -37,12 +34,12 @@ struct JobBatch {
             body.texts("fetchVariable", request.fetchVariable)
             body.texts("tenantIds", request.tenantIds)
             if request.tenantFilter == .assigned { body.member("tenantFilter", "ASSIGNED") }
-            if withLease { body.member("withLease", true) }
+            body.member("withLease", true)
         }
         guard let jobs = answer.result?.activatedJobs else {
             throw CallError(Call.unexpectedAnswer(Command.ActivateJobs.name))
         }
-        self.jobs = jobs.map { Job(message: ZeebeJob($0, for: call), lease: $0.lease, activation: $0.activation) }
+        self.jobs = jobs.map { Job(message: ZeebeJob($0, for: call), lease: $0.lease ?? "", activation: $0.activation) }
         self.call = call
         self.hasKey = headers.contains(name: "idempotency-key")
     }
@@ -73,9 +70,8 @@ struct JobBatch {
 extension Backend {
     /// Expires activations immediately. The node does so under its own identity, since the worker may have lost its
     /// permissions. If that fails, they expire at their deadline.
-    func giveBack(_ jobs: [(key: Int64, lease: String?)]) {
-        // Without a lease, the command could hit a later worker's activation.
-        for (key, lease) in jobs where lease != nil {
+    func giveBack(_ jobs: [(key: Int64, lease: String)]) {
+        for (key, lease) in jobs {
             let command = Command.updateJob(Key(rawValue: key), .init(timeoutMilliseconds: 0), lease: lease)
             Task { _ = await self.commands.submit(command, options: RequestOptions()) }
         }

@@ -71,12 +71,7 @@ struct JobStream {
         var request = self.request
         request.maxJobsToActivate = Int32(max(1, min(Self.batchSize, window.room)))
         request.requestTimeout = milliseconds
-        let batch = try await JobBatch(
-            activating: request,
-            for: self.call,
-            headers: self.login.headers(),
-            withLease: true
-        )
+        let batch = try await JobBatch(activating: request, for: self.call, headers: self.login.headers())
         try await batch.deliver(inPartsOf: Self.partBytes) { jobs, _ in
             for job in jobs { window.add(job) }
             try await response.write(jobs.map(\.message))

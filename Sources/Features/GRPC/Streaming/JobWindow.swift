@@ -11,8 +11,7 @@ final class JobWindow {
     private static let capacity = 10_000
 
     private struct Held {
-        let lease: String?
-        let activation: Int32
+        let lease: String
         /// By the loop's clock.
         let sentAt: Duration
         /// By the cluster's, in milliseconds.
@@ -43,12 +42,7 @@ final class JobWindow {
     func add(_ job: JobBatch.Job) {
         self.lose(job.message.key)
         guard self.jobs.count < Self.capacity else { return }
-        self.jobs[job.message.key] = Held(
-            lease: job.lease,
-            activation: job.activation,
-            sentAt: self.loop.now,
-            deadline: job.message.deadline
-        )
+        self.jobs[job.message.key] = Held(lease: job.lease, sentAt: self.loop.now, deadline: job.message.deadline)
     }
 
     /// The worker has reported the job.
@@ -83,7 +77,7 @@ final class JobWindow {
         let search = SearchRequest(view: .job, filter: keys, limit: max(1, asked.count))
         guard let page = try? await self.backend.queries.search(search, consistency: .linearizable) else { return }
         let rows = Dictionary(page.rows.map { ($0.values[0], $0) }) { first, _ in first }
-        for (key, job) in asked where self.jobs[key]?.activation == job.activation {
+        for (key, job) in asked where self.jobs[key]?.lease == job.lease {
             switch JobFate(rows[.integer(key)], worker: self.worker) {
             case .held: break
             case .reported(let time): self.finish(key, at: time)
