@@ -52,9 +52,10 @@ final class LostEffects: Sendable {
     }
 
     /// Counts what happened after a time in the background, until `stop`. Whatever that misses, `tally` counts itself.
+    /// It goes from the end of the log backwards, so that it shares the work with a caller who reads forwards.
     func countAhead(after time: WallTime) {
         startThread("lost-period") { [self] in
-            for backup in backups where !isStopped.load(ordering: .relaxed) && (try? backup.reach()) ?? .max > time {
+            for backup in backups.reversed() where isRunning && (try? backup.reach()) ?? .max > time {
                 try? countAhead(backup, after: time)
             }
         }
@@ -62,10 +63,14 @@ final class LostEffects: Sendable {
 
     func stop() { isStopped.store(true, ordering: .relaxed) }
 
+    private var isRunning: Bool { !isStopped.load(ordering: .relaxed) }
+
     private func countAhead(_ backup: BackupFolder, after time: WallTime) throws {
-        for number in try 1...backup.lastChunkNumber() where !isStopped.load(ordering: .relaxed) {
-            for run in try backup.chunk(number).runs where run.group != .cluster {
-                for part in Self.parts(of: run) where !isStopped.load(ordering: .relaxed) {
+        for number in try (1...backup.lastChunkNumber()).reversed() where isRunning {
+            let chunk = try backup.chunk(number)
+            guard chunk.time > time else { return }
+            for run in chunk.runs.reversed() where run.group != .cluster {
+                for part in Self.parts(of: run).reversed() where isRunning {
                     guard let first = part.first, try WallTime(reaching: HistoryEntry(first).time) > time else {
                         continue
                     }

@@ -17,7 +17,7 @@ struct LostPeriod {
     private var ends: [GroupID: LogIndex] = [:]
 
     init(after restored: RollForward, _ effects: LostEffects) {
-        effects.stop()
+        defer { effects.stop() }
         from = restored.time
         for group in restored.groups { ends[group.group] = group.position.appliedIndex }
         for backup in effects.backups where (try? backup.reach()) ?? .max > knownUntil ?? from {
