@@ -228,6 +228,25 @@ class Isolation(RegionTest):
         run.complete("second")
         self.expect_end(run, x=1, y=7, z=8)
 
+    def test_a_call_does_not_pass_on_a_variable_that_its_snapshot_lacks(self):
+        called = deploy(thalweg, task("called"))
+
+        def call():
+            return node("callActivity", extensions(tag("z:calledElement", processId=called)))
+
+        inner = region("inner", task("first"), call(), isolation="snapshot")
+        nested = region("outer", task("begin"), parallel(inner, task("sibling")), isolation="snapshot")
+        for block in (region("r", task("first"), call(), isolation="snapshot"), nested):
+            with self.subTest(is_nested=block is nested):
+                run = Run(thalweg, deploy(thalweg, parallel(block, task("writer"))), {"empty": None})
+                run.complete("writer", late=1, empty=1)
+                if block is nested:
+                    run.complete("begin")
+                    run.complete("sibling", late=2, empty=2)
+                run.complete("first")
+                (child,) = thalweg.api.search("/v2/process-instances", parentProcessInstanceKey=run.key)
+                self.assertEqual(Run(thalweg, called, key=child["processInstanceKey"]).variables(), {"empty": None})
+
     def test_a_snapshot_that_loses_is_compensated_and_repeated(self):
         inside = region("r", script("x", "x + 1"), task("a", undo=True), isolation="snapshot", retry=1)
         run = start(inside, x=0)

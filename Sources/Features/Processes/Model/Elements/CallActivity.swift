@@ -26,10 +26,11 @@ struct CallActivityBehavior: ElementBehavior {
         }
         let businessID = try businessID(definition, active: active, chain: chain, in: execution)
         let triggers = try execution.triggers.prepareTriggers(active.element.boundaryEvents, for: active, chain: chain)
-        let given =
+        let visible =
             definition.propagateAllParentVariables
             ? try execution.variables.visibleVariables(chain: chain, instance: active.instance.key, only: [])
             : try execution.variables.visibleLocals(of: active)
+        let given = try execution.regionVariables.withoutPlaceholders(visible, chain: chain, in: active.instance)
         let variables = try execution.mappings.withInputs(given, of: called)
         let child = execution.newKey()
         try execution.lifecycle.enterActivated(&active, waitsFor: child)

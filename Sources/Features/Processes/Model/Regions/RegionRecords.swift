@@ -88,7 +88,8 @@ package struct RegionVariableRecord: Hashable, Sendable {
     package enum Role: UInt8, NumberedWord {
         /// The region's scope has an uncommitted value of it.
         case written = 0
-        /// The region's scope has the value from the region's start.
+        /// The region's scope has the value from the region's start. If the variable did not exist then, that is a null
+        /// as a placeholder, and so is `value`.
         case pinned = 1
         /// `value` is what an abort restores in `scopeKey`; empty if the variable did not exist.
         case beforeImage = 2

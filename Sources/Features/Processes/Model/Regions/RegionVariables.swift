@@ -4,6 +4,8 @@ import Records
 /// variables of its own scope, where everything inside sees them and nothing outside does. A region without isolation
 /// writes through, and keeps the values from before.
 struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariableStore {
+    private static let placeholder = Array("null".utf8)
+
     let core: Core<Self>
 
     /// `propagate` in a process with regions.
@@ -14,7 +16,7 @@ struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariable
             let exists = try state.variable(name, scope: scope, processInstance: instance) != nil
             let region = try state.region(scope).flatMap { $0.isActive ? $0 : nil }
             if let region, region.isolation != .off {
-                try noteWrite(of: name, in: scope, exists: exists)
+                try noteWrite(of: name, in: scope, instance: instance, exists: exists)
             } else if !exists {
                 if region != nil { passed.append(scope) }
                 continue
@@ -32,9 +34,11 @@ struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariable
     }
 
     /// A variable that exists without a row is the region's own, such as the target of an input mapping.
-    private func noteWrite(of name: String, in region: Key, exists: Bool) throws {
+    private func noteWrite(of name: String, in region: Key, instance: Key, exists: Bool) throws {
         if var row = try state.regionVariable(name, of: region) {
             guard row.role == .pinned else { return }
+            // This creates the variable, and after the write nothing would tell inner snapshots that it was absent.
+            if row.value == Self.placeholder { try pinForSnapshots(name, scope: region, instance: instance) }
             row.role = .written
             try emit(RegionVariableNoted(row))
         } else if !exists {
@@ -57,14 +61,42 @@ struct RegionVariables: EnginePart, EmitsEvents, UsesVariableLocks, UsesVariable
             else { continue }
             var row = try state.regionVariable(name, of: region.key)
             if row == nil, try variable(in: region.key) == nil {
-                let value = try outside[place...].compactMap { try variable(in: $0) }.first?.value ?? Array("null".utf8)
-                try variableStore.createCopy(name, value, scope: region.key, instance: instance)
+                let seen = try outside[place...].compactMap { try variable(in: $0) }.first
+                try variableStore.createCopy(
+                    name,
+                    seen?.value ?? Self.placeholder,
+                    scope: region.key,
+                    instance: instance
+                )
                 row = RegionVariableRecord(key: newKey(), elementInstanceKey: region.key, name: name, role: .pinned)
+                if try seen.map(isPlaceholder) ?? true { row?.value = Self.placeholder }
             }
             guard var row, !row.isStale else { continue }
             row.isStale = true
             try emit(RegionVariableNoted(row))
         }
+    }
+
+    /// Leaves out the nulls that stand for variables which a snapshot region does not see, since they fit no type.
+    ///
+    /// - Parameter visible: what is visible along `chain`.
+    func withoutPlaceholders(_ visible: VariableDocument, chain: [Key], in instance: InstanceContext) throws
+        -> VariableDocument
+    {
+        guard instance.process.regions?.hasSnapshots == true else { return visible }
+        let entries = try visible.entries.filter { entry in
+            guard entry.value == Self.placeholder else { return true }
+            let found = try chain.compactMap {
+                try state.variable(entry.name, scope: $0, processInstance: instance.key)
+            }
+            return try found.first.map(isPlaceholder) != true
+        }
+        return VariableDocument(entries)
+    }
+
+    private func isPlaceholder(_ variable: VariableRecord) throws -> Bool {
+        guard let row = try state.regionVariable(variable.name, of: variable.scopeKey) else { return false }
+        return row.role == .pinned && row.value == variable.value
     }
 
     /// Writes the deferred results of an element, and what it wrote as a region.
