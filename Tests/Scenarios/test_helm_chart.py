@@ -1,16 +1,18 @@
 """What the Helm chart makes of its values. Tests/Scripts/installed runs the containers."""
 
 import json
+import shutil
 import subprocess
 import unittest
 
-from harness import PROJECT, long, program
+from harness import PROJECT, long
 
 
 @long
+@unittest.skipUnless(shutil.which("helm"), "optional: helm is not in the PATH, and Debian has no package of it")
 class ChartTests(unittest.TestCase):
     def render(self, values):
-        command = [program("helm"), "template", "thalweg", PROJECT / "cluster/helm", "--values", "-"]
+        command = ["helm", "template", "thalweg", PROJECT / "cluster/helm", "--values", "-"]
         result = subprocess.run(command, input=json.dumps(values), capture_output=True, text=True, check=False)
         return result.stdout + result.stderr
 
