@@ -222,6 +222,21 @@ class SchemaTests(unittest.TestCase):
                 self.pg.sql(f"truncate {people}, {homes}")
                 self.assertEqual((writes(sync.run()), self.my.count(people)), ((0, 0, 16), 0))
 
+    def test_a_value_that_does_not_fit_is_quarantined_instead_of_being_looked_up(self):
+        with self.subTest("a reference in a cycle"):
+            table = unique("t")
+            columns = f"id boolean primary key, other boolean, foreign key (other) references {table} (id)"
+            for database in (self.my, self.pg):
+                database.sql(f"create table {table} ({columns})")
+            insert(self.my, table, [(2, None), (1, 2), (0, None)])
+            result = self.sync(self.my, self.pg, table).run()
+            self.assertEqual((writes(result), result["quarantined"]), ((1, 0, 0), 2))
+        with self.subTest("a column of match"):
+            table = self.tables(self.my, self.pg, "id int primary key, flag boolean", f"id {serial(self.pg)}, flag boolean")
+            insert(self.my, table, [(1, 1), (2, 2)])
+            result = self.sync(self.my, self.pg, table, generatedKey="id", match=["flag"]).run()
+            self.assertEqual((writes(result), [row["key"] for row in result["quarantine"]]), ((1, 0, 0), [{"id": 2}]))
+
     def test_rows_that_paging_misses_fail_the_run(self):
         # SQLite sorts a text that is not UTF-8 among the others, but it can be passed back only as a blob.
         table = self.tables(self.lite, self.my, "id text primary key", "id varbinary(9) primary key")

@@ -36,7 +36,10 @@ extension Reconciler {
         let wanted = indices.map { index -> Key? in
             let item = items[index]
             let key = item.keys[side]?.values ?? end.key.map { _ in .null }
-            guard let row = item.translated[side.other], item.unresolved[side.other].isEmpty else { return nil }
+            // A row with a problem is refused anyway, and may have values that would fail the lookup.
+            guard let row = item.translated[side.other], item.unresolved[side.other].isEmpty,
+                item.problems[side.other] == nil
+            else { return nil }
             let values = places.map { $0 < key.count ? key[$0] : row[$0 - key.count] }
             return values.contains(where: \.isNull) ? nil : parent.key.key(values)
         }

@@ -148,9 +148,12 @@ extension Reconciler {
             guard let row, table.match.allSatisfy({ !row[$0].isNull }) else { return nil }
             return columns.key(table.match.map { row[$0] })
         }
-        let wanted = items.map {
-            $0.link == nil && !$0.unresolved[near].contains(where: table.match.contains)
-                ? naturalKey($0.translated[near]) : nil
+        let wanted = items.map { item -> Key? in
+            guard item.link == nil, !item.unresolved[near].contains(where: table.match.contains),
+                let key = naturalKey(item.translated[near])
+            else { return nil }
+            // A value that does not fit its column would fail the lookup, and with it PostgreSQL's transaction.
+            return item.problems[near] == nil || zip(columns, key.values).allSatisfy { $0.fits($1) } ? key : nil
         }
         let distinct = Array(Set(wanted.compactMap { $0 }))
         let found = try table.ends[far].rows(where: columns, isOneOf: distinct, reading, in: sessions[far])

@@ -18,6 +18,8 @@ struct Column {
         isUUID = ["uuid", "uniqueidentifier"].contains(type)
     }
 
+    func fits(_ value: SQLValue) -> Bool { (try? description.fit(value, in: dialect)) != nil }
+
     private func fitted(_ value: SQLValue) -> SQLValue { (try? description.fit(value, in: dialect)) ?? value }
 
     /// A parameter to compare this column with.
