@@ -139,8 +139,11 @@ struct ClusterLocalTests {
 
             let added = try await cluster.client(["cluster", "add", "4=127.0.0.1:1"])
             #expect(added.ending == .exited(0), "\(added)")
-            let members = try await cluster.client(["cluster", "members", "--json"])
-            #expect(members.output.contains(#""nodeId":4,"address":"127.0.0.1:1","role":"learner""#), "\(members)")
+            // Each node lists the members that it knows of, and a follower may be an entry behind.
+            _ = try await eventually("node 4 as a learner") { () -> Bool? in
+                let members = try await cluster.client(["cluster", "members", "--json"])
+                return members.output.contains(#""nodeId":4,"address":"127.0.0.1:1","role":"learner""#) ? true : nil
+            }
 
             // Nobody is there, so it gets no vote.
             let promoted = try await cluster.client(["cluster", "promote", "4", "--no-wait"])
