@@ -4,6 +4,7 @@ import http.client
 import subprocess
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 
 from harness import TIMEOUT_SECONDS, start_thalweg, wait_for
@@ -61,6 +62,21 @@ class TestMode(unittest.TestCase):
             self.assertEqual({self.add(count * DAY)[0] for count in days}, {200})
             wait_for("the timer", lambda: self.api.call("GET", instances[-1])["state"] == "COMPLETED")
         self.assertEqual(len(self.api.search("/v2/process-instances", state="COMPLETED")), 3)
+
+    def test_a_step_times_out_no_request(self):
+        self.api.deploy({"a.bpmn": one_task("work")})
+        creation = {"processDefinitionId": "work", "awaitCompletion": True, "requestTimeout": TIMEOUT_SECONDS * 1_000}
+        poll = {"type": "nothing", "maxJobsToActivate": 1, "timeout": DAY, "requestTimeout": 500}
+        with ThreadPoolExecutor() as pool:
+            result = pool.submit(self.api.send, "POST", "/v2/process-instances", creation)
+            [job] = wait_for("the job", lambda: self.api.search("/v2/jobs"))
+            self.assertEqual(self.add(DAY)[0], 200)
+            # A poll still waits for its time, which is enough for the server to look at the creation's deadline.
+            start = time.monotonic()
+            self.assertEqual(self.api.call("POST", "/v2/jobs/activation", poll)["jobs"], [])
+            self.assertGreater(time.monotonic() - start, 0.4)
+            self.api.call("POST", f"/v2/jobs/{job['jobKey']}/completion", {})
+            self.assertEqual(result.result()[0], 200)
 
     def test_a_purge_leaves_nothing_and_keeps_idle_connections(self):
         gateway, link = Gateway(grpc_port(self.thalweg)), http.client.HTTPConnection(self.api.url.removeprefix("http://"))

@@ -24,6 +24,9 @@ package struct NodeClock: Sendable {
     /// The steady clock without `--clock-ahead` and the movements of tests.
     package var unshifted: WallTime { WallTime(origin + NodeClock.milliseconds(CLOCK_MONOTONIC)) }
 
+    /// The milliseconds from `unshifted` to `now`.
+    var shift: Int64 { shared.shift.load(ordering: .relaxed) }
+
     /// The milliseconds from `now` to `date`.
     package var correction: Int64 { shared.correction.load(ordering: .relaxed) }
 
@@ -88,7 +91,7 @@ package struct NodeClock: Sendable {
     /// The time, and how many nanoseconds of its millisecond have passed.
     private var reading: (time: WallTime, nanoseconds: Int64) {
         let (whole, part) = NodeClock.nanoseconds(CLOCK_MONOTONIC).quotientAndRemainder(dividingBy: 1_000_000)
-        return (WallTime(origin + whole + shared.shift.load(ordering: .relaxed)), part)
+        return (WallTime(origin + whole + shift), part)
     }
 
     /// The time until `now` reaches `time`; negative if it has passed. Unlike `time - now`, it accounts for the elapsed
@@ -103,7 +106,7 @@ package struct NodeClock: Sendable {
     /// - Returns: false if that time has already passed.
     func move(to time: WallTime) -> Bool {
         while true {
-            let before = shared.shift.load(ordering: .relaxed)
+            let before = shift
             let distance = time - (unshifted + before + correction)
             guard distance >= 0 else { return false }
             let outcome = shared.shift.compareExchange(

@@ -58,9 +58,12 @@ package final class RequestDispatcher: Sendable {
         state = Mutex(State(requests: requests))
     }
 
+    /// Callers wait in real time: a test that moves the clock must not time out the requests that are under way.
+    private var now: WallTime { clock.unshifted }
+
     /// Whether a waiting caller needs a tick.
     var needsTick: Bool {
-        hasWaiters.load(ordering: .relaxed) && state.withLock { $0.requests.needsTick(now: clock.now) }
+        hasWaiters.load(ordering: .relaxed) && state.withLock { $0.requests.needsTick(now: now) }
     }
 
     private func newCaller() -> Caller { lastCaller.add(1, ordering: .relaxed).newValue }
@@ -120,7 +123,7 @@ package final class RequestDispatcher: Sendable {
         state.withLock { state in
             if let newcomer { state.waiters[newcomer.caller] = newcomer.waiter }
             // Post to the replica under the lock, so that its inputs stay in order.
-            follow(state.requests.take(input, now: clock.now), &state, &deliveries)
+            follow(state.requests.take(input, now: now), &state, &deliveries)
             hasWaiters.store(!state.waiters.isEmpty || state.requests.hasCalls, ordering: .relaxed)
         }
         for delivery in deliveries { deliver(delivery) }
@@ -129,9 +132,10 @@ package final class RequestDispatcher: Sendable {
     private func follow(_ actions: [RequestsAction], _ state: inout State, _ deliveries: inout [Delivery]) {
         for action in actions {
             switch action {
-            case .submit(let caller, let request):
+            case .submit(let caller, var request):
+                request.waitsUntil = request.waitsUntil.map { $0 + clock.shift }
                 guard !mailbox.post(.submitted(request)) else { continue }
-                follow(state.requests.take(.turnedAway(caller), now: clock.now), &state, &deliveries)
+                follow(state.requests.take(.turnedAway(caller), now: now), &state, &deliveries)
             case .changeMembers(let id, let change): mailbox.post(.changeMembers(id, change))
             case .chooseState(let id, let node): mailbox.post(.chooseState(id, node))
             case .abandon(let id): mailbox.post(.abandoned(id))
