@@ -43,7 +43,13 @@ class OutageTests(unittest.TestCase):
 
     def victims(self):
         """Two nodes, and the only group of instances that loses its majority with them."""
-        groups = self.thalweg.api.call("GET", "/thalweg/v1/cluster/placement")["groups"]
+
+        def settled():
+            placement = self.thalweg.api.call("GET", "/thalweg/v1/cluster/placement")
+            return placement["isSettled"] and placement["groups"]
+
+        # A new cluster's groups begin on all five nodes.
+        groups = wait_for("the placement", settled)
         for pair in itertools.combinations(self.thalweg.nodes, 2):
             lost = [group["group"] for group in groups if 2 * len(set(group["voters"]) - set(pair)) <= len(group["voters"])]
             if len(lost) == 1 and lost[0] > 1:
