@@ -58,7 +58,7 @@ package final class RequestDispatcher: Sendable {
         state = Mutex(State(requests: requests))
     }
 
-    /// Callers wait in real time: a test that moves the clock must not time out the requests that are under way.
+    /// Callers wait in real time: a test that moves the clock must not time out pending requests.
     private var now: WallTime { clock.unshifted }
 
     /// Whether a waiting caller needs a tick.
