@@ -51,6 +51,17 @@ import Testing
         #expect(world[3].monitor.verdict.members.allSatisfy { $0.lag.isEmpty })
     }
 
+    @Test func `the lag of a member that is down is unknown in all groups once it is unknown in one`() {
+        world[3].condition = .crashed
+        world[3].applied = .zero
+
+        world.run(seconds: 3)
+
+        let verdict = world[2].monitor.verdict
+        #expect(verdict[world[3].id]?.lag(given: [.cluster: 770, 1: 0]) == [:])
+        #expect(verdict[world[2].id]?.lag(given: [1: 4])[1] == 4)
+    }
+
     @Test func `a member that its leader does not hear is not healthy where it is heard`() {
         world.cuts = [[1, 3]]
 

@@ -31,6 +31,22 @@ package struct HealthVerdict: Sendable {
 
         fileprivate init(_ node: NodeID) { self.node = node }
 
+        /// Its lag by group, with what the observer has measured itself. Empty if the lag in any group is unknown,
+        /// since readers show the largest.
+        package func lag(given measured: [GroupID: UInt64]) -> [GroupID: UInt64] {
+            let credible = measured.filter { group, entries in
+                switch replicas[group] ?? .healthy {
+                case .healthy: true
+                // A replica that receives nothing believes that it lacks nothing.
+                case .behind: entries > 0
+                // A new leader assumes that a silent member lacks the whole log.
+                case .unknown, .down: false
+                }
+            }
+            let known = credible.merging(lag) { max($0, $1) }
+            return replicas.allSatisfy { $0.value == .healthy || known[$0.key] != nil } ? known : [:]
+        }
+
         fileprivate mutating func note(_ found: Condition, in group: GroupID? = nil, _ text: String) {
             if let group { replicas[group] = max(found, replicas[group] ?? .healthy) }
             if found == .behind, group != nil { logDelay = logDelay ?? "node \(node) \(text)" }

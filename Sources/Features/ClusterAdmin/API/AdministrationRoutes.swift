@@ -173,7 +173,7 @@ enum AdministrationRoutes {
                 if let reason = judged.reason { writer.member("healthReason", reason) }
             }
             writer.array("leads", member.leads.sorted()) { writer, group in writer.int(group.rawValue) }
-            let lag = verdict?.lag(of: member) ?? member.lag
+            let lag = verdict?[NodeID(member.node)]?.lag(given: member.lag) ?? member.lag
             writer.objects("lag", lag.sorted(by: { $0.key < $1.key })) { writer, entry in
                 let (group, entries) = entry
                 writer.member("group", group.rawValue)

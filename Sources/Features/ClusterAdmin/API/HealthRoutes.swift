@@ -59,12 +59,4 @@ extension HealthVerdict {
     var missingData: [String] {
         members.filter { $0.condition != .down || $0.replicas.keys.contains { $0 != .cluster } }.compactMap(\.reason)
     }
-
-    /// A member's lag by group, given what this node has measured itself. Without a leader's report, that proves
-    /// nothing: a replica that receives nothing believes that it lacks nothing.
-    func lag(of status: MemberStatus) -> [GroupID: UInt64] {
-        guard let member = self[NodeID(status.node)] else { return status.lag }
-        let measured = status.lag.filter { $0.value > 0 || member.replicas[$0.key] ?? .healthy == .healthy }
-        return measured.merging(member.lag) { max($0, $1) }
-    }
 }
