@@ -138,6 +138,7 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
             ([true, true, true], "1", "null", .healthy, ""),
             ([true, true, false], "1", "null", .degraded, "the loss of one more stops the cluster"),
             ([true, false, false], "null", "null", .unhealthy, "group 1 has no leader"),
+            ([true, true, false], "null", "null", .unhealthy, "group 1 has no leader"),
             ([true, false, false], "1", "null", .unhealthy, "no quorum: 1 of 3 voters"),
             ([true, true, true], "1", "\"the disk is full\"", .unhealthy, "takes no commands: the disk is full"),
             ([true, true], "1", "null", .degraded, "two voters tolerate no failure, just like one"),
@@ -155,6 +156,7 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
 
         #expect(view.verdict == verdict)
         #expect(finding.isEmpty || view.findings.contains { $0.text.contains(finding) }, "\(view.findings)")
+        #expect(verdict != .unhealthy || !view.findings.contains { $0.text.contains("one more") })
     }
 
     @Test(

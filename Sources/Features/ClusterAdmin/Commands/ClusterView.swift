@@ -106,7 +106,8 @@ struct ClusterView: Equatable, Sendable {
                 "no quorum: \(connected) of \(voters.count) voters are connected, \(majority) are needed; "
                     + "start the others, searches with ?consistency=stale go on"
             )
-        } else if voters.count > 1, connected == majority, connected < voters.count {
+        } else if severe.isEmpty, voters.count > 1, connected == majority, connected < voters.count {
+            // A silent connection is closed only after a while, so the count may be too high once commands fail.
             mild.append("\(connected) of \(voters.count) voters are connected: the loss of one more stops the cluster")
         }
         for member in members where !member.isConnected {
