@@ -21,7 +21,7 @@ package struct NodeScenario: Scenario {
         .batchesWithoutEnd, .crashMarksForgottenEarly, .promotionInOneGroup, .logCutUnderSnapshot,
         .leaderDigestIsTruth, .damagedStateServes, .repairedStateNotCompared, .voidsWithoutMajority,
         .checkVotesCountedTwice, .gapInEventStream, .pageSumsSkipped, .addedGroupsNotSearched, .cursorsOfOneGroup,
-        .lastOccurrenceDropped, .dateOfStartKept, .dateConfirmedAlone,
+        .lastOccurrenceDropped, .dateOfStartKept, .dateConfirmedAlone, .stopsWithoutProbes,
     ]
 
     package func run(seed: UInt64, options: ScenarioOptions) -> ScenarioReport {

@@ -104,7 +104,10 @@ struct NodeSimulationOptions: Sendable {
         self.addedGroups = scenario.addedGroups ?? 0
         // A single server cannot add groups.
         if isAlone, !scenario.disabledFaults.contains(.alone), self.addedGroups == 0 { self.beAlone() }
-        if Self.isChosen(seed, by: 0x0DE5_0000_A1A2_0246) { (self.hasAlarms, self.hasClusterGroup) = (true, true) }
+        if Self.isChosen(seed, by: 0x0DE5_0000_A1A2_0246) || self.has(.stopsWithoutProbes) {
+            self.hasAlarms = true
+            self.hasClusterGroup = true
+        }
         if self.hasClusterGroup, Self.isChosen(seed, by: 0x0DE5_0000_6700_0D00) { self.instanceGroups = 3 }
         if let groups = scenario.groups { (self.instanceGroups, self.hasClusterGroup) = (groups, true) }
         precondition(self.foundedGroups > 0, "Expected fewer added groups than groups, but got \(self.addedGroups)")

@@ -93,6 +93,7 @@ struct SimulatedStops {
         guard let picture = self.world.health.monitor(of: observer)?.picture else { return obstacles }
         var check = StopCheck(stopping: target.id, in: picture)
         check.responded = Set(check.witnesses.filter { self.world.host($0).isUp && !self.world.isCut($0, observer.id) })
+        if self.world.options.has(.stopsWithoutProbes) { check.responded = Set(check.witnesses) }
         self.world.run(until: self.world.now + Int(StopCheck.patience)) {
             guard let monitor = self.world.health.monitor(of: observer) else { return true }
             obstacles = check.obstacles(monitor.picture, monitor.verdict)

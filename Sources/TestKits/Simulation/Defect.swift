@@ -56,6 +56,8 @@ package enum Defect: String, CaseIterable, Hashable, Sendable {
     case dateOfStartKept = "date-of-start-kept"
     /// A node takes itself for a majority when it judges its date.
     case dateConfirmedAlone = "date-confirmed-alone"
+    /// `can-stop` relies on heartbeats from before the question.
+    case stopsWithoutProbes = "stops-without-probes"
     // In how whole nodes decide whose state is correct.
     case leaderDigestIsTruth = "leader-digest-is-truth"
     case damagedStateServes = "damaged-state-serves"
@@ -76,7 +78,7 @@ package enum Defect: String, CaseIterable, Hashable, Sendable {
         .deadlinesWaitForDisk, .batchesWithoutEnd, .crashMarksForgottenEarly, .promotionInOneGroup,
         .logCutUnderSnapshot, .leaderDigestIsTruth, .damagedStateServes, .repairedStateNotCompared,
         .voidsWithoutMajority, .checkVotesCountedTwice, .gapInEventStream, .pageSumsSkipped, .addedGroupsNotSearched,
-        .cursorsOfOneGroup, .lastOccurrenceDropped, .dateOfStartKept, .dateConfirmedAlone,
+        .cursorsOfOneGroup, .lastOccurrenceDropped, .dateOfStartKept, .dateConfirmedAlone, .stopsWithoutProbes,
     ]
 
     /// The bugs that it injects into the core; empty for a defect of the host.

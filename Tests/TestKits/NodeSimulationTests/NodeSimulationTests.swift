@@ -144,7 +144,7 @@ import Tiers
         (.voidsWithoutMajority, 66), (.checkVotesCountedTwice, 55),
         (.pageSumsSkipped, 83), (.gapInEventStream, 11),
         (.addedGroupsNotSearched, 2), (.cursorsOfOneGroup, 2), (.lastOccurrenceDropped, 2),
-        (.dateOfStartKept, 1), (.dateConfirmedAlone, 1),
+        (.dateOfStartKept, 1), (.dateConfirmedAlone, 1), (.stopsWithoutProbes, 1),
     ]
 
     @Test(arguments: Self.planted) func `a planted mistake is caught`(defect: Defect, seed: UInt64) {
