@@ -442,7 +442,7 @@ let targets: [Target] = [
     .clang("Features/Alarms/Console", named: "CAlarmsConsole", exclude: ["assets"]),
     .library(
         "Features/Alarms/Health",
-        uses: ["Alarms", "Identifiers", "JSON", "RaftCore", "Records", "ReplicaCore", "StateMachine"]
+        uses: ["Alarms", "Identifiers", "JSON", "RaftCore", "Records", "StateMachine"]
     ),
     .library(
         "Features/Alarms/Model",
@@ -1143,7 +1143,7 @@ let targets: [Target] = [
         "Features/SchedulesTests",
         uses: [
             "FEEL", "Hashing", "Identifiers", "JSON", "PlainState", "Randomness", "Records", "Runners", "Schedules",
-            "StateMachine", "Subscriptions",
+            "StateMachine", "Subscriptions", "Tiers",
         ]
     ),
 

@@ -68,6 +68,18 @@ import Testing
         #expect(try world.runs.map(\.state) == [.failed, .failed, .missed, .running] && world.letters.count == 2)
     }
 
+    @Test(arguments: [(EventSource.message, 64), (.event, 256)])
+    func `an event that is too large is kept, and holds up no other`(source: EventSource, kibibytes: Int) throws {
+        try save(source)
+        try send(source, String(repeating: "x", count: kibibytes << 10), "small")
+        let failures = try world.letters.map(\.failure)
+        #expect(failures == ["the \(source) has more than \(kibibytes << 10) bytes"] && world.started.count == 1)
+
+        try change(isReplay: true)
+        let largest = world.engine.orders.withLock { $0.flatMap(\.variables).map(\.value.count).max() }
+        #expect(try world.letters.isEmpty && largest ?? 0 > kibibytes << 10)
+    }
+
     @Test func `without a start event the queue keeps its order`() throws {
         try save(.webhook)
         world.engine.unstartable.withLock { $0 = ["slow"] }
@@ -131,6 +143,18 @@ import Testing
         for id in ["bad", "good"] { _ = try EventSource.message.send(id, to: address, in: old) }
         #expect(try old.runs.map(\.state) == [.failed, .running] && old.letters.isEmpty)
         try old.send(DeleteSchedule(address))
+    }
+
+    @Test func `level 5 starts the events that open instances have stalled`() throws {
+        let old = try ScheduleWorld(level: 4)
+        try old.save(EventSource.message.trigger, of: "asking")
+        for number in 0..<102 { _ = try EventSource.message.send("\(number)", to: address, in: old) }
+        #expect(old.started.count == 100)
+
+        old.level = 5
+        try old.changeLeader()
+        try old.engineStep(Scheduler.wakingQueues.run)
+        #expect(old.started.count == 102)
     }
 
     @Test func `a trigger publishes a message, and keeps an event that has no key`() throws {

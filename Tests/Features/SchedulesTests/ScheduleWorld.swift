@@ -122,7 +122,10 @@ final class ScheduleWorld {
     private(set) var leftOut: [Key: RunRecord] = [:]
     private let letterLimit: Int64?
     private var counter: Int64 = 0
-    private let level: FeatureLevel
+    /// A change takes effect with the next leader.
+    var level: FeatureLevel
+    /// Checking reads all rows, which takes too long after each of many thousand events.
+    var checksEachStep = true
     private lazy var machine = newMachine()
 
     /// It begins on a Monday at noon.
@@ -235,7 +238,7 @@ final class ScheduleWorld {
     private func settle() throws {
         for _ in 0..<5_000 {
             guard let command = try machine.due(state, now: now, limit: 1, endsLeases: true).first else {
-                return try check()
+                return checksEachStep ? try check() : ()
             }
             do {
                 _ = try process(.scheduled(command))

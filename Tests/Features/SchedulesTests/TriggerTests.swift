@@ -166,7 +166,7 @@ import Testing
         try publish(id: "c", digits: 70_000)
 
         #expect(try states == "running skipped running queued skipped failed failed")
-        #expect(try world.letters.map(\.runID) == ["s@1:k:b"])
+        #expect(try world.letters.map(\.runID) == ["s@1:k:b", "s@1:k:c"])
         #expect(details == #"{"name":"m","correlationKey":"k","variables":{"n":1}}"#)
     }
 

@@ -1,7 +1,6 @@
 package import Identifiers
 package import RaftCore
 package import Records
-import ReplicaCore
 
 /// How far one member of a group is, as the group's leader sees it. The leader lists itself too.
 package struct FollowerReport: Hashable, Sendable {

@@ -9,8 +9,8 @@ package protocol TriggerCommand: SubscriptionCommand {
 /// An event that is being delivered to a trigger.
 package struct TriggeringEvent: Hashable, Sendable, FieldCoded {
     package static let blank = Self(id: "", processID: nil, json: [], cursor: "")
-    /// A larger event is recorded as a failed run, so its content need not be sent.
-    package static let byteLimit = 256 << 10
+    /// A larger event might not fit into a log entry. It is sent without its content, and recorded as a failed run.
+    private static let byteLimit = 3_584 << 10
 
     package var id: String
     package var processID: String?

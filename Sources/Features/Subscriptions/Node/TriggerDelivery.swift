@@ -87,9 +87,11 @@ struct TriggerDelivery {
 
     private static func events(of page: SubscriptionFeed.Page, after start: EventCursor) -> [TriggeringEvent] {
         var (cursor, events, bytes) = (start, [TriggeringEvent](), 0)
-        for (place, event) in page.events.enumerated() where bytes < batchBytes {
+        for (place, event) in page.events.enumerated() {
+            let json = event.json
+            guard events.isEmpty || bytes + json.count <= batchBytes else { break }
             cursor.advance(past: event)
-            let (json, text) = (event.json, (place == page.events.count - 1 ? page.cursor : cursor).text)
+            let text = (place == page.events.count - 1 ? page.cursor : cursor).text
             let isOfProcess =
                 !event.isPublished && event.permission.resourceType == Permission.readInstance.resourceType
             events.append(

@@ -158,6 +158,13 @@ class DeskTests(BrowserTest):
         expect(card(page, "Dead letters").locator(".nothing")).to_be_visible()
         self.assertEqual([event["subject"] for event in self.desk.receiver.events], [MARKUP])
 
+        self.api.ask("POST", "/v2/messages/publication", {"name": MARKUP, "variables": {"note": "x" * 70_000}})
+        self.go(page, "schedules/orders")
+        expect(card(page, "Dead letters")).to_contain_text("the message has more than 65536 bytes")
+        press(page, "Replay")
+        expect(card(page, "Dead letters")).to_have_count(0)
+        expect(card(page, "Runs").locator(".sign")).to_have_text(["Completed"])
+
     def test_file_is_uploaded_and_connection_is_tested(self):
         page = self.visit("objects/prices")
         press(page, "Upload a file")

@@ -24,6 +24,15 @@ extension LiveSchedule {
         }
     }
 
+    /// Keeps an event that does not get into the queue.
+    ///
+    /// - Returns: the key of its run.
+    func setAside(_ run: RunRecord, because reason: String) throws -> Key {
+        let queued = try enqueue(run)
+        try fail(queued, because: reason)
+        return queued.key
+    }
+
     /// Ends a run that could not start, and keeps its event.
     func fail(_ run: RunRecord, because refusal: String) throws {
         let reason = String(refusal.unicodeScalars.prefix(500))

@@ -8,6 +8,8 @@ import StateMachine
 extension LiveSchedule {
     /// The size limit for an event's payload, which is stored in the state with its run.
     static let payloadLimit = 64 << 10
+    /// The same for the cluster's event stream.
+    private static let eventLimit = 256 << 10
 
     /// The run for an event. Its id follows from the event's.
     ///
@@ -17,6 +19,16 @@ extension LiveSchedule {
         var run = run(isPlain ? id : Digest.hexadecimal(Digest.of(Array(id.utf8))), cause: cause, at: now)
         run.variables = Array("{\"\(Triggers.variable)\":".utf8) + details + [UInt8(ascii: "}")]
         return run
+    }
+
+    /// Why an event is too large for the queue; nil if it is not. Other sources reject or store a large event before
+    /// they accept it.
+    func excess(of run: RunRecord) -> String? {
+        guard run.cause == .message || run.cause == .event else { return nil }
+        let noun = run.cause == .message ? "message" : "event"
+        let limit = run.cause == .message ? Self.payloadLimit : Self.eventLimit
+        let size = run.variables.count - "{\"\(Triggers.variable)\":}".utf8.count
+        return size > limit ? "the \(noun) has more than \(limit) bytes" : nil
     }
 
     /// Whether its event is a duplicate. A file whose run did not complete may be delivered again.
@@ -122,8 +134,8 @@ extension LiveSchedule {
         // As for the engine, an id names a message together with its correlation key.
         let id = message.id.map { "\(message.correlationKey.utf8.count):\(message.correlationKey):\($0)" }
         let run = run(for: id ?? "message-\(message.key)", cause: .message, details: details.bytes)
-        if details.bytes.count > Self.payloadLimit {
-            try leaveOut(run, as: .failed, reason: "the message has more than \(Self.payloadLimit) bytes")
+        if !keepsEvents, let excess = excess(of: run) {
+            try leaveOut(run, as: .failed, reason: excess)
         } else if id == nil {
             try admit(run)
         } else {

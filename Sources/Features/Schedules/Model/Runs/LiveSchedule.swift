@@ -121,12 +121,13 @@ final class LiveSchedule {
         return count - Int64(failed.count) < limit
     }
 
-    /// Has a run wait for its turn, or skips it, as the overlap policy says. An event that does not fit into the queue
-    /// becomes a dead letter.
+    /// Has a run wait for its turn, or skips it, as the overlap policy says. An event that is too large, or finds the
+    /// queue full, becomes a dead letter.
     ///
     /// - Returns: the key of its row, if it waits or is kept.
     @discardableResult
     func admit(_ run: RunRecord) throws -> Key? {
+        if let excess = excess(of: run) { return try setAside(run, because: excess) }
         guard try hasRoom else {
             // The alarm about skipped runs looks for these reasons.
             let reason = row.limits.queued > 0 ? "the queue is full" : "an earlier run has not ended"
@@ -134,9 +135,7 @@ final class LiveSchedule {
                 try leaveOut(run, as: row.limits.queued > 0 && row.source != nil ? .missed : .skipped, reason: reason)
                 return nil
             }
-            let queued = try enqueue(run)
-            try fail(queued, because: reason)
-            return queued.key
+            return try setAside(run, because: reason)
         }
         if row.limits.cancelsOthers {
             try dropQueued(reason: "a later run took its place")

@@ -99,8 +99,9 @@ package struct DeliverEvents: TriggerCommand {
                 if event.processID == schedule.row.processID { continue }
                 let run = schedule.run(for: event.id, cause: .event, details: event.json)
                 if event.json.isEmpty {
-                    let reason = "the event has more than \(TriggeringEvent.byteLimit) bytes"
-                    try schedule.leaveOut(run, as: .failed, reason: reason)
+                    try schedule.leaveOut(run, as: .failed, reason: "the event is too large to be stored")
+                } else if !schedule.keepsEvents, let excess = schedule.excess(of: run) {
+                    try schedule.leaveOut(run, as: .failed, reason: excess)
                 } else {
                     try schedule.admit(run)
                 }
