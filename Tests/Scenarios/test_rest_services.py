@@ -197,7 +197,8 @@ class ServiceTests(FileCase):
         said = ["No row has the field 'count'.", "No row has 'lnes', at which it would be split."]
         self.assertEqual(json.loads(run.stdout.partition("\n")[2]), {"said": said})
         printed = [line.split(": ", 2)[2] for line in run.stderr.splitlines() if line.startswith("warning: ")]
-        self.assertEqual(printed, said + ["There is no column for 'note'.", "No row has the field 'day'."])
+        said += ["There is no column for 'note'.", "No row has the field 'day'."]
+        self.assertEqual(printed, [text + " [missing-field]" for text in said])
 
     def test_refused_rows_are_bad_rows_also_after_a_retry(self):
         by_place = 'for i in 1..count(sent) return if body.results[i] then null else {row: i, reason: "unknown"}'

@@ -24,7 +24,7 @@ extension JobFailure {
         "BAD_ANSWER", "BAD_CONTENT", "BAD_ROW", "CONFLICT", "CONNECTION", "DISK_AWAY", "EXISTS", "INVALID", "LOGIN",
         "NOT_ALLOWED",
         "NOT_SUPPORTED", "NO_INVOICE", "QUARANTINE_FULL", "REFUSED", "SCHEMA_DRIFT", "SECRET", "SOURCE_RESTORED", "SQL",
-        "SQL_DATA", "TEMPLATE", "TOO_LARGE", "TOO_MANY_DELETES", "UNTRUSTED",
+        "SQL_DATA", "TEMPLATE", "TOO_LARGE", "TOO_MANY_DELETES", "UNTRUSTED", "WARNING",
     ]
 
     /// Whether a failure is final, as far as its code alone says (`docs/reference/jobs.md`).

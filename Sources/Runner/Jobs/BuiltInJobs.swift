@@ -120,6 +120,7 @@ package struct BuiltInJobs: Sendable {
         }
         try await cluster?.place(kind.paths(in: value, context.allowances) + databases)
         let result = try await kind.run(with, context)
+        try attempt.checkWarnings()
         let masked = attempt.masked(result)
         guard masked.serialized().count <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }
         return masked

@@ -1,6 +1,7 @@
 import Glibc
 import JSON
 import JobKit
+import JobSchema
 import Templates
 
 /// `thalweg:pdf`.
@@ -61,8 +62,8 @@ package struct PDFJob: Sendable {
             try document.file.forEachPiece(context.attempt, draft.write)
             return document
         }
+        for warning in document.warnings { context.attempt.warn((isInvoice ? "" : "WeasyPrint: ") + warning, as: .pdf) }
         let (place, size) = try draft.commit(Overwrite(with))
-        for warning in document.warnings { context.attempt.note((isInvoice ? "" : "WeasyPrint: ") + warning) }
         return JSONValue(members: [
             "path": .string(place.path), "bytes": .count(size), "pages": .count(document.pages),
             "warnings": .array(document.warnings.map { .string($0) }),

@@ -98,8 +98,9 @@ package final class RowFlow {
     /// - Returns: false after the last row.
     package func next(_ take: (Row) throws -> Void) throws -> Bool {
         guard try read() else {
-            for warning in source.closingWarnings { attempt.warn(warning) }
+            source.giveClosingWarnings(attempt)
             for note in rules.lookups.compactMap(\.closingNote) { attempt.note(note) }
+            try attempt.checkWarnings()
             return false
         }
         let number = source.position

@@ -2,6 +2,7 @@ import CommandLineClient
 import Foundation
 import JSON
 import JobKit
+import JobSchema
 import ProcessKit
 
 /// One attempt at a job: does the work while it keeps the lease, watches the time and sends the log.
@@ -57,6 +58,7 @@ struct LeasedWork: JobWork {
             number: number.flatMap { Int($0) } ?? 1,
             idempotencyKey: "\(job.processInstanceKey)/\(job.elementInstanceKey)",
             environment: job.environment,
+            warningPolicy: WarningPolicy { job.customHeaders.member($0)?.stringValue },
             leaseEnd: self.leaseEnd(askedAt: job.askedAt)
         )
         let outcome: JobOutcome

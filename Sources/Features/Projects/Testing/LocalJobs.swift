@@ -35,7 +35,14 @@ final class LocalJobs {
         let folder = try folder()
         var allowances = Allowances()
         allowances.folders = [folder]
-        let attempt = Attempt(jobKey: "\(job.key)", number: Int(job.activation), idempotencyKey: "test", leaseEnd: .max)
+        let headers = try JSONParser.parse(job.customHeaders).objectValue
+        let attempt = Attempt(
+            jobKey: "\(job.key)",
+            number: Int(job.activation),
+            idempotencyKey: "test",
+            warningPolicy: WarningPolicy { headers?[$0]?.stringValue },
+            leaseEnd: .max
+        )
         do {
             let with = try given.mappingTexts(sparing: Self.dataArguments) { try location(of: $0) ?? $0 }
             let result = try await perform(kind, with: with, attempt, allowances).mappingTexts(sparing: []) { text in

@@ -1,5 +1,6 @@
 import CJobs
 package import JSON
+package import JobSchema
 import Synchronization
 
 /// A connection with its secrets, as the holder of a lease gets it.
@@ -29,7 +30,6 @@ package final class Attempt: Sendable {
         var connection: Connection?
         var named: [String: Connection] = [:]
         var secrets = SecretMask()
-        var warnings: [String] = []
         var hasActed = false
         var moves: [FolderMove] = []
     }
@@ -43,6 +43,8 @@ package final class Attempt: Sendable {
     package let idempotencyKey: String
     /// What a program is told about the job.
     package let environment: [(name: String, value: String)]
+    let warningPolicy: WarningPolicy
+    let warnings = Mutex(AttemptWarnings())
     private let state: Mutex<State>
     private let log = Mutex(LogBuffer(start: Attempt.now))
     private let whole = Mutex(WholeLog())
@@ -52,12 +54,14 @@ package final class Attempt: Sendable {
         number: Int,
         idempotencyKey: String,
         environment: [(name: String, value: String)] = [],
+        warningPolicy: WarningPolicy = WarningPolicy(),
         leaseEnd: Int64
     ) {
         self.jobKey = jobKey
         self.number = number
         self.idempotencyKey = idempotencyKey
         self.environment = environment
+        self.warningPolicy = warningPolicy
         state = Mutex(State(leaseEnd: leaseEnd))
     }
 
@@ -150,21 +154,6 @@ package final class Attempt: Sendable {
 
     /// The same, unless there was such a line before.
     package func noteOnce(_ text: String) { if state.withLock({ !exchange(&$0.hasNoted, with: true) }) { note(text) } }
-
-    /// Reports that data may be missing although the job succeeds. `thalweg bundle run` finds the line by its start.
-    package func warn(_ text: String) {
-        guard state.withLock({ !$0.warnings.contains(text) }) else { return }
-        state.withLock { $0.warnings.append(text) }
-        note("Warning: " + text)
-    }
-
-    /// The job's result, with `warnings` if there were any.
-    package func withWarnings(_ result: JSONValue) -> JSONValue {
-        let warnings = state.withLock { $0.warnings }
-        guard !warnings.isEmpty, var object = result.objectValue else { return result }
-        object.set("warnings", .array(warnings.map { .string($0) }))
-        return .object(object)
-    }
 
     /// - Parameter bytes: masked already.
     package func write(_ bytes: [UInt8], to stream: LogBuffer.Stream) {

@@ -57,6 +57,7 @@ package final class FileDraft: Sendable {
     /// - Returns: where the file is now, and its size. Of an object's place only `name` and `path` mean anything, and
     ///   `path` names the new version.
     package func commit(_ overwrite: Overwrite) throws -> (place: FilePlace, size: Int) {
+        try attempt.checkWarnings()
         if let upload {
             let content = try FileSource(file, path: target.path, object: nil)
             let stored = try upload(content, overwrite)

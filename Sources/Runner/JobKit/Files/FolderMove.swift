@@ -1,5 +1,6 @@
 import Glibc
 package import JSON
+import JobSchema
 
 /// A folder that jobs also use, or have used, on another machine.
 package struct FolderMove: Sendable {
@@ -45,14 +46,19 @@ package struct FolderMove: Sendable {
 
 extension FilePlace {
     /// Call it before reading a file or listing a folder.
-    package func warnIfOutdated(_ attempt: Attempt) -> FilePlace {
-        if let warning = attempt.moves.compactMap({ $0.warning(about: self) }).first { attempt.warn(warning) }
-        return self
+    package func warnIfOutdated(_ attempt: Attempt) throws -> FilePlace {
+        try warn(attempt) { $0.warning(about: self) }
     }
 
     /// Call it before writing a file.
-    package func warnIfAway(_ attempt: Attempt) -> FilePlace {
-        if let warning = attempt.moves.compactMap({ $0.warning(aboutWriting: self) }).first { attempt.warn(warning) }
+    package func warnIfAway(_ attempt: Attempt) throws -> FilePlace {
+        try warn(attempt) { $0.warning(aboutWriting: self) }
+    }
+
+    private func warn(_ attempt: Attempt, _ warning: (FolderMove) -> String?) throws -> FilePlace {
+        guard let text = attempt.moves.compactMap(warning).first else { return self }
+        attempt.warn(text, as: .folderMoved)
+        try attempt.checkWarnings(hasMoreRows: true)
         return self
     }
 }

@@ -4,6 +4,7 @@ import Glibc
 import Hashing
 import JSON
 import JobKit
+import JobSchema
 import Rows
 
 /// The actions `rows` and `files`, which loops are made of (`docs/internals/runners.md`). Without `page` they find the
@@ -33,13 +34,13 @@ extension FileJob {
         guard let page = try with.object("page") else {
             let rows = try RowSource(file, format, rules.schema, attempt)
             for name in rows.missingColumns(of: rules.schema) {
-                attempt.warn("There is no column for \(quoted(name)).")
+                attempt.warn("There is no column for \(quoted(name)).", as: .missingField)
             }
             let found = try pages(stamp: file.stamp) {
                 if rows.position % 8_192 == 8_191 { attempt.progress(rows.progress) }
                 return try next(rows)
             }
-            for warning in rows.closingWarnings { attempt.warn(warning) }
+            rows.giveClosingWarnings(attempt)
             return attempt.withWarnings(found)
         }
         guard try page.text("stamp") == file.stamp else {

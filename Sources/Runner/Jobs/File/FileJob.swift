@@ -42,7 +42,7 @@ struct FileJob {
 
     func place(_ name: String, isTarget: Bool = false) throws -> FilePlace {
         let place = try files.folders.locate(with.required(name), isTarget: isTarget)
-        return isTarget ? place.warnIfAway(attempt) : place
+        return try isTarget ? place.warnIfAway(attempt) : place
     }
 
     func source() throws -> FileSource { try files.source(with.required("path")) }

@@ -82,7 +82,8 @@ struct BatchSender {
         guard unjudged > 0 else { return flow }
         attempt.warn(
             "\(unjudged) of the responses had the status 207, so the server may have refused rows that count as "
-                + "written. Set 'to.refused' to find them."
+                + "written. Set 'to.refused' to find them.",
+            as: .multiStatus
         )
         return flow
     }

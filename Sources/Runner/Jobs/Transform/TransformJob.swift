@@ -92,7 +92,9 @@ struct TransformJob {
         let errorLimit = skips ? try with.integer("maxErrors") ?? .max : 0
         let source = try openSource(of: with, named: "with", for: rules)
         let rejects = try openRejects(for: source, beside: with.object("to"))
-        for name in source.missingColumns(of: rules.schema) { attempt.warn("There is no column for \(quoted(name)).") }
+        for name in source.missingColumns(of: rules.schema) {
+            attempt.warn("There is no column for \(quoted(name)).", as: .missingField)
+        }
         rules.type = try type.map { RowType($0, readsText: try readsText()) }
         let version = (decisionVersion ?? 0) + Int(type?.name?.version ?? 0) * 1_000_000
         return RowFlow(source, rules, version: version, rejects: rejects, errorLimit: errorLimit, attempt)
@@ -104,7 +106,7 @@ struct TransformJob {
             let own = try RowRules(arguments, zones: context.zones)
             let source = try openSource(of: arguments, named: "with.lookup.\(name)", for: own)
             for field in source.missingColumns(of: own.schema) {
-                attempt.warn("The lookup \(quoted(name)) has no column for \(quoted(field)).")
+                attempt.warn("The lookup \(quoted(name)) has no column for \(quoted(field)).", as: .missingField)
             }
             let lookup = try Lookup(name, arguments, store: LookupStore())
             let flow = RowFlow(source, own, version: nil, rejects: nil, errorLimit: 0, attempt)

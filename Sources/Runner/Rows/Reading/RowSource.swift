@@ -1,5 +1,6 @@
 package import JSON
 package import JobKit
+import JobSchema
 
 /// The rows of a file, a text or a list, read one at a time.
 ///
@@ -13,6 +14,9 @@ package final class RowSource: @unchecked Sendable {
     private(set) var input: TextInput?
     private(set) var workbook: Workbook?
     private var size = 0
+    /// Nil unless the rows come from a file.
+    private var path: String?
+    private var scanner: CSVScanner?
     private var xmlFields: XMLFields?
     /// Nil for a table with a header.
     private var census: FieldCensus?
@@ -54,6 +58,7 @@ package final class RowSource: @unchecked Sendable {
             try self.init(TextInput(file, encoding: format.encoding, attempt), search, schema)
             size = file.size
         }
+        path = file.path
     }
 
     private init(_ workbook: Workbook, _ search: HeaderSearch, _ schema: RowSchema) throws {
@@ -70,7 +75,9 @@ package final class RowSource: @unchecked Sendable {
         case .csv:
             let dialect = try CSVDialect.detect(in: input, search)
             format.delimiter = dialect.delimiter
-            reader = try TableReader(CSVScanner(input, dialect), search, skipsFirst: dialect.hasDeclaration)
+            let records = CSVScanner(input, dialect)
+            scanner = records
+            reader = try TableReader(records, search, skipsFirst: dialect.hasDeclaration)
         case .json:
             if let items = format.items {
                 envelope = JSONEnvelope(items: items, selection, allowsEmpty: format.allowsEmpty)
@@ -194,17 +201,34 @@ package final class RowSource: @unchecked Sendable {
         table?.layout.flatMap { try? schema.bind($0) }?.missing.map { schema.fields[$0].name } ?? []
     }
 
-    /// What may have been lost or misread. Ask once all rows have been read.
-    package var closingWarnings: [String] {
-        (census?.missing ?? []).map { "No row has the field \(quoted($0.name))." } + [formatWarning].compactMap { $0 }
+    /// Warns of what may have been lost or misread. Call it once all rows have been read.
+    package func giveClosingWarnings(_ attempt: Attempt) {
+        for field in census?.missing ?? [] {
+            attempt.warn("No row has the field \(quoted(field.name)).", as: .missingField)
+        }
+        if let selection {
+            if let text = selection.closingWarning { attempt.warn(text, as: .missingField) }
+        } else if let names = xmlFields?.dropped, !names.isEmpty {
+            let text = "The attributes \(listed(names)) were left out. To keep one, add that name to the schema."
+            attempt.warn(text, as: .droppedAttributes)
+        } else if let line = table?.totalsLine {
+            attempt.warn("Line \(line) looks like a row of totals, but was read like any other row.", as: .totalsRow)
+        }
+        if table != nil, table?.layout == nil, format.hasHeader { warnIfEmpty(attempt) }
+        if let path, position > 0, let line = scanner?.unendedLine {
+            let text =
+                "\(quoted(path)) may be cut off: its last line, \(line), has no line end. "
+                + "Check that the file is complete, and end it with a line break."
+            attempt.warn(text, as: .cutOffFile)
+        }
     }
 
-    private var formatWarning: String? {
-        if let selection { return selection.closingWarning }
-        if let names = xmlFields?.dropped, !names.isEmpty {
-            return "The attributes \(listed(names)) were left out. To keep one, add that name to the schema."
-        }
-        return table?.totalsLine.map { "Line \($0) looks like a row of totals, but was read like any other row." }
+    /// Warns of a file that has neither rows nor anything that says so, such as a header or `[]`.
+    func warnIfEmpty(_ attempt: Attempt) {
+        let hasNothing = table.map { $0.layout == nil } ?? (size == 0)
+        guard let path, position == 0, hasNothing, !format.allowsEmpty else { return }
+        let text = "\(quoted(path)) is empty. If such a file means that there are no rows, set allowEmpty: true."
+        attempt.warn(text, as: .emptyFile)
     }
 
     // MARK: Pages

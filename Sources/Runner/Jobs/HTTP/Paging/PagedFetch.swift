@@ -2,6 +2,7 @@ import FEEL
 import Foundation
 import JSON
 import JobKit
+import JobSchema
 import OutboundHTTP
 import ProcessKit
 
@@ -49,7 +50,7 @@ struct PagedFetch {
             current = next
             changes = request.changes
         }
-        for warning in try ledger.finish(doubt: doubt) { context.attempt.warn(warning) }
+        for warning in try ledger.finish(doubt: doubt) { warn(warning) }
         if let address = paging.pageZero, !ledger.knowsTotal { try await checkPageZero(at: address, against: first) }
         if draft == nil { result.set("body", .array(all)) }
         result.set("pages", .count(pages))
@@ -69,6 +70,8 @@ struct PagedFetch {
         }
     }
 
+    private func warn(_ text: String) { context.attempt.warn(text, as: .paging) }
+
     private static func isAbsence(_ failure: JobFailure) -> Bool {
         failure.code == "BAD_ANSWER"
             || failure.isFinal && failure.code.hasPrefix("HTTP_4") && failure.code != "HTTP_401"
@@ -85,15 +88,15 @@ struct PagedFetch {
         let advice = "Set \(quoted(paging.parameter ?? "")) in 'query' to the number of the server's first page."
         let unchecked = "Paging began at 1, and page 0 was not checked. \(advice)"
         // Another method may have an effect that the step has not asked for.
-        guard job.isRead else { return context.attempt.warn(unchecked) }
+        guard job.isRead else { return warn(unchecked) }
         context.attempt.note("Checking whether the server has a page 0.")
         do {
             // As a later page, it obeys `Retry-After`.
             let items = try await read(job.fetch(address, page: 2), number: 0).items
             guard !items.isEmpty, items != first.items else { return }
-            context.attempt.warn("Paging began at 1, but page 0 has other items, which were left out. \(advice)")
+            warn("Paging began at 1, but page 0 has other items, which were left out. \(advice)")
         } catch let failure as JobFailure where failure != .stopped {
-            if !Self.isAbsence(failure) { context.attempt.warn(unchecked) }
+            if !Self.isAbsence(failure) { warn(unchecked) }
         }
     }
 }
