@@ -40,6 +40,11 @@ extension BuiltinFunction {
         _ evaluator: inout Evaluator,
         _ arguments: BuiltinArguments
     ) throws(FEELEvaluationError) -> FEELValue? {
+        // Unlike elsewhere, the only element must not stand in for a list: the result would lose its brackets.
+        if case .list = arguments[0], !evaluator.follows(.standard) {
+            let kind = Evaluator.fault(arguments: arguments.values)
+            return evaluator.null("'context put' needs a context, not a list", as: kind)
+        }
         guard let context = arguments.context(0) else { return nil }
         var keys: [String] = []
         switch arguments[1] {

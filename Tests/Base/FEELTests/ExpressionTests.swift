@@ -81,6 +81,7 @@ struct ExpressionTests {
         "string join([1, 2])", "string join([\"a\"], 1)", "string join([\"a\"], \",\", \"<\")",
         "context put(null, \"a\", 1)",
         "context put({}, [], 1)",
+        "context put([{a: 1}], \"b\", 2)",
         "context put(context: {}, key: [\"a\", \"b\"], value: 1)",
         "context merge([{a: 1}, 2])", "get entries(1)", "get value({a: 1}, [])", "get value({a: 1}, [\"a\", \"b\"])",
         "last day of month(\"2023-01-01\")", "last day of month(null)", "cycle(-1, @\"P1D\")", "cycle(1)",
