@@ -6,6 +6,7 @@ import JSONSchema
 import ProcessEngine
 import ProcessKit
 import ProcessesCommands
+import StateMachine
 
 package struct ApplyCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
@@ -53,8 +54,11 @@ package struct ApplyCommand: AsyncParsableCommand {
                 throw ClientFailure.usage("\(folder) has no resources and no settings. Check the path")
             }
             var own = try project.unusedValues(environment) + plan.warnings.map { $0 + "." }
-            let missing = try await plan.inventory.tenant.missingReadPermissions()
-            if !missing.isEmpty {
+            let access = try await plan.inventory.tenant.access()
+            let missing = access?.missingForReading.map(\.description) ?? []
+            if missing.isEmpty {
+                own += plan.warningsOfLinks.map { $0 + "." }
+            } else {
                 own.append(
                     "the plan may be wrong, since you cannot see all of the tenant. Ask an administrator for "
                         + missing.joined(separator: ", ") + "."
@@ -64,7 +68,7 @@ package struct ApplyCommand: AsyncParsableCommand {
                 Project.warnings(of: plan.contents.resources, plan.contents.settings)
                 + own.map { FileWarning("warning: \($0)", in: Project.manifestName) }
             try StrictOption.report(warnings, isStrict: strict.isOn)
-            try await rehearse(&plan, session)
+            try await rehearse(&plan, as: access, session)
             if !isApplied { try await describe(&plan, session) }
             // Drift is no error, whatever it would take to repair it.
             if !check { try checkSecrets(of: plan) }
@@ -85,15 +89,22 @@ package struct ApplyCommand: AsyncParsableCommand {
         for line in lines { Console.note(TerminalText.sanitized(line)) }
     }
 
-    private func rehearse(_ plan: inout Plan, _ session: Session) async throws {
+    private func rehearse(_ plan: inout Plan, as access: Access?, _ session: Session) async throws {
         if !plan.inventory.canRetire { try plan.doWithoutRetiring() }
-        guard plan.changes.contains(where: { $0.changesTenant && $0.action != .delete }) else { return }
-        let gaps = try await session.withProgress({ "checking" }) { [plan] in
-            var rehearsal = try Rehearsal(plan)
-            try await rehearsal.run()
-            return rehearsal.gaps
+        var missing = MissingPermissions(for: plan, of: access)
+        if plan.changes.contains(where: { $0.changesTenant && $0.action != .delete }) {
+            let found = try await session.withProgress({ "checking" }) { [plan, missing] in
+                var rehearsal = try Rehearsal(plan, missing: missing)
+                try await rehearsal.run()
+                return (gaps: rehearsal.gaps, missing: rehearsal.missing)
+            }
+            if !isApplied { note(found.gaps) }
+            missing = found.missing
         }
-        if !isApplied { note(gaps) }
+        guard !missing.lines.isEmpty else { return }
+        note(["you lack permissions to apply this plan:"] + missing.lines)
+        guard isApplied else { return }
+        throw ClientFailure.refused("Nothing was changed, because you lack permissions. Ask an administrator for them")
     }
 
     private func checkSecrets(of plan: Plan) throws {
@@ -147,8 +158,8 @@ package struct ApplyCommand: AsyncParsableCommand {
                     try await session.connection.send(request)
                 }
                 return ImpactReport(report).lines(width: nil).filter { !$0.isEmpty }
-            } catch let failure as ClientFailure where failure.status == 400 {
-                // It may refer to a type that this plan creates.
+            } catch let failure as ClientFailure where failure.status == 400 || failure.status == 403 {
+                // It may refer to a type that this plan creates, and the test takes the permission to deploy.
                 return ["The impact is unknown: \(failure.message)"]
             }
         default: return []

@@ -21,6 +21,7 @@ import TimeZones
 struct Rehearsal {
     /// What could not be checked, and why.
     private(set) var gaps: [String] = []
+    private(set) var missing: MissingPermissions
     private let plan: Plan
     private let tenant: Tenant
     private let state: SQLiteState
@@ -29,8 +30,9 @@ struct Rehearsal {
     /// Above the keys that are copied from the server.
     private var keyCounter: Int64 = 1 << 48
 
-    init(_ plan: Plan) throws {
+    init(_ plan: Plan, missing: MissingPermissions) throws {
         self.plan = plan
+        self.missing = missing
         tenant = plan.inventory.tenant
         let catalogue = Catalogue([
             .processEngine, .services, .clusterState, .schedules, .objects, .runners, .subscriptions,
@@ -80,13 +82,18 @@ struct Rehearsal {
     private mutating func save(_ setting: Setting, isNew: Bool) async throws {
         if setting.kind == .connection || setting.kind == .subscription {
             let secrets = Secrets(of: setting)
-            if secrets.missing.isEmpty, let gap = try await tenant.check(secrets.filledIn) { gaps.append(gap) }
+            if secrets.missing.isEmpty, let gap = try await tenant.check(secrets.filledIn) {
+                gaps.append("the \(setting.id) is not fully checked: \(gap.reason)")
+                if gap.isForbidden, setting.kind == .subscription { missing.add(gap.reason, for: "the \(setting.id)") }
+            }
         }
+        let saving = command(saving: setting, isNew: isNew)
+        if let saving { missing.check("the \(setting.id)") { [state] in try saving.content.authorize($0, in: state) } }
         if setting.kind == .schedule, let name = try await hiddenConnection(of: setting) {
             gaps.append("the \(setting.id) is not checked, since its connection \(name) cannot be looked up")
             return try mirror(setting)
         }
-        if let command = command(saving: setting, isNew: isNew) { try send(command) }
+        if let saving { try send(saving) }
     }
 
     /// A search leaves out what the caller may not list, so a connection that is not found may exist.

@@ -21,32 +21,6 @@ struct Tenant {
         return try await session.all(path, root: root, where: .object(conditions))
     }
 
-    /// The permissions that the caller lacks for seeing all resources and instances. Searches hide the rest silently.
-    func missingReadPermissions() async throws -> [String] {
-        let path = "/authentication/me/authorizations"
-        let own: [JSONValue]
-        do {
-            let probe = SearchRequest(collection: path, subject: "your permissions").page(limit: 1)
-            guard try await session.connection.send(probe).member("authorizationsEnabled") == .bool(true) else {
-                return []
-            }
-            own = try await session.all(path + "/search", where: .object(JSONObject()))
-        } catch let failure as ClientFailure where [401, 403, 404].contains(failure.status ?? 0) {
-            return []
-        }
-        let needed = [
-            ("READ", "RESOURCE"), ("READ_PROCESS_DEFINITION", "PROCESS_DEFINITION"),
-            ("READ_PROCESS_INSTANCE", "PROCESS_DEFINITION"),
-        ]
-        return needed.filter { permission, type in
-            !own.contains {
-                $0.text("resourceType") == type && $0.text("resourceId") == "*"
-                    && $0.member("permissionTypes")?.arrayValue?.contains(.string(permission)) == true
-            }
-        }
-        .map { "\($0.0) on \($0.1)" }
-    }
-
     // MARK: Resources
 
     /// Sorted by id.
@@ -167,8 +141,8 @@ struct Tenant {
 
     /// Has the server check a connection or a subscription, without saving it.
     ///
-    /// - Returns: why that was not possible.
-    func check(_ setting: Setting) async throws -> String? {
+    /// - Returns: why that was not possible. Whoever may not check it may not save it either.
+    func check(_ setting: Setting) async throws -> (reason: String, isForbidden: Bool)? {
         let path = "/\(setting.kind.section)/\(setting.name.percentEncoded)/check"
         do {
             try await session.connection.send(
@@ -176,9 +150,9 @@ struct Tenant {
             )
             return nil
         } catch let failure as ClientFailure where failure.status == 403 {
-            return "the \(setting.id) is not fully checked: \(failure.message)"
+            return (failure.message, true)
         } catch let failure as ClientFailure where failure.status == 404 {
-            return "the \(setting.id) is not fully checked, since the server is of an earlier release"
+            return ("The server is of an earlier release", false)
         }
     }
 
