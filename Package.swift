@@ -1092,8 +1092,8 @@ let targets: [Target] = [
     .tests(
         "Features/AuthorMistakeTests",
         uses: [
-            "BuiltInJobs", "CommandParsing", "FEEL", "FEELChecking", "Forms", "JobKit", "JobSchema", "JSON",
-            "ProcessEngine", "ProcessesCommands", "ProjectsCommands", "ProjectTesting", "Tiers",
+            "BPMNModel", "BPMNParsing", "BuiltInJobs", "CommandParsing", "FEEL", "FEELChecking", "Forms", "JobKit",
+            "JobSchema", "JSON", "ProcessEngine", "ProcessesCommands", "ProjectsCommands", "ProjectTesting", "Tiers",
         ],
         exclude: ["survivors.txt"]
     ),

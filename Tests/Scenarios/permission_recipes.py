@@ -260,7 +260,7 @@ def script(site, _):
 # Jobs
 
 
-@recipe(r"/jobs/\{jobKey}/(alarm|lock|connection|connector)")
+@recipe(r"/jobs/\{jobKey}/(alarm|lock|connection|connector|failed-expressions)")
 def leased_job(site, _):
     action = site.operation.rpartition("/")[2]
     if action == "connector":
@@ -270,6 +270,7 @@ def leased_job(site, _):
         connection = site.parameter("connections", "name")
         job = site.start_job("built-in", "alarm" if action == "alarm" else "lock", arguments={"connection": connection})
     named = {"name": site.fresh()} if action in ("alarm", "lock") else {}
+    named |= {"failures": []} if action == "failed-expressions" else {}
     return Sample([job["jobKey"]], {"jobLeaseToken": job["jobLeaseToken"]} | named)
 
 

@@ -51,6 +51,14 @@ class HTTPTests(ConnectorCase):
         self.assertEqual((variables["path"], variables["code"]), ("/orders/a%20b", 200))
         self.assertEqual((variables["all"]["reason"], variables["all"]["headers"]["Location"]), ("OK", "/"))
 
+    def test_a_failed_expression_is_listed_with_the_instance(self):
+        wait_for("the feature level", self.thalweg.api.has_newest_level)
+        headers = {"resultExpression": "={gross: body.path * 1.19}"}
+        self.assertEqual(self.complete(REST, {"url": self.shop.url}, headers), {"gross": None})
+        (failure,) = self.search("/thalweg/v1/failed-expressions")
+        self.assertEqual((failure["place"], failure["expression"]), ("gross in resultExpression", "{gross: body.path * 1.19}"))
+        self.assertIn("'*'", failure["reason"])
+
     def test_variables_that_are_not_mapped_are_no_inputs(self):
         self.complete(REST, {"url": self.shop.url}, variables={"method": "POST", "headers": {"X-Stray": "1"}})
         (request,) = self.shop.requests
@@ -74,6 +82,9 @@ class HTTPTests(ConnectorCase):
         secret, basic = "{{ secrets.TOKEN }}", base64.b64encode(f"ada:{TOKEN}".encode()).decode()
         self.assertEqual(request(type="basic", username="ada", password=secret)["headers"]["authorization"], f"Basic {basic}")
         self.assert_not_stored(TOKEN, basic)
+        wait_for("the feature level", self.thalweg.api.has_newest_level)
+        self.assertEqual(request(type="bearer", token='="a" + camunda.secrets.TOKEN')["headers"]["authorization"], f"Bearer a{TOKEN}")
+        self.assert_not_stored(TOKEN)
         key = {"type": "apiKey", "name": "key", "value": "secrets.TOKEN"}
         self.assertEqual(request(**key, apiKeyLocation="headers")["headers"]["key"], TOKEN)
         self.assertEqual(request(**key, apiKeyLocation="query")["query"], {"key": TOKEN})

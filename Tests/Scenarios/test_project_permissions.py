@@ -60,11 +60,15 @@ class Permissions(Case):
         result = self.run_as("admin", "apply", folder, "--strict")
         self.assertEqual(result.returncode, 1)
         self.assertIn("'ask' in outer.bpmn needs the process inner", result.stderr)
+        folder.write({"b.bundle.yaml": {"name": "b", "steps": [{"id": "go", "start": {"process": "inner"}}]}})
+        self.assertIn("'go' in b.bundle.yaml needs the process inner", self.run_as("admin", "apply", folder, "--dry-run").stderr)
         self.api.deploy({"inner.bpmn": model("inner", "start end")})
         self.assertEqual(self.run_as("admin", "apply", folder, "--strict").returncode, 0)
 
     def test_a_decision_cannot_read_a_secret(self):
-        folder = Folder(self.addCleanup, {"a.dmn": decisions("file", key="camunda.secrets.KEY")}, name="secret")
+        folder = Folder(self.addCleanup, {"a.dmn": decisions("file", key="camunda . secrets.KEY")}, name="secret")
         result = self.run_as("admin", "apply", folder)
         self.assertNotEqual(result.returncode, 0)
         self.assertIn("Only the inputs of connectors can read 'camunda.secrets'", result.stderr)
+        folder.write({"a.dmn": decisions("file", key='camunda.vars.env.a + "camunda.secrets.KEY"')})
+        self.assertEqual(self.run_as("admin", "apply", folder).returncode, 0)

@@ -308,6 +308,8 @@ class LikeARun(Case):
             (test({"response": {"sum": 5}}), "unknown key 'sum'"),
             ({"process": "order", "jobs": {"check-stock": found}}, "is no connector"),
         )
+        result = run_tests(Folder(self.addCleanup, files | {"a.test.yaml": test({"response": {"body": {}}}, path=["get"])}))
+        self.assertIn("failed expression at get, total in resultExpression: '{total: body.sum}'", result.stdout)
 
     def test_a_start_before_an_element_and_stand_ins(self):
         call = """<callActivity id="call"><extensionElements><zeebe:calledElement processId="order"

@@ -127,6 +127,21 @@ class WebhookTests(ConnectorCase):
     def await_subscriptions(self, name, count):
         wait_for("the subscriptions", lambda: len(self.thalweg.api.search("/v2/message-subscriptions", processDefinitionId=name)) == count)
 
+    def test_failed_expressions_are_listed_with_the_instance(self):
+        def failures():
+            return [(row["elementId"], row["place"]) for row in self.search("/thalweg/v1/failed-expressions")]
+
+        wait_for("the feature level", self.thalweg.api.has_newest_level)
+        settings = {"resultExpression": "={gross: request.body.id * 1.19}"}
+        self.deploy("failing", settings)
+        self.assertIsNone(self.started("failing", b'{"id": "a"}')["gross"])
+        self.assertEqual(failures(), [("start", "gross in resultExpression")])
+        self.deploy_waiting("failed", "failed", settings)
+        self.advance(self.start_waiting("failed", "a"))
+        self.await_subscriptions("failed", 1)
+        self.assertEqual(self.call("failed", b'{"id": "a"}'), 200, self.text)
+        self.assertEqual(failures(), [("wait", "gross in resultExpression")])
+
     def test_older_versions_get_their_callbacks(self):
         self.deploy_waiting("renamed", "first")
         waiting, early = self.start_waiting("renamed", "a"), self.start_waiting("renamed", "b")
@@ -206,6 +221,9 @@ class WebhookTests(ConnectorCase):
         self.assertEqual(self.started("keyed", headers={"Key": KEY})["call"]["request"]["headers"]["key"], "***")
         self.assert_not_stored(KEY)
         self.assertEqual([self.call("keyed"), self.call("keyed", headers={"Key": "{{secrets.KEY}}"})], [401, 401])
+        wait_for("the feature level", self.thalweg.api.has_newest_level)
+        self.deploy("keyed", settings | {"inbound.auth.apiKey": "=camunda.secrets.KEY"})
+        self.assertEqual([self.call("keyed", headers={"Key": key}) for key in (KEY, "camunda.secrets.KEY")], [200, 401])
         self.deploy("keyed", settings | {"inbound.auth.apiKey": "{{secrets.UNSET}}"})
         self.assertEqual(self.call("keyed", headers={"Key": ""}), 503)
         basic = {"inbound.auth.type": "BASIC", "inbound.auth.username": "ada", "inbound.auth.password": "{{secrets.KEY}}"}
@@ -215,7 +233,7 @@ class WebhookTests(ConnectorCase):
             self.assertEqual(self.call("keyed", headers={"Authorization": login}), status)
         self.deploy("keyed", {"inbound.auth.type": "JWT"})
         self.assertEqual(self.call("keyed"), 501)
-        self.assertEqual(len(self.instances("keyed")), 2)
+        self.assertEqual(len(self.instances("keyed")), 3)
 
     def test_the_payload_keeps_the_user_name_and_loses_the_password(self):
         for name, value in [("USER", "ada@example.com"), ("KEY", KEY)]:

@@ -1,4 +1,5 @@
 import FEEL
+package import FEELChecking
 package import JSON
 
 /// What a model says about one of its decisions.
@@ -30,6 +31,9 @@ package struct Decision: Sendable {
 
     /// The variables that it and all that it requires may read, sorted.
     package var variableNames: [String] { self.graph.variableNames(of: self.index) }
+
+    /// What is known of its result in a variable.
+    package var resultType: StaticType { self.node.resultType(isStored: true) }
 
     /// Names for the result as columns: the outputs of a table that gives one context, or else a single name.
     package var resultNames: [String] {

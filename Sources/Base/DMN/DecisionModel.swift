@@ -1,4 +1,5 @@
 package import FEEL
+import XMLReading
 
 /// A `.dmn` file as it was saved.
 package struct DMNFile: Sendable {
@@ -46,6 +47,8 @@ package final class DecisionModel: Sendable {
     package let usesRandomness: Bool
     /// The highest that one of its expressions needs.
     package let featureLevel: UInt32
+    /// Whether one of its own expressions reads `camunda.secrets`.
+    package let readsSecrets: Bool
     let graph: Graph
     /// The file's decisions and decision services by id.
     let entryPoints: [String: Int]
@@ -87,10 +90,18 @@ package final class DecisionModel: Sendable {
         self.importedResourceNames = builder.importedNames
         self.usesRandomness = builder.usesRandomness
         self.featureLevel = builder.featureLevel
+        self.readsSecrets =
+            graph.nodes.contains { $0.reads.contains("camunda") }
+            && source.document.elements.contains { $0.name == "text" && Self.readsSecrets($0.text) }
         self.graph = graph
         self.entryPoints = entryPoints
         self.types = builder.feelTypes(source)
         self.parseWarnings = builder.warnings
+    }
+
+    /// - Parameter text: an expression, or the tests of a cell.
+    private static func readsSecrets(_ text: String) -> Bool {
+        [text, "x in (\(text))"].contains { !SecretReferences(in: $0).isEmpty }
     }
 
     package func decision(id: String) -> Decision? {

@@ -34,6 +34,17 @@ package struct FEELFailure: Sendable, Equatable {
             }
         }
     }
+
+    /// The same, as far as the expression itself names the keys. Further ones may come from values.
+    package var writtenPlace: String {
+        var named = self
+        named.path = Array(
+            self.path.prefix { step in
+                if case .key(let key) = step { self.source.firstRange(of: key) != nil } else { true }
+            }
+        )
+        return named.place
+    }
 }
 
 extension Evaluator {

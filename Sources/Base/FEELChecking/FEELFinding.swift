@@ -10,6 +10,9 @@ package struct FEELFinding: Sendable, Hashable {
         case similarName = "similar-name"
         case typeMismatch = "type-mismatch"
         case invalidLiteral = "invalid-literal"
+        case indexZero = "index-zero"
+        case misplacedSecret = "misplaced-secret"
+        case foreignSyntax = "foreign-syntax"
         case commaInNumber = "comma-in-number"
         case selfComparison = "self-comparison"
         case unquotedText = "unquoted-text"
@@ -47,6 +50,23 @@ package struct FEELFinding: Sendable, Hashable {
         self.advice = advice
         self.suggestion = suggestion
         self.name = name
+    }
+}
+
+extension FEELFinding {
+    /// For a text with `${name}` or `#{name}`, as Camunda 7 and other engines write expressions.
+    ///
+    /// - Parameter isSuspect: gets the first name in the braces, and whether they are the whole text.
+    package static func foreignSyntax(in text: String, where isSuspect: (String, _ isWhole: Bool) -> Bool) -> Self? {
+        guard text.utf8.contains(UInt8(ascii: "{")) else { return nil }
+        for match in text.matches(of: /[$#]\{\s*(([A-Za-z_][A-Za-z0-9_]*)[A-Za-z0-9_.]*)\s*\}/) {
+            let isWhole = match.0 == text
+            guard isSuspect(String(match.2), isWhole) else { continue }
+            let message = "\(excerpt(match.0)) is not evaluated, and stays a fixed text."
+            let example = isWhole ? "=\(match.1)" : "=\"…\" + string(\(match.1))"
+            return Self(.foreignSyntax, message, advice: "Write an expression, like \(excerpt(example)).")
+        }
+        return nil
     }
 }
 

@@ -14,6 +14,8 @@ package struct NameScope: Sendable {
     package var others: StaticType.Kinds?
     /// True for rows, where `validFrom` finds the column `Valid From`.
     package var ignoresSpelling = false
+    /// True where other names are rare, so that a missing or extra letter counts as a slip in short names too.
+    var isNearlyComplete = false
 
     package init(_ types: [String: StaticType] = [:], others: StaticType.Kinds? = .all) {
         self.types = types
@@ -33,7 +35,9 @@ package struct NameScope: Sendable {
         let counts = Dictionary(reads.map { ($0, 1) }, uniquingKeysWith: +)
         var seen: Set<String> = []
         let ranked = reads.filter { seen.insert($0).inserted }.sorted { counts[$0] ?? 0 > counts[$1] ?? 0 }
-        for name in ranked where self.types[name] == nil && self.intended(by: name) == nil { self.types[name] = .any }
+        for name in ranked where self.types[name] == nil && self.intended(by: name) == nil && !Self.isDuration(name) {
+            self.types[name] = .any
+        }
     }
 
     package subscript(name: String) -> StaticType? {
@@ -44,6 +48,12 @@ package struct NameScope: Sendable {
         return self.types.keys.contains { Self.joined($0) == wanted } ? .any : nil
     }
 
+    /// Whether it is spelled like `PT1H`.
+    static func isDuration(_ name: String) -> Bool {
+        name.utf8.first == UInt8(ascii: "P") && name.utf8.count > 2
+            && name.wholeMatch(of: /P(?:[0-9]+[YMWD])*(?:T(?:[0-9]+[HMS])+)?/) != nil
+    }
+
     static func joined(_ name: String) -> String { name.lowercased().filter { $0 != " " && $0 != "_" && $0 != "-" } }
 
     /// The known name that a name is most likely a slip for. It may well exist itself, so `orders` is none for
@@ -52,12 +62,12 @@ package struct NameScope: Sendable {
         guard self.types.count <= Self.searchLimit, (3...64).contains(name.utf8.count) else { return nil }
         let typed = Array(name.utf8)
         return (self.types.keys + ["true", "false", "null"]).filter {
-            abs($0.utf8.count - typed.count) < 2 && Self.isSlip(typed, Array($0.utf8))
+            abs($0.utf8.count - typed.count) < 2 && self.isSlip(typed, Array($0.utf8))
         }
         .min()
     }
 
-    private static func isSlip(_ one: [UInt8], _ other: [UInt8]) -> Bool {
+    private func isSlip(_ one: [UInt8], _ other: [UInt8]) -> Bool {
         func isLower(_ byte: UInt8) -> Bool { (0x61...0x7A).contains(byte) }
         func folded(_ byte: UInt8) -> UInt8 { isLower(byte | 0x20) ? byte | 0x20 : byte }
         if one.elementsEqual(other, by: { folded($0) == folded($1) }) { return one != other }
@@ -70,7 +80,7 @@ package struct NameScope: Sendable {
         let isInWord = isLower(long[at]) && isLower(long[at + 1])
         let isNear: Bool
         if short.count < long.count {
-            isNear = isInWord && short.count >= 5 && short[at...] == long[(at + 1)...]
+            isNear = isInWord && short.count >= (self.isNearlyComplete ? 3 : 5) && short[at...] == long[(at + 1)...]
         } else if short[at] == long[at + 1], short[at + 1] == long[at] {
             // `cellAB` and `cellBA` are two names.
             let hasLower = isLower(long[at]) || isLower(long[at + 1])

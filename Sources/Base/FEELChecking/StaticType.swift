@@ -61,7 +61,16 @@ package struct StaticType: Sendable {
     package static func any(withEntries names: some Sequence<String>) -> StaticType {
         var entries = NameScope()
         entries.declare(names)
-        return StaticType(.all, .entries(entries), around: 0)
+        return .any(with: entries)
+    }
+
+    package static func any(with entries: NameScope) -> StaticType {
+        StaticType(.all, .entries(entries), around: entries.types.values.map(\.depth).max() ?? 0)
+    }
+
+    /// A context that has no other entries.
+    package static func context(only entries: [String: StaticType]) -> StaticType {
+        .context(NameScope(entries, others: nil))
     }
 
     package static func function(_ parameters: [String]) -> StaticType {
@@ -89,7 +98,7 @@ package struct StaticType: Sendable {
         return StaticType(isTemporal ? self.kinds.subtracting(.temporal).union(.string) : self.kinds)
     }
 
-    func union(_ other: StaticType) -> StaticType {
+    package func union(_ other: StaticType) -> StaticType {
         self.kinds.isEmpty ? other : other.kinds.isEmpty ? self : StaticType(self.kinds.union(other.kinds))
     }
 

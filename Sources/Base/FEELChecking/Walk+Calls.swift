@@ -12,6 +12,10 @@ extension Walk {
         "int": "number", "float": "number", "tonumber": "number", "parseint": "number", "parsefloat": "number",
         "datetime": "date and time", "distinct": "distinct values", "unique": "distinct values",
     ]
+    /// Their results no longer have a secret's placeholder.
+    private static let conversions = [
+        "to base64", "from base64", "upper case", "lower case", "string length", "substring", "number", "from json",
+    ]
     private static let literalForms = [
         "date": #"date("2027-01-31")"#, "time": #"time("14:30:00")"#, "duration": #"duration("PT30M")"#,
         "date and time": #"date and time("2027-01-31T14:30:00Z")"#, "number": #"number("1.000,5", ".", ",")"#,
@@ -41,16 +45,29 @@ extension Walk {
         let before = self.findings.count
         for (operand, parameter) in zip(operands, parameters) {
             let wanted = StaticType.Kinds(signature: parameter.types)
-            if operand.type.mayBe(wanted) || operand.type.mayBe(.list) && operand.type.element.mayBe(wanted) {
-                continue
-            }
+            let takesElement = builtin.takesElement(for: parameter.name) && operand.type.mayBe(.list)
+            if operand.type.mayBe(wanted) || takesElement && operand.type.element.mayBe(wanted) { continue }
             let message =
                 "\(self.describe(operand)), but \(excerpt(name)) needs \(wanted.phrase) for '\(parameter.name)'."
             self.mismatch(message, operand, wanted: wanted, code: .wrongArguments)
         }
         if self.findings.count == before { self.tryLiterals(of: name, arguments, at: place) }
+        self.checkSecrets(in: operands.first, of: name, at: place)
         self.noteDifferences(of: builtin, arguments, operands, at: place)
         return StaticType(.init(signature: builtin.result))
+    }
+
+    /// A runner fills in a secret after the expression has run.
+    private mutating func checkSecrets(in operand: Operand?, of name: String, at place: Range<Int>) {
+        guard Self.conversions.contains(name), let range = operand?.range,
+            self.bytes[range].firstRange(of: "{{secrets.".utf8) != nil
+        else { return }
+        let message = "\(excerpt(name)) gets only the placeholder of a secret, not its value."
+        let advice =
+            name == "to base64"
+            ? "Use the authentication type 'basic', or store the encoded value as the secret."
+            : "Store the finished value as the secret."
+        self.add(FEELFinding(.misplacedSecret, range: place, message, advice: advice))
     }
 
     private func bound(_ name: String) -> StaticType? {
@@ -162,5 +179,12 @@ extension Walk {
         let message = "\(excerpt(self.text(pattern))) is not a valid regular expression, so the result is null."
         let advice = #"Put a backslash before signs that stand for themselves, as in "\+"."#
         self.add(FEELFinding(.invalidLiteral, range: pattern, message, advice: advice))
+    }
+}
+
+extension BuiltinFunction {
+    /// Whether a list of one may stand in for its element.
+    func takesElement(for parameter: String) -> Bool {
+        parameter != "context" || !["context put", "put"].contains(self.name)
     }
 }

@@ -91,9 +91,10 @@ extension Walk {
         guard self.differences != nil, let first = operands.first, let parameters = builtin.parameters(of: arguments)
         else { return }
         for (operand, parameter) in zip(operands, parameters) where operand.type.kinds == .list {
-            let takesList = builtin.signatures.contains(where: \.isVariadic) || parameter.name == "entries"
-            guard let range = operand.range, !takesList, !StaticType.Kinds(signature: parameter.types).contains(.list)
-            else { continue }
+            let takesList =
+                builtin.signatures.contains(where: \.isVariadic) || ["entries", "list"].contains(parameter.name)
+                || StaticType.Kinds(signature: parameter.types).contains(.list)
+            guard let range = operand.range, !takesList, builtin.takesElement(for: parameter.name) else { continue }
             let difference = "is a list. Here '\(builtin.name)' takes its only element, and in Camunda 8 it gives null"
             self.note(range, difference, advice: "Take the element with [1].")
         }

@@ -31,6 +31,13 @@ extension Walk {
             if !name.contains(" ") || BuiltinFunction.all[name] == nil { self.reportUnknown(name, listed, at: place) }
             return .any
         }
+        if open.isEmpty, NameScope.isDuration(name) {
+            let message = "\(excerpt(name)) is read as a variable, not as a duration."
+            let meant = "duration(\"\(name)\")"
+            let advice = "Write \(meant), or remove the '=' before a fixed value."
+            self.add(FEELFinding(.unquotedText, range: place, message, advice: advice, suggestion: meant, name: name))
+            return .any
+        }
         var own = NameScope()
         own.declare(listed)
         // Elements may well spell an entry like a variable, but in another case.
@@ -91,7 +98,18 @@ extension Walk {
             let owner = Operand(type: type, range: places[0].lowerBound..<places[index].upperBound)
             self.noteDifferences(of: step, on: owner)
             switch step {
+            case .property("secrets") where index == 0 && self.text(places[0]) == "camunda":
+                let message = "Only the inputs of connectors can read secrets, so this is null."
+                let range = places[0].lowerBound..<places[1].upperBound
+                self.add(FEELFinding(.misplacedSecret, range: range, message, advice: "Remove it.", name: "camunda"))
+                type = .any
             case .property(let name): type = self.property(name, of: owner, at: places[index + 1])
+            case .filter(let position) where position.isZero:
+                let shown = excerpt(self.text(places[0].lowerBound..<places[index + 1].upperBound))
+                let message = "\(shown) is always null, because positions count from 1."
+                let advice = "The first element is [1]."
+                self.add(FEELFinding(.indexZero, range: places[index + 1], message, advice: advice, suggestion: "[1]"))
+                type = .any
             case .element: type = type.kinds == .list ? type.element : .any
             case .filter(let condition): type = self.filter(type, condition)
             case .invoke(let arguments):
@@ -178,5 +196,11 @@ extension Walk {
             path.append(name)
         }
         return path
+    }
+}
+
+extension Node {
+    fileprivate var isZero: Bool {
+        if case .constant(.number(let number)) = self.bare { number.isZero } else { false }
     }
 }

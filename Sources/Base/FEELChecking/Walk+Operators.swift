@@ -86,7 +86,8 @@ extension Walk {
         guard !left.type.kinds.isEmpty, !right.type.kinds.isEmpty,
             Samples.result(of: sign, left.type.kinds, right.type.kinds).isEmpty
         else { return true }
-        self.mismatch("The comparison is never true", sign: sign, left, right)
+        let outcome = comparison == .notEqual ? "gives null" : "is never true"
+        self.mismatch("The comparison \(outcome)", sign: sign, left, right)
         return false
     }
 

@@ -11,7 +11,12 @@ extension Form {
     }
 
     /// The variables that it may set.
-    package var variableNames: [String] { FormReview.fields(in: self.components).map { $0.path[0] } }
+    package var variableTypes: [String: StaticType] { FormReview.types(of: FormReview.fields(in: self.components)) }
+
+    /// Whether one of its expressions reads `camunda.secrets`.
+    package var readsSecrets: Bool {
+        self.review().contains { $0.finding.code == .misplacedSecret && $0.finding.name != nil }
+    }
 }
 
 private struct FormReview {
@@ -36,16 +41,7 @@ private struct FormReview {
     init(_ components: [Component], supplied: [String]) {
         self.checker.limits.allowsCaret = true
         let fields = Self.fields(in: components)
-        for field in fields {
-            let isPlain = field.path.count == 1 && !field.isConditional && self.checker.scope[field.path[0]] == nil
-            self.checker.scope.types[field.path[0]] = isPlain ? Self.type(of: field.component) : .any
-        }
-        for (name, rows) in Dictionary(grouping: fields.filter { $0.path.count > 1 }, by: { $0.path[0] }) {
-            var entries = NameScope()
-            entries.declare(rows.map { $0.path[1] })
-            let owners = fields.filter { $0.path == [name] }.map(\.component.kind)
-            self.checker.scope.types[name] = owners == [.dynamiclist] ? .list(of: .context(entries)) : .any
-        }
+        self.checker.scope.types = Self.types(of: fields)
         self.checker.scope.declare(supplied + ["this", "parent"])
         // The first pass only collects the variables that come from the process.
         self.check(components)
@@ -53,6 +49,24 @@ private struct FormReview {
         self.findings = []
         self.check(components)
         self.checkKeys(of: fields)
+    }
+
+    /// Of the variables that these fields set.
+    static func types(of fields: [Field]) -> [String: StaticType] {
+        var types: [String: StaticType] = [:]
+        for field in fields {
+            let isPlain = field.path.count == 1 && !field.isConditional && types[field.path[0]] == nil
+            types[field.path[0]] = isPlain ? Self.type(of: field.component) : .any
+        }
+        for (name, rows) in Dictionary(grouping: fields.filter { $0.path.count > 1 }, by: { $0.path[0] }) {
+            let inner = rows.map {
+                Field(component: $0.component, path: Array($0.path.dropFirst()), isConditional: $0.isConditional)
+            }
+            let entries = NameScope(Self.types(of: inner))
+            let owners = fields.filter { $0.path == [name] }.map(\.component.kind)
+            types[name] = owners == [.dynamiclist] ? .list(of: .context(entries)) : .any(with: entries)
+        }
+        return types
     }
 
     /// Those that hold a value, and the dynamic lists.

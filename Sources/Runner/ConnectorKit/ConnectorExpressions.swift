@@ -2,6 +2,7 @@ package import FEEL
 import FEELChecking
 package import JSON
 import Rows
+import Synchronization
 
 /// Evaluates the expressions in a connector's headers or properties.
 package struct ConnectorExpressions: Sendable {
@@ -10,6 +11,19 @@ package struct ConnectorExpressions: Sendable {
         package let text: String
     }
 
+    /// An expression that has failed and gave null. It has no values.
+    package struct Failure: Hashable, Sendable {
+        /// The header or property, and where in its result the null is.
+        package let place: String
+        package let expression: String
+        package let reason: String
+    }
+
+    private final class Failures: Sendable {
+        let all = Mutex<[Failure]>([])
+    }
+
+    package static let failureLimit = 20
     private static let errorFunctions = """
         bpmnError: function(given) {errorType: "bpmnError", code: given[1], message: given[2], variables: given[3]},
         jobError: function(given)
@@ -23,11 +37,12 @@ package struct ConnectorExpressions: Sendable {
             delay: @"PT1S" * decimal(max(least, min(most, get or else(grown, most))) * (1 + jitter), 3)
         }.delay
         """
-    private static let functionNames = SettingTable.expressionFunctions.settings.filter { $0.support == .implemented }
+    static let functionNames = SettingTable.expressionFunctions.settings.filter { $0.support == .implemented }
         .map(\.name)
 
     private let settings: [String: String]
     private let environment: FEELEnvironment
+    private let failures = Failures()
 
     /// - Parameter settings: those that are blank count as absent.
     package init(_ settings: [String: String], environment: FEELEnvironment = FEELEnvironment()) {
@@ -39,9 +54,12 @@ package struct ConnectorExpressions: Sendable {
 
     var names: [String] { settings.keys.sorted() }
 
+    func source(of name: String) -> String? {
+        settings[name].map { String($0.drop(while: \.isWhitespace).trimmingPrefix("=")) }
+    }
+
     private func expression(_ name: String) throws(Fault) -> FEELExpression? {
-        guard let text = settings[name] else { return nil }
-        var source = String(text.drop { $0.isWhitespace }.trimmingPrefix("="))
+        guard var source = source(of: name) else { return nil }
         do {
             let plain = try FEELExpression(source)
             guard name == "errorExpression" else { return plain }
@@ -55,17 +73,14 @@ package struct ConnectorExpressions: Sendable {
     /// Checks the syntax of those that are present.
     package func check(_ names: [String]) throws(Fault) { for name in names { _ = try expression(name) } }
 
-    /// The faults of these expressions, and what the checker finds in them.
-    func findings(in names: [String], isCurrent: Bool) -> [ConnectorFinding] {
-        names.flatMap { name -> [ConnectorFinding] in
+    /// The faults of the expressions that have a scope, and what the checker finds in them.
+    func findings(in scopes: [String: NameScope], isCurrent: Bool) -> [ConnectorFinding] {
+        scopes.sorted { $0.key > $1.key }.flatMap { name, scope -> [ConnectorFinding] in
             do throws(Fault) {
                 guard try expression(name) != nil else { return [] }
-                var scope = NameScope()
-                scope.declare(name == "errorExpression" ? Self.functionNames : [])
-                let source = (settings[name] ?? "").drop { $0.isWhitespace }.trimmingPrefix("=")
-                return FEELChecker(scope).check(String(source)).findings.map { finding in
+                return check(name, in: scope).map { finding in
                     guard finding.code == .unknownFunction, let function = finding.name else {
-                        return .init(isUnsupported: false, "In '\(name)': \(finding.message.dropLast())")
+                        return Self.warning(finding, in: name, scope)
                     }
                     return SettingTable.expressionFunctions.finding(function, function, isCurrent: isCurrent)
                         ?? .init(isUnsupported: isCurrent, "Only 'errorExpression' can call '\(function)'")
@@ -73,6 +88,44 @@ package struct ConnectorExpressions: Sendable {
             } catch {
                 return [ConnectorFinding(isUnsupported: true, error.text)]
             }
+        }
+    }
+
+    /// The same for a connector of Camunda's runtime, which may have further functions.
+    package var findingsForRuntime: [ConnectorFinding] {
+        ExpressionScopes.of(nil, headers: self).sorted { $0.key > $1.key }.flatMap { name, scope in
+            check(name, in: scope).filter { $0.code != .unknownFunction }.map { Self.warning($0, in: name, scope) }
+        }
+    }
+
+    private func check(_ name: String, in scope: NameScope) -> [FEELFinding] {
+        let expected: StaticType.Kinds = name == "activationCondition" ? .boolean : .all
+        return source(of: name).map { FEELChecker(scope).check($0, expecting: expected).findings } ?? []
+    }
+
+    private static func warning(_ finding: FEELFinding, in name: String, _ scope: NameScope) -> ConnectorFinding {
+        var advice = finding.advice
+        if finding.code == .unknownName, finding.suggestion == nil {
+            let names = scope.types.keys.filter { !functionNames.contains($0) }.sorted().joined(separator: ", ")
+            advice = "It sees only \(names). Read variables of the process in an output mapping."
+        }
+        let text = "In '\(name)': \(finding.message) \(advice) [\(finding.code.rawValue)]"
+        return ConnectorFinding(isUnsupported: false, text)
+    }
+
+    /// The failures of the evaluations since the last call.
+    package func takeFailures() -> [Failure] { failures.all.withLock { exchange(&$0, with: []) } }
+
+    /// Only in a result is a missing name worth noting. The other expressions ask what a request or error has.
+    private func note(_ found: [FEELFailure], of name: String) {
+        for failure in found where failure.kind == .error || name == "resultExpression" {
+            let path = name == "errorExpression" ? "" : failure.writtenPlace
+            let own = Failure(
+                place: path.isEmpty ? name : "\(path) in \(name)",
+                expression: source(of: name) ?? "",
+                reason: failure.reason
+            )
+            failures.all.withLock { if $0.count < Self.failureLimit, !$0.contains(own) { $0.append(own) } }
         }
     }
 
@@ -98,7 +151,9 @@ package struct ConnectorExpressions: Sendable {
         let read = scope.members.filter { expression.variableNames.contains($0.key) }
         let variables = FEELContext(read.map { ($0.key, FEELValue(json: $0.value)) })
         do {
-            return JSONValue(feel: try expression.evaluate(variables, environment: environment).value)
+            let result = try expression.evaluate(variables, environment: environment)
+            note(result.failures, of: name)
+            return JSONValue(feel: result.value)
         } catch {
             throw Fault(text: "'\(name)' cannot be evaluated: \(error)")
         }

@@ -5,19 +5,13 @@ import JSON
 
 /// An event or receive task with Camunda's webhook connector.
 package struct InboundWebhook: Sendable {
-    package static let type = "io.camunda:webhook:1"
-    /// The settings in which secrets are replaced.
-    package static let credentials = ["hmacSecret", "auth.username", "auth.password", "auth.apiKey"] + tokenTexts
+    package static let type = ConnectorNames.webhook
     package static let algorithms = ["sha_1": "sha1", "sha_256": "sha256", "sha_512": "sha512"]
 
     private static let tokenTexts = ["auth.jwt.jwkUrl", "auth.jwt.issuer", "auth.jwt.audience"]
     private static let tokenExpressions = ["auth.jwt.permissionsExpression", "auth.jwt.requiredPermissions"]
     private static let logins = [
         "BASIC": ["auth.username", "auth.password"], "APIKEY": ["auth.apiKey"], "JWT": ["auth.jwt.jwkUrl"],
-    ]
-    private static let expressions = [
-        "activationCondition", "auth.apiKeyLocator", "correlationKeyExpression", "messageIdExpression",
-        "resultExpression", "responseExpression", "responseBodyExpression", "verificationExpression",
     ]
 
     package let elementID: String
@@ -58,7 +52,8 @@ package struct InboundWebhook: Sendable {
 
     private static func constant(_ text: String) -> String? {
         guard text.hasPrefix("=") else { return text }
-        return switch (try? FEELExpression(String(text.dropFirst())))?.constant {
+        let source = SecretReferences(in: String(text.dropFirst())).withPlaceholders ?? ""
+        return switch (try? FEELExpression(source))?.constant {
         case .string(let value)?: value.isEmpty ? nil : value
         case .boolean(let value)?: String(value)
         default: nil
@@ -81,11 +76,12 @@ package struct InboundWebhook: Sendable {
     package var timeToLive: Int64? { DurationText.milliseconds(value("messageTtl") ?? "PT0S") }
     /// Older versions get a multipart body as text, unless they ask for its files.
     package var storesUploads: Bool {
-        isCurrent || ConnectorExpressions(settings).any(of: Self.expressions, reads: "documents")
+        isCurrent || ConnectorExpressions(settings).any(of: Array(ExpressionScopes.ofWebhook.keys), reads: "documents")
     }
 
     package var secretNames: [String] {
-        Set(Self.credentials.flatMap { SecretPlaceholder.all(in: self[$0] ?? "") }.map(\.name)).sorted()
+        let placeholders = ConnectorNames.webhookCredentials.flatMap { SecretPlaceholder.all(in: self[$0] ?? "") }
+        return Set(placeholders.map(\.name)).sorted()
     }
 
     /// The settings that do not take effect. With an unsupported one, it cannot be served.
@@ -93,7 +89,7 @@ package struct InboundWebhook: Sendable {
         var found = properties.compactMap {
             SettingTable.webhook.finding($0.key, Self.constant($0.value) ?? $0.value, isCurrent: isCurrent)
         }
-        found += ConnectorExpressions(settings).findings(in: Self.expressions, isCurrent: isCurrent)
+        found += ConnectorExpressions(settings).findings(in: ExpressionScopes.ofWebhook, isCurrent: isCurrent)
         if let refusal, !found.contains(where: \.isUnsupported) { found.append(.init(isUnsupported: true, refusal)) }
         for name in ["messageIdExpression", "messageTtl"] where settings[name] != nil {
             guard isPlainStart || isSynchronous else { continue }

@@ -8,7 +8,7 @@ package enum OutboundConnector: String, CaseIterable, Sendable {
     case sql = "io.camunda:connector-jdbc:1"
     case mail = "io.camunda:email:1"
 
-    /// How the job types of all Camunda's connectors begin.
+    /// How the job types of most of Camunda's connectors begin.
     package static let typePrefix = "io.camunda:"
 
     package var title: String {
@@ -17,6 +17,16 @@ package enum OutboundConnector: String, CaseIterable, Sendable {
         case .graphQL: "GraphQL"
         case .sql: "SQL"
         case .mail: "mail"
+        }
+    }
+
+    /// How the ids of the Modeler's templates for the connector itself begin.
+    private var template: String {
+        switch self {
+        case .rest: "io.camunda.connectors.HttpJson"
+        case .graphQL: "io.camunda.connectors.GraphQL"
+        case .sql: "io.camunda.connectors.Jdbc"
+        case .mail: "io.camunda.connectors.email"
         }
     }
 
@@ -76,9 +86,11 @@ package enum OutboundConnector: String, CaseIterable, Sendable {
     ) -> [ConnectorFinding] {
         var own = values.objectValue ?? JSONObject()
         for name in mappings.intermediateTargets where !inputs.contains(name) { own.remove(name) }
-        var found = table.findings(in: .object(own), isCurrent: isCurrent)
+        // A template that builds on the connector keeps its own fields in inputs, which the author cannot remove.
+        let isDerived = headers["elementTemplateId"].map { !$0.hasPrefix(template) } ?? false
+        var found = table.findings(in: .object(own), isCurrent: isCurrent, allowsOwn: isDerived)
         found += headers.names.compactMap { SettingTable.headers.finding($0, headers[$0], isCurrent: isCurrent) }
-        found += headers.findings(in: ["resultExpression", "errorExpression"], isCurrent: isCurrent)
+        found += headers.findings(in: ExpressionScopes.of(self, headers: headers), isCurrent: isCurrent)
         if let backoff = headers["retryBackoff"], DurationText.milliseconds(backoff) == nil {
             found.append(.init(isUnsupported: true, "'retryBackoff' must be a duration like PT30S"))
         }

@@ -1,3 +1,4 @@
+import FEELChecking
 package import JSON
 
 /// An input, header, property or function of a connector.
@@ -59,6 +60,9 @@ package struct ConnectorFinding: Hashable, Sendable {
     package let isUnsupported: Bool
     package let text: String
 
+    /// With a full stop, unless it ends with the checker's code.
+    package var sentence: String { text.hasSuffix("]") ? text : text + "." }
+
     package init(isUnsupported: Bool, _ text: String) { (self.isUnsupported, self.text) = (isUnsupported, text) }
 }
 
@@ -100,11 +104,20 @@ package struct SettingTable: Sendable {
     }
 
     /// For nested values, whose dotted paths are the names.
-    func findings(in values: JSONValue, below prefix: String = "", isCurrent: Bool) -> [ConnectorFinding] {
+    ///
+    /// - Parameter allowsOwn: whether an unknown name is reported only if it looks like a typo.
+    func findings(in values: JSONValue, below prefix: String = "", isCurrent: Bool, allowsOwn: Bool)
+        -> [ConnectorFinding]
+    {
         (values.objectValue?.members ?? []).flatMap { member -> [ConnectorFinding] in
             let path = prefix + member.key
             if settings.contains(where: { $0.name.hasPrefix(path + ".") }) {
-                return findings(in: member.value, below: path + ".", isCurrent: isCurrent)
+                return findings(in: member.value, below: path + ".", isCurrent: isCurrent, allowsOwn: allowsOwn)
+            }
+            if allowsOwn, self[path] == nil {
+                var known = NameScope()
+                known.declare(settings.map(\.name))
+                guard known.intended(by: path) != nil else { return [] }
             }
             return finding(path, member.value.input(""), isCurrent: isCurrent).map { [$0] } ?? []
         }

@@ -59,6 +59,10 @@ struct CheckerTests {
         (#"split(x, "+")"#, "invalid-literal: split(x, _)"),
         (#"format number(price, "0,00", "de")"#, #"invalid-literal: format number(price, _, "de")"#),
         (#"format date(day, "d. MMMM", "ger")"#, #"invalid-literal: format date(day, "d. MMMM", _)"#),
+        ("rows[0].name", "index-zero: rows[1].name"),
+        ("now() + PT1H", #"unquoted-text: now() + duration("PT1H")"#),
+        ("camunda.secrets.KEY", "misplaced-secret: _.KEY"),
+        (#"context put(customer.orders, "a", 1)"#, #"wrong-arguments: context put(_, "a", 1)"#),
         ("max(x, 1,000,000)", "comma-in-number: max(x, 1000000)"),
         ("list[item.id = id]", "self-comparison: list[_]"),
         ("for id in ids return list[id = id]", "self-comparison: for id in ids return list[_]"),
@@ -76,6 +80,7 @@ struct CheckerTests {
         "{f: function(n) if n < 2 then 1 else n * f(n - 1), r: f(3)}.r", "(function(g) g(1))(abs)", "acme.check(x)",
         "date(2027,01,05) < now()", "[100,200,300]", #"now() - today() > @"PT1H""#, "-x * 2", "now().timezone",
         #"date and time("2027-01-31T12:00:00@Europe/Berlin")"#, #"matches(x, "+", "q")"#, "price in [[1..2], 5]",
+        "P1 + PT + P2X", "rows[PT1H > 1][-1]",
         #"(if x then 1 else "a") + 1"#, "{count: 1, r: count([count])}", "for i in 1..3 return sum(partial) + i",
     ])
     func `what can be right has no finding`(source: String) throws {
@@ -100,6 +105,7 @@ struct CheckerTests {
         ("sum(customer.orders.amount)", 0), (#"context([{key: "a", value: 1}])"#, 0), ("{a: 1, a: 2}", 1),
         ("now().timezone", 1), (#"matches(x, "\bon\b")"#, 1), (#"matches(x, "\\bon\d")"#, 0), (#""\u00e4""#, 1),
         (#"matches(x, "a", "g")"#, 1), (#"split(x, "")"#, 1), (#"split(x, ",")"#, 0), ("substring(x, 0, 2)", 1),
+        (#"string join(x[item != null], ", ")"#, 0), ("string join(for l in x return l.name)", 0),
     ])
     func `what has another result in Camunda is found on request`(source: String, count: Int) throws {
         let plain = try self.checker()

@@ -284,7 +284,9 @@ import Testing
         #expect(finding.elementID == fault.elementID)
         #expect(finding.line >= 3)
         #expect(finding.message.hasSuffix("."))
-        if fault.rule == .unsupportedElement {
+        if fault.body.contains("camunda.secrets") {
+            #expect(finding.message.hasPrefix("Only the inputs of Camunda's connectors"))
+        } else if fault.rule == .unsupportedElement {
             #expect(finding.message.contains("not supported yet by this version"))
             #expect(finding.message.contains("'x'"))
         }

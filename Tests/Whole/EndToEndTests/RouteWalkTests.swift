@@ -38,6 +38,7 @@ import Testing
         "}/rewind": #"{"to":"a"}"#, "}/repetition": #"{"elementId":"a"}"#, "}/rebinding": #"{"elementId":"a"}"#,
         "}/checkpoint": #"{"jobLeaseToken":"a"}"#, "}/connector": #"{"jobLeaseToken":"a"}"#,
         "}/delegation": #"{"assignee":"a"}"#, "}/placement": #"{"jobLeaseToken":"a","address":"a"}"#,
+        "}/failed-expressions": #"{"jobLeaseToken":"a","failures":[]}"#,
         "}/forwarding": #"{"jobLeaseToken":"a","address":"a"}"#,
         "}/modification": #"{"terminateInstructions":[{"elementId":"Work"}]}"#,
     ]

@@ -6,17 +6,19 @@ extension DecisionModel {
     /// What the checker finds in the expressions of a file; nothing if the file is refused.
     ///
     /// - Parameter supplied: variables that its callers are known to have.
+    /// - Parameter settings: see `Declarations`.
     /// - Parameter findsDifferences: see `FEELChecker`.
     package static func review(
         _ file: DMNFile,
         others: [DMNFile] = [],
         supplied: [String] = [],
+        settings: StaticType = .any,
         findsDifferences: Bool = false
     ) -> [PlacedFinding] {
         let builder = GraphBuilder(others: others, dialect: .camunda, isIndexed: false)
         guard let source = try? builder.build(Source(file)), builder.errors.isEmpty else { return [] }
         var review = DecisionReview(source, builder, findsDifferences: findsDifferences)
-        return review.run(supplied: supplied)
+        return review.run(supplied: supplied, settings: settings)
     }
 }
 
@@ -33,6 +35,8 @@ private struct DecisionReview {
     /// The names that are variables for certain: those declared, and those read outside of cells.
     private var certain: Set<String> = []
     private var definedTypes: [Int: StaticType] = [:]
+    /// Of the required decisions that declare no type.
+    private var results: [Int: StaticType] = [:]
     private var findings: [PlacedFinding] = []
 
     init(_ source: Source, _ graph: GraphBuilder, findsDifferences: Bool) {
@@ -42,7 +46,8 @@ private struct DecisionReview {
         self.sharedNames = FEELNames(source.names)
     }
 
-    mutating func run(supplied: [String]) -> [PlacedFinding] {
+    mutating func run(supplied: [String], settings: StaticType) -> [PlacedFinding] {
+        if settings.entries != nil { self.variables.types["camunda"] = settings }
         let nodes = self.source.nodes.map { (element: $0.element, node: self.graph.nodes[$0.index]) }
         for (_, node) in nodes where node.role == .input {
             self.variables.types[node.variable] = self.type(node.type?.type)
@@ -125,7 +130,11 @@ private struct DecisionReview {
         for requirement in node.requirements where requirement.prefix == nil {
             let required = self.graph.nodes[requirement.node]
             let isFunction = required.role == .knowledge || required.role == .service
-            let type = isFunction ? StaticType(.function) : self.type(required.type?.type)
+            var type = isFunction ? StaticType(.function) : self.type(required.type?.type)
+            if required.role == .decision, required.type == nil {
+                type = self.results[requirement.node] ?? required.resultType(isStored: false)
+                self.results[requirement.node] = type
+            }
             for name in requirement.names { scope.types[name] = type }
             scope.declare(requirement.fallbacks.map(\.name))
         }

@@ -6,6 +6,7 @@ import HTTPMessages
 import JSON
 import ProcessEngine
 import Runners
+import RunnersFeature
 
 /// Gives a runner the secrets that the model names for its job. The runner cannot ask for others.
 enum ConnectorJobRoute {
@@ -23,7 +24,17 @@ enum ConnectorJobRoute {
             ],
             note: "Also needs `REVEAL` on `SECRET` for each secret",
             handler: reveal
-        )
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/jobs/{jobKey}/failed-expressions",
+            "Add the expressions that have failed in a connector's job to those of its instance",
+            needs: .oneOf([.work, .updateInstance]),
+            audit: .job.folded,
+            takes: ["jobLeaseToken": .name, "failures": [["place expression reason": .text]]],
+            note: "At most \(ConnectorExpressions.failureLimit). Texts are cut to 300 characters",
+            handler: noteFailures
+        ),
     ]
 
     private static let secretLimit = 100
@@ -33,6 +44,24 @@ enum ConnectorJobRoute {
             throw Call.unexpectedAnswer(ShowJobScope.name)
         }
         return scope
+    }
+
+    @Sendable
+    private static func noteFailures(_ call: Call) async throws -> Response {
+        let body = try call.object()
+        let items = try body.objects("failures", limit: ConnectorExpressions.failureLimit) ?? []
+        let job = try await call.claim(in: body)
+        var failures = ReportedFailures()
+        for item in items {
+            failures.add(
+                elementID: job.elementID,
+                place: try item.string("place") ?? "",
+                expression: try item.string("expression") ?? "",
+                reason: try item.string("reason") ?? ""
+            )
+        }
+        let command = NoteFailedExpressions(failures, ofInstance: job.processInstanceKey)
+        return try await call.asNode.perform(Command(command))
     }
 
     @Sendable

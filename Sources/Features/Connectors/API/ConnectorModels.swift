@@ -29,14 +29,34 @@ package final class ConnectorModels: Sendable {
     }
 
     private static let taskLimit = 1_024
+    private static let failureLimit = 1_024
 
     let servesWebhooks: Bool
     let keySets: KeySets
     let webhooks = WebhookIndex()
     private let tasks = Mutex<[TaskID: Task]>([:])
+    private let logger: Logger
+    /// The failures of webhooks that are in the log.
+    private let logged = Mutex<Set<[String]>>([])
 
     package init(servesWebhooks: Bool, rules: AddressRules, logger: Logger) {
         (self.servesWebhooks, keySets) = (servesWebhooks, KeySets(rules: rules, logger: logger))
+        self.logger = logger
+    }
+
+    /// Logs each failure once, since anybody may call a webhook.
+    func log(_ failures: [ConnectorExpressions.Failure], of endpoint: WebhookIndex.Endpoint) {
+        for failure in failures {
+            let id = ["\(endpoint.definitionKey)", endpoint.webhook.elementID, failure.expression, failure.reason]
+            guard logged.withLock({ $0.count < Self.failureLimit && $0.insert(id).inserted }) else { continue }
+            logger.warning(
+                "an expression of a webhook has failed",
+                metadata: [
+                    "process": "\(endpoint.processID)", "element": "\(endpoint.webhook.elementID)",
+                    "place": "\(failure.place)", "reason": "\(failure.reason)",
+                ]
+            )
+        }
     }
 
     func task(_ elementID: String, definitionKey: Key, _ call: Call) async throws -> Task {

@@ -1,4 +1,5 @@
 import ConnectorKit
+import Connectors
 import FEEL
 import Gateway
 import HTTPAPI
@@ -77,6 +78,7 @@ struct WebhookDelivery {
             randomSeed: .random(in: 0...UInt64.max)
         )
         let expressions = ConnectorExpressions(webhook.settings, environment: environment)
+        defer { call.services[ConnectorModels.self]?.log(expressions.takeFailures(), of: endpoint) }
         let storesUploads = webhook.storesUploads
         var scope = try await request.scope(storesUploads: storesUploads)
         // Senders check an address before they have its credentials, often with another method.
@@ -106,14 +108,17 @@ struct WebhookDelivery {
     }
 
     /// Whether an instance waits for it now.
-    func isAwaited() async throws -> Bool {
-        guard let messageName else { return false }
+    func isAwaited() async throws -> Bool { try await waitingInstance() != nil }
+
+    private func waitingInstance() async throws -> Key? {
+        guard let messageName else { return nil }
         let view = View.messageSubscription
         let filters = [
             view.equals("messageName", .text(messageName)), view.equals("correlationKey", .text(correlationKey)),
             view.equals("tenantId", .text(tenantID)), view.equals("messageSubscriptionType", .text("PROCESS_EVENT")),
         ]
-        return try await !call.currentPage(SearchRequest(view: view, filter: .all(filters), limit: 1)).rows.isEmpty
+        let rows = try await call.currentPage(SearchRequest(view: view, filter: .all(filters), limit: 1)).rows
+        return rows.first.map { Key($0.integer("processInstanceKey", of: view) ?? 0) }
     }
 
     // MARK: The effect
@@ -121,14 +126,20 @@ struct WebhookDelivery {
     func run() async throws -> Response {
         call.note?.set(webhook: webhook.context, tenantID: tenantID)
         try await call.checkQuotas(ofWebhookIn: tenantID)
+        defer { call.services[ConnectorModels.self]?.log(expressions.takeFailures(), of: endpoint) }
         var scope = scope
         if webhook.storesUploads { scope.set("documents", .array(try await request.documents())) }
         let members = try expressions.variables(of: .object(scope)).members
         let variables = VariableDocument(
             members.map { .init(name: $0.key, value: call.variableText($0.value.serialized())) }
         )
+        let failures = await reportedFailures()
+        // Beforehand, because the message may end the instance. The request does not depend on it.
+        if let failures, let key = try? await waitingInstance() {
+            _ = try? await call.submitAsNode(NoteFailedExpressions(failures, ofInstance: key))
+        }
         let correlation =
-            if let messageName { try await send(messageName, variables) } else { try await start(variables) }
+            if let messageName { try await send(messageName, variables) } else { try await start(variables, failures) }
         scope.set("correlation", correlation)
         if let reply = try expressions.value(of: "responseExpression", in: scope) { return try Self.response(reply) }
         let body = try expressions.value(of: "responseBodyExpression", in: scope) ?? correlation
@@ -137,9 +148,22 @@ struct WebhookDelivery {
 
     private var requester: Requester { Requester(subject: "webhook:\(webhook.context)") }
 
-    private func start(_ variables: VariableDocument) async throws -> JSONValue {
+    /// Logs the failures so far. Nil if there are none, or the cluster cannot store them yet.
+    private func reportedFailures() async -> ReportedFailures? {
+        let found = expressions.takeFailures()
+        call.services[ConnectorModels.self]?.log(found, of: endpoint)
+        guard !found.isEmpty, await call.backend.status.clusterStatus().featureLevel >= 5 else { return nil }
+        var failures = ReportedFailures()
+        for one in found {
+            failures.add(elementID: webhook.elementID, place: one.place, expression: one.expression, reason: one.reason)
+        }
+        return failures
+    }
+
+    private func start(_ variables: VariableDocument, _ failures: ReportedFailures?) async throws -> JSONValue {
         var command = Command.CreateInstance(definition: .key(endpoint.definitionKey))
         (command.variables, command.tenantID) = (variables, tenantID)
+        command.failedExpressions = failures?.text
         let answer: Answer
         if webhook.isSynchronous {
             command.awaitedResult = AwaitedResult(fetchVariables: [])

@@ -10,7 +10,10 @@ extension Module {
         records: [SecretRecord.self, AddressCheckStart.self],
         views: [.secret],
         events: [SecretSaved.self, SecretRemoved.self, AddressCheckStarted.self],
-        commands: [SaveSecret.self, RemoveSecret.self, ShowJobScope.self, ShowAddressCheckStart.self],
+        commands: [
+            SaveSecret.self, RemoveSecret.self, ShowJobScope.self, ShowAddressCheckStart.self,
+            NoteFailedExpressions.self,
+        ],
         answers: [JobScope.self, AddressCheckStart.self],
         migrations: [AddressCheckStart.migration]
     )

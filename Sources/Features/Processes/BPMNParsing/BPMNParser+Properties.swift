@@ -2,6 +2,7 @@ package import BPMNModel
 
 extension BPMNParser {
     /// The `zeebe:property` entries of a valid file, by the id of their element. The engine has no use for them.
+    /// An element's template is among them, as `ConnectorNames.template`.
     package static func properties(in bytes: [UInt8]) -> [String: [TaskHeader]] {
         guard let tree = try? XMLTree(bytes, resourceName: "", limits: .default) else { return [:] }
         let builder = ModelBuilder(tree: tree, resourceName: "", limits: .default)
@@ -11,6 +12,10 @@ extension BPMNParser {
                 found[id] == nil
             else { continue }
             found[id] = builder.notes(of: owner).properties
+        }
+        for node in tree.nodes.indices {
+            guard let template = tree[node].template, let id = tree.attribute("id", of: node) else { continue }
+            found[id, default: []].append(TaskHeader(key: ConnectorNames.template, value: template))
         }
         return found
     }

@@ -17,8 +17,8 @@ extension ModelBuilder {
         position: XMLPosition? = nil
     ) -> ModelExpression {
         guard text.hasPrefix("=") else { return .literal(text) }
-        let source = String(text.dropFirst())
-        self.checkFEEL(source, named: name, at: node, position: position)
+        self.checkFEEL(String(text.dropFirst()), named: name, at: node, position: position)
+        let source = self.replacingSecrets(in: String(text.dropFirst()), at: node)
         self.sites?.append(ExpressionSite(source: source, name: name, node: node))
         return .feel(source)
     }
@@ -48,8 +48,6 @@ extension ModelBuilder {
             self.draft.featureLevel = expression.featureLevel
             // Below that level, a runner of release 0.4.0 could take such a path for a folder.
             if !self.isDeployed, source.utf8.firstRange(of: "\"work://".utf8) != nil { self.draft.featureLevel = 5 }
-            guard expression.variableNames.contains("camunda"), Self.namesSecret(source) else { return }
-            if !self.isDeployed { self.reportUnsupported("a secret ('camunda.secrets') in", at: node) }
         } catch {
             // The equals sign belongs to the text, but not to the expression.
             let column = error.line == 1 ? error.column + 1 : error.column
@@ -69,11 +67,6 @@ extension ModelBuilder {
                 advice: "Correct the expression \(quoted("=" + source))."
             )
         }
-    }
-
-    private static func namesSecret(_ source: String) -> Bool {
-        let words = source.split { !$0.isLetter && !$0.isNumber }
-        return zip(words, words.dropFirst()).contains { $0 == "camunda" && $1 == "secrets" }
     }
 
     /// An expression of a process's start event is evaluated when only cluster variables exist.

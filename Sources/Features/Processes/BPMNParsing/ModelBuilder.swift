@@ -60,6 +60,7 @@ struct ModelBuilder {
             self.attachBoundaryEvents()
             self.linkCompensations()
             self.checkStructure()
+            self.checkSecretsInSettings(below: node)
             drafts.append(self.draft)
         }
         let instant = Self.processesThatNeverWait(among: drafts)

@@ -1,28 +1,23 @@
 import BPMNModel
 package import FEELChecking
+import Forms
 
 extension BPMNParser {
     /// What the checker finds in the expressions of a model; nothing if the file is refused.
-    ///
-    /// - Parameter formVariables: those that the form with an id sets.
     package static func review(
         _ bytes: [UInt8],
         schemas: DataTypeSchemas = DataTypeSchemas(),
-        findsDifferences: Bool = false,
-        formVariables: (String) -> [String] = { _ in [] }
+        declarations: Declarations = Declarations(),
+        findsDifferences: Bool = false
     ) -> [PlacedFinding] {
         guard let tree = try? XMLTree(bytes, resourceName: "", limits: .default) else { return [] }
         var builder = ModelBuilder(tree: tree, resourceName: "", limits: .default)
         builder.sites = []
         let processes = builder.build()
         guard builder.findings.error() == nil else { return [] }
-        let forms = tree.nodes.indices.compactMap { tree.attribute("formId", of: $0) }
         var review = ModelReview(tree, processes, schemas: schemas)
-        return review.run(
-            builder.sites ?? [],
-            supplied: forms.flatMap(formVariables),
-            findsDifferences: findsDifferences
-        )
+        review.add(declarations, to: processes.flatMap(\.elements))
+        return review.run(builder.sites ?? [], findsDifferences: findsDifferences)
     }
 }
 
@@ -35,7 +30,7 @@ struct ExpressionSite: Hashable {
 }
 
 /// Workers and callers may set any variable, so a model's names are never complete. What it does declare gives the
-/// spellings, and its data objects give the types.
+/// spellings. Its data objects, decisions and forms give the types.
 private struct ModelReview {
     private static let setters = ["resultVariable", "inputElement", "outputCollection", "variable", "selectionVar"]
     private static let expectations: [String: StaticType.Kinds] = [
@@ -51,17 +46,26 @@ private struct ModelReview {
     /// The targets of input mappings, by the XML node of their element.
     private var locals: [Int: [String]] = [:]
     private var variables = NameScope()
+    /// Those that something other than a decision or form sets, so that their type is unknown.
+    private var untyped: Set<String> = []
+    private var results: ResultReach
+    /// What the output mappings of an element see of its decision or form, by its id.
+    private var ownResults: [String: [String: StaticType]] = [:]
 
     init(_ tree: XMLTree, _ processes: [ProcessModel], schemas: DataTypeSchemas) {
         self.tree = tree
         self.schemas = schemas
+        self.results = ResultReach(tree)
         for element in processes.flatMap(\.elements) {
             self.dataObjects[element.id] = element.dataObjects
             self.variables.declare(element.dataObjects.map(\.variable) + element.inputs.map(\.name))
             if element.loop != nil { self.variables.declare(["loopCounter"]) }
         }
         for node in tree.nodes.indices where tree[node].namespace != .bpmn {
-            let names = (Self.setters + ["target"]).compactMap { self.variable(in: $0, of: node) }
+            let names =
+                (Self.setters + ["target"]).compactMap { self.variable(in: $0, of: node) }
+                + self.connectorResults(of: node)
+            if !["input", "calledDecision"].contains(tree[node].name) { self.untyped.formUnion(names) }
             let isLocal = tree[node].name == "input" || tree.attribute("inputElement", of: node) != nil
             if isLocal, let owner = self.ancestors(of: node).first(where: { self.isElement($0) }) {
                 self.locals[owner, default: []] += names
@@ -76,8 +80,58 @@ private struct ModelReview {
         }
     }
 
-    mutating func run(_ sites: [ExpressionSite], supplied: [String], findsDifferences: Bool) -> [PlacedFinding] {
-        self.variables.declare(supplied)
+    /// The variables that a connector's header or property sets.
+    private func connectorResults(of node: Int) -> [String] {
+        guard let value = self.tree.attribute("value", of: node), !value.isEmpty else { return [] }
+        switch self.tree.attribute("key", of: node) ?? self.tree.attribute("name", of: node) {
+        case "resultVariable": return [value]
+        case "resultExpression":
+            return FEELChecker().check(String(value.trimmingPrefix("="))).type.entries?.types.keys.sorted() ?? []
+        default: return []
+        }
+    }
+
+    mutating func add(_ declarations: Declarations, to elements: [Element]) {
+        if declarations.settings.entries != nil { self.variables.types["camunda"] = declarations.settings }
+        let ids = self.tree.nodes.indices.compactMap { node in self.tree.attribute("id", of: node).map { ($0, node) } }
+        let nodes = Dictionary(ids) { first, _ in first }
+        let enclosing = Set(elements.filter { $0.loop != nil || !$0.outputMappings.isEmpty }.map(\.id))
+        for element in elements {
+            guard let (origin, types) = Self.results(of: element, declarations), let node = nodes[element.id] else {
+                continue
+            }
+            self.variables.declare(types.keys)
+            self.ownResults[element.id] = types
+            // With mappings, or in a loop, the variables may stay inside the element.
+            let around = self.ids(around: node)
+            if around.contains(where: enclosing.contains) {
+                self.results.add(types.mapValues { _ in .any }, from: element.id, after: around)
+            } else {
+                self.results.add(types, from: origin, after: around)
+            }
+        }
+    }
+
+    /// The variables that an element's decision or form sets.
+    private static func results(of element: Element, _ declarations: Declarations) -> (String, [String: StaticType])? {
+        // A tag may choose another version than the file's.
+        func id(_ link: ResourceLink) -> (text: String, isCertain: Bool) {
+            if case .literal(let text) = link.id { (text, link.bindingType != .versionTag) } else { ("", false) }
+        }
+        if let called = element.calledDecision, let name = called.resultVariable.first {
+            let decision = id(called.link)
+            let type =
+                decision.isCertain && called.resultVariable == [name] ? declarations.decisions[decision.text] : nil
+            return (type == nil ? element.id : "decision \(decision.text)", [name: type ?? .any])
+        }
+        guard let form = element.form else { return nil }
+        let embedded = form.embeddedSchema.flatMap { try? Form(Array($0.utf8), needsID: false) }
+        let link = id(form.link)
+        let types = embedded?.variableTypes ?? declarations.forms[link.text] ?? [:]
+        return (element.id, link.isCertain ? types : types.mapValues { _ in .any })
+    }
+
+    mutating func run(_ sites: [ExpressionSite], findsDifferences: Bool) -> [PlacedFinding] {
         var seen: Set<ExpressionSite> = []
         let sites = sites.filter { seen.insert($0).inserted }
         self.variables.learn(from: sites.flatMap { FEELChecker().check($0.source).names })
@@ -90,7 +144,9 @@ private struct ModelReview {
             let own = report.findings.filter { $0.code != .similarName || $0.name?.lowercased() != target }
             findings += own.map { self.placed($0, at: site.node) }
         }
-        findings += self.tree.nodes.indices.compactMap(self.missingEquals)
+        for node in self.tree.nodes.indices {
+            findings += [self.missingEquals(at: node)].compactMap { $0 } + self.unevaluatedTexts(at: node)
+        }
         return Array(findings.sorted { $0.line ?? 0 < $1.line ?? 0 }.prefix(PlacedFinding.limit))
     }
 
@@ -109,6 +165,10 @@ private struct ModelReview {
 
     private func ancestors(of node: Int) -> [Int] { Array(sequence(first: node) { self.tree[$0].parent }) }
 
+    private func ids(around node: Int) -> [String] {
+        self.ancestors(of: node).compactMap { self.tree.attribute("id", of: $0) }
+    }
+
     private func isElement(_ node: Int) -> Bool {
         self.tree.attribute("id", of: node).map { self.dataObjects[$0] != nil } ?? false
     }
@@ -117,6 +177,11 @@ private struct ModelReview {
         var scope = self.variables
         // An output mapping sees the results, which are not checked before it has run.
         let isTyped = self.tree[site.node].name != "output" && site.name != "check" && site.name != "default"
+        let around = self.ids(around: site.node)
+        let isOutput = self.tree[site.node].name == "output"
+        // What an element gets from its worker, or the process that it calls, may have any name.
+        let results = isOutput ? self.ownResults[around.first ?? ""] ?? [:] : self.results.types(at: around)
+        for (name, type) in results where isOutput || !self.untyped.contains(name) { scope.types[name] = type }
         for node in self.ancestors(of: site.node).reversed() where self.isElement(node) {
             for name in self.locals[node] ?? [] { scope.types[name] = .any }
             for object in self.dataObjects[self.tree.attribute("id", of: node) ?? ""] ?? [] where isTyped {
@@ -128,6 +193,31 @@ private struct ModelReview {
         scope.declare(self.targetName(of: site.node).map { [$0] } ?? [])
         if site.name == "when" { scope.types.merge(NameScope.instanceFunctions.types) { $1 } }
         return scope
+    }
+
+    /// Fixed texts that are written like an expression of another engine, or like a reference to a secret.
+    private func unevaluatedTexts(at node: Int) -> [PlacedFinding] {
+        let element = self.tree[node]
+        guard element.namespace == .zeebe || ["message", "signal"].contains(element.name) else { return [] }
+        let isSetting = ["header", "property"].contains(element.name)
+        let findings = element.attributes.compactMap { attribute -> FEELFinding? in
+            let text = attribute.value
+            if text.utf8.contains("camunda.secrets.".utf8),
+                let match = text.wholeMatch(of: /(?:=\s*")?(?:\w+ )?(camunda\.secrets\.[\w-]+)"?/)
+            {
+                let message = "\(excerpt(match.1)) is a fixed text here, and no secret."
+                let advice = "In a connector's input, write it after '=' and without quotes."
+                return FEELFinding(.misplacedSecret, message, advice: advice)
+            }
+            guard !text.hasPrefix("="), !isSetting else { return nil }
+            // An input may be a script or template with placeholders of its own.
+            let isArgument = self.tree.attribute("target", of: node)?.hasPrefix("with.") == true
+            return FEELFinding.foreignSyntax(in: text) { name, isWhole in
+                attribute.name != "source" || isWhole && name.contains(where: \.isLowercase)
+                    || !isArgument && self.variables[name] != nil
+            }
+        }
+        return findings.map { self.placed($0, at: node) }
     }
 
     /// A mapping may have a fixed text, but hardly the name of its own target, or a path to a known entry.

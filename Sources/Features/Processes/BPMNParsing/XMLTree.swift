@@ -39,6 +39,8 @@ struct XMLNode {
     /// Collected only inside the elements named in `XMLTree.textElements`.
     var text = ""
     var textPosition: XMLPosition?
+    /// The attribute `zeebe:modelerTemplate`.
+    var template: String?
 }
 
 /// The kept elements of a file; the root is node 0 and parents precede their children.
@@ -105,7 +107,8 @@ extension XMLTree {
                 parent: element.parent,
                 children: element.children,
                 text: element.text,
-                textPosition: element.textPosition.map { XMLPosition(line: $0.line, column: $0.column) }
+                textPosition: element.textPosition.map { XMLPosition(line: $0.line, column: $0.column) },
+                template: element[XMLNamespace.zeebe.rawValue + "\nmodelerTemplate"]
             )
         }
     }

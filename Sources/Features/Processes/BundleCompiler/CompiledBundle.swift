@@ -37,19 +37,23 @@ package struct CompiledBundle: Hashable, Sendable {
     ///   - jobs: the built-in jobs that steps may use.
     ///   - plugins: the enabled ones. With nil, their steps are not checked.
     ///   - schemas: of the data types of inputs, for `review`.
+    ///   - declarations: of the bundle's project, for the same.
     /// - Throws: everything that is wrong with the file; malformed YAML stops at its first error.
     package static func compile(
         _ file: [UInt8],
         fileName: String,
         jobs: [JobDeclaration],
         plugins: [PluginManifest]? = nil,
-        schemas: DataTypeSchemas = DataTypeSchemas()
+        schemas: DataTypeSchemas = DataTypeSchemas(),
+        declarations: Declarations = Declarations()
     ) throws(BPMNError)
         -> CompiledBundle
     {
         var compiler = Compiler(findings: Findings(fileName: fileName, vocabulary: Vocabulary(jobs: jobs)))
         compiler.plugins = plugins
         compiler.schemas = schemas
+        compiler.declarations = declarations
+        compiler.names.types["camunda"] = declarations.settings
         let bundle = compiler.compile(file)
         if let error = compiler.findings.error { throw error }
         return bundle

@@ -1,4 +1,4 @@
-import BPMNModel
+package import BPMNModel
 import BPMNParsing
 import BuiltInJobs
 import Bundles
@@ -18,22 +18,23 @@ package struct ExpressionReview {
 
     private let files: [File]
     private let decisions: [DMNFile]
-    /// The variables that each form sets, by its id.
-    private var forms: [String: [String]] = [:]
+    private var declarations: Declarations
     /// For each use of a decision or form: its id, and the variables that the process is known to have there.
     private var callers: [(id: String, variables: [String])] = []
     package let schemas: DataTypeSchemas
 
     /// - Parameter types: the schemas of deployed data types. Those among the files take their place.
-    package init(_ files: [File], types: [String: JSONValue] = [:]) {
+    /// - Parameter variables: the cluster variables of the files' project.
+    package init(_ files: [File], types: [String: JSONValue] = [:], variables: JSONObject = JSONObject()) {
         var types = types
+        self.declarations = Declarations(variables: variables)
         let needsCallers = files.contains { ResourceLint.hasDecisions($0.name) || $0.name.hasSuffix(".form") }
         for (name, content) in files {
             if needsCallers { self.callers += Self.callers(in: (name, content)) }
             if let type = TypeName(fileName: String(name.split(separator: "/").last ?? "")) {
                 types[type.name] = try? TypeSource(key: 0, name: type, content: content, imports: []).document()
             } else if name.lowercased().hasSuffix(".form"), let form = try? Form(content) {
-                self.forms[form.id] = form.variableNames
+                self.declarations.forms[form.id] = form.variableTypes
             }
         }
         self.files = files
@@ -41,6 +42,11 @@ package struct ExpressionReview {
             .init(name: $0.name, bytes: $0.content)
         }
         self.schemas = DataTypeSchemas(types)
+        for file in self.callers.isEmpty ? [] : self.decisions {
+            for decision in (try? DecisionModel.parse(file, others: self.decisions, indexed: false))?.decisions ?? [] {
+                self.declarations.decisions[decision.id] = decision.resultType
+            }
+        }
     }
 
     /// A line for each finding of all files.
@@ -54,8 +60,13 @@ package struct ExpressionReview {
     package func findings(in file: File, findsDifferences: Bool = false) -> [PlacedFinding] {
         let name = file.name.lowercased()
         if BundleFile.isNamed(file.name) {
-            let jobs = BuiltInJobs.declarations
-            let bundle = try? CompiledBundle.compile(file.content, fileName: name, jobs: jobs, schemas: self.schemas)
+            let bundle = try? CompiledBundle.compile(
+                file.content,
+                fileName: name,
+                jobs: BuiltInJobs.declarations,
+                schemas: self.schemas,
+                declarations: self.declarations
+            )
             return bundle.map { Self.findings(ofZoneIn: file.content) + $0.review } ?? []
         }
         if ResourceLint.hasDecisions(name) {
@@ -65,6 +76,7 @@ package struct ExpressionReview {
                 own,
                 others: self.decisions,
                 supplied: supplied,
+                settings: self.declarations.settings,
                 findsDifferences: findsDifferences
             )
         }
@@ -72,9 +84,12 @@ package struct ExpressionReview {
         guard [".bpmn", ".bpmn2", ".xml"].contains(where: name.hasSuffix),
             let processes = (try? BPMNParser.parse(file.content, resourceName: name))?.processes
         else { return [] }
-        var findings = BPMNParser.review(file.content, schemas: self.schemas, findsDifferences: findsDifferences) {
-            self.forms[$0] ?? []
-        }
+        var findings = BPMNParser.review(
+            file.content,
+            schemas: self.schemas,
+            declarations: self.declarations,
+            findsDifferences: findsDifferences
+        )
         for process in processes {
             for element in process.elements where findings.count < PlacedFinding.limit {
                 let form = element.form?.embeddedSchema.flatMap { try? Form(Array($0.utf8), needsID: false) }
@@ -131,13 +146,26 @@ package struct ExpressionReview {
             case let kind = type.dropFirst(JobDeclaration.typePrefix.count).prefix(while: { $0 != "@" }),
             let job = BuiltInJobs.declarations.first(where: { $0.name == kind })
         else { return [] }
-        let mappings = element.inputMappings.filter { $0.target.first == "with" }
-        if mappings.isEmpty, process.elements.contains(where: Self.passesArguments) { return [] }
+        let hasOwn = element.inputMappings.contains { $0.target.first == "with" }
+        if !hasOwn, process.elements.contains(where: Self.passesArguments) { return [] }
+        return Self.arguments(of: element).map { JobReview(job, arguments: $0).findings.map(\.finding) } ?? []
+    }
+
+    /// The process that a built-in `start` job names, unless it is computed.
+    package static func startedProcess(of element: Element) -> ModelExpression? {
+        guard case .literal(let type)? = element.job?.type,
+            type.prefix(while: { $0 != "@" }) == JobDeclaration.typePrefix + "start",
+            let process = Self.arguments(of: element)?["process"], process != JobReview.computed
+        else { return nil }
+        return process.stringValue.map(ModelExpression.literal)
+    }
+
+    private static func arguments(of element: Element) -> JSONObject? {
         var arguments = JSONValue.object(JSONObject())
-        for mapping in mappings {
+        for mapping in element.inputMappings where mapping.target.first == "with" {
             arguments = Self.setting(mapping.target.dropFirst(), to: Self.value(of: mapping.source), in: arguments)
         }
-        return arguments.objectValue.map { JobReview(job, arguments: $0).findings.map(\.finding) } ?? []
+        return arguments.objectValue
     }
 
     /// Whether it sets `with` for other elements.

@@ -164,7 +164,7 @@ struct FileReport {
     // MARK: Elements
 
     private mutating func survey(_ element: Element, properties: [TaskHeader]) {
-        if let job = element.job { survey(job, of: element) }
+        if let job = element.job { survey(job, of: element, properties: properties) }
         for listener in element.listeners {
             add(.worker, element.id, Self.text(listener.job.type), "A listener for '\(listener.event.rawValue)'")
         }
@@ -186,24 +186,26 @@ struct FileReport {
         }
     }
 
-    private mutating func survey(_ job: JobDefinition, of element: Element) {
+    private mutating func survey(_ job: JobDefinition, of element: Element, properties: [TaskHeader]) {
         let (type, mappings) = (Self.text(job.type), InputMappings(element.inputMappings))
+        let isConnector = ConnectorNames.isConnector(jobType: type)
+        let findings = isConnector ? SettingReview.findings(ofConnectorIn: element, properties: properties) : []
+        guard add(findings, element.id, type) else { return }
         if let connector = OutboundConnector(rawValue: type) {
-            guard add(SettingReview.findings(ofConnectorIn: element, properties: []), element.id, type) else { return }
             add(.runs, element.id, type, "The \(connector.title) connector, with --camunda-connectors")
             return need(secrets: mappings.secretNames, of: element)
         }
         let kind = String(type.dropFirst(JobDeclaration.typePrefix.count).prefix { $0 != "@" })
         if type.hasPrefix(JobDeclaration.typePrefix), BuiltInJobs.declarations.contains(where: { $0.name == kind }) {
             add(.runs, element.id, type, "A built-in job, on a runner")
-        } else if type.hasPrefix(OutboundConnector.typePrefix) {
+        } else if isConnector {
             add(.worker, element.id, type, "A connector that needs Camunda's connector runtime")
         } else if element.kind == .userTask {
             add(.runs, element.id, type, "A job-based user task, for the inbox or a worker")
         } else {
             add(.worker, element.id, type, "")
         }
-        for name in mappings.secretNames where !type.hasPrefix(OutboundConnector.typePrefix) {
+        for name in mappings.secretNames where !isConnector {
             add(.warning, element.id, "secret \(name)", "Only connectors get secrets; the job gets the placeholder")
         }
     }

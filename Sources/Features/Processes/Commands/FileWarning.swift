@@ -4,7 +4,7 @@ package import CommandLineClient
 import CommandParsing
 import DMN
 package import FEELChecking
-import JSON
+package import JSON
 
 /// Something in a file that stops no deployment, unless `--strict` is given.
 package struct FileWarning: Sendable {
@@ -27,8 +27,10 @@ package struct FileWarning: Sendable {
     }
 
     /// Those of files that are deployed together.
-    package static func all(in files: [ExpressionReview.File]) -> [FileWarning] {
-        let review = ExpressionReview(files)
+    ///
+    /// - Parameter variables: the cluster variables of their project.
+    package static func all(in files: [ExpressionReview.File], variables: JSONObject = JSONObject()) -> [FileWarning] {
+        let review = ExpressionReview(files, variables: variables)
         let decisions = files.filter { ResourceLint.hasDecisions($0.name) }.map {
             DMNFile(name: $0.name, bytes: $0.content)
         }

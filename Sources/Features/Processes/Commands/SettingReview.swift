@@ -23,18 +23,21 @@ package enum SettingReview {
                 found += (own + findings(ofFormIn: element)).map { (element.id, $0) }
             }
         }
-        let lines = found.prefix(warningLimit).map { "\(file): warning: '\($0.place)': \($0.finding.text)." }
+        let lines = found.prefix(warningLimit).map { "\(file): warning: '\($0.place)': \($0.finding.sentence)" }
         guard found.count > warningLimit else { return lines }
         return lines + ["\(file): warning: There are \(found.count - warningLimit) more. 'thalweg check' lists all."]
     }
 
     static func findings(ofConnectorIn element: Element, properties: [TaskHeader]) -> [ConnectorFinding] {
         if let webhook = InboundWebhook(element, properties: properties) { return webhook.findings }
-        guard let job = element.job, case .literal(let type) = job.type,
-            let connector = OutboundConnector(rawValue: type)
+        guard let job = element.job, case .literal(let type) = job.type, ConnectorNames.isConnector(jobType: type)
         else { return [] }
-        let headers = Dictionary(job.headers.map { ($0.key, $0.value) }) { first, _ in first }
-        return connector.findings(InputMappings(element.inputMappings), headers: ConnectorExpressions(headers))
+        // Older templates name themselves only in an attribute.
+        let template = properties.filter { $0.key == ConnectorNames.template }.map { ("elementTemplateId", $0.value) }
+        let headers = Dictionary(template + job.headers.map { ($0.key, $0.value) }) { first, _ in first }
+        let expressions = ConnectorExpressions(headers)
+        return OutboundConnector(rawValue: type)?.findings(InputMappings(element.inputMappings), headers: expressions)
+            ?? expressions.findingsForRuntime
     }
 
     /// Of a form that is embedded in the model.

@@ -1,6 +1,7 @@
 import BPMNModel
 import BPMNParsing
 import ProcessEngine
+import ProcessesCommands
 
 extension Plan {
     /// About the processes, decisions and forms that the project's models name, and that neither it nor the tenant has.
@@ -11,7 +12,7 @@ extension Plan {
             for element in (processes ?? []).flatMap(\.elements) {
                 let form = element.form.flatMap { $0.embeddedSchema == nil ? $0.link.id : nil }
                 let links: [(String, ModelExpression?)] = [
-                    (ItemID.process, element.calledElement?.processID),
+                    (ItemID.process, element.calledElement?.processID ?? ExpressionReview.startedProcess(of: element)),
                     (ItemID.decision, element.calledDecision?.link.id), (Needs.form, form),
                 ]
                 for case (let kind, .literal(let name)?) in links {

@@ -135,7 +135,9 @@ struct Project {
     /// What stops no deployment, in the resources and the settings.
     static func warnings(of resources: [ProjectResource], _ settings: [Setting]) -> [FileWarning] {
         let written = settings.flatMap { setting in setting.warnings.map { FileWarning($0, in: setting.kind.section) } }
-        return FileWarning.all(in: resources.map { ($0.path, $0.file.content) }) + written
+        var variables = JSONObject()
+        for setting in settings where setting.kind == .variable { variables.set(setting.name, setting.definition) }
+        return FileWarning.all(in: resources.map { ($0.path, $0.file.content) }, variables: variables) + written
             + settings.flatMap { setting -> [FileWarning] in
                 let owner = setting.kind == .schedule ? setting.definition.member("event") : setting.definition
                 guard setting.kind == .schedule || setting.kind == .subscription,

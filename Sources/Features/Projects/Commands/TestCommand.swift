@@ -114,16 +114,15 @@ package struct TestCommand: AsyncParsableCommand {
             async throws
         {
             var variables = JSONObject()
-            for setting in try project.settings(environment, sections: [SettingKind.variable.section]) {
-                variables.set(setting.name, setting.definition)
-            }
+            let declared = try project.settings(environment, sections: [SettingKind.variable.section])
+            for setting in declared { variables.set(setting.name, setting.definition) }
             let resources = try project.resources()
             // Tests need no schedules and subscriptions, so those may lack the values of an environment.
             let filtered = try? project.settings(
                 environment,
                 sections: [SettingKind.schedule, .subscription].map(\.section)
             )
-            try StrictOption.report(Project.warnings(of: resources, filtered ?? []), isStrict: strict.isOn)
+            try StrictOption.report(Project.warnings(of: resources, declared + (filtered ?? [])), isStrict: strict.isOn)
             let bench = try TestBench(resources.map(\.stored), variables: variables)
             for path in paths {
                 let (file, folder) = (prefix + path, path.split(separator: "/").dropLast().joined(separator: "/"))

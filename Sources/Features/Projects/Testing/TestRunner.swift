@@ -9,6 +9,7 @@ import ProcessEngine
 struct TestRunner {
     private let job: Answer.ActivatedJob
     private let model: ProcessModel?
+    private let failedExpressions: FailedExpressions
     private var builtIn: AnsweredJob?
     private var connector: AnsweredConnector?
     /// What is reported whatever the answer, because the job's arguments are invalid.
@@ -16,6 +17,7 @@ struct TestRunner {
 
     init(_ job: Answer.ActivatedJob, on bench: TestBench) throws {
         self.job = job
+        failedExpressions = bench.sandbox.failedExpressions
         model = bench.processes.first { $0.definitionKey == job.definitionKey }?.model
         guard job.type.hasPrefix("thalweg:") || job.type.hasPrefix("io.camunda:") else { return }
         let variables = try job.variables.object()
@@ -38,11 +40,20 @@ struct TestRunner {
 
     func report(for reply: Reply) throws -> Reply {
         if case .wait = reply { return reply }
+        defer { noteFailedExpressions() }
         do {
             return try refusal ?? judged(reply)
         } catch let failure as JobFailure {
             return Reply(failure)
         }
+    }
+
+    private func noteFailedExpressions() {
+        var failures = ReportedFailures()
+        for (place, expression, reason) in connector?.takeFailures() ?? [] {
+            failures.add(elementID: job.elementID, place: place, expression: expression, reason: reason)
+        }
+        for record in failures.records { failedExpressions.add(record, source: record.expression) }
     }
 
     private func judged(_ reply: Reply) throws -> Reply {

@@ -8,7 +8,7 @@ import Identifiers
 import JSON
 import Outcomes
 package import ProcessEngine
-import Runners
+package import Runners
 
 /// Routes for runners beyond the ordinary job API: logs, checkpoints, locks and alarms.
 enum RunnerRoutes {
@@ -224,7 +224,7 @@ extension Call {
     /// What the job in the path is, if the caller holds its lease.
     ///
     /// - Parameter kind: the built-in job that it has to be; nil for any job.
-    func claim(in body: RequestObject, kind: String? = nil, mayBeOver: Bool = false) async throws -> JobClaim {
+    package func claim(in body: RequestObject, kind: String? = nil, mayBeOver: Bool = false) async throws -> JobClaim {
         try await self.claim(self.lease(in: body), kind: kind, mayBeOver: mayBeOver)
     }
 

@@ -45,6 +45,11 @@ package struct AnsweredConnector {
         }
     }
 
+    /// The expressions that have failed since the last call.
+    package func takeFailures() -> [(place: String, expression: String, reason: String)] {
+        headers.expressions.takeFailures().map { ($0.place, $0.expression, $0.reason) }
+    }
+
     /// Whether its response is one of HTTP, with `status`, `headers` and `body`.
     package var isHTTP: Bool { connector == .rest || connector == .graphQL }
 

@@ -63,7 +63,22 @@ package struct ConnectorJob {
             try context.attempt.check()
             ending = .failure(error)
         }
-        return try headers.outcome(of: ending, retries: cluster.job.retries, context.attempt)
+        let outcome = Result { try headers.outcome(of: ending, retries: cluster.job.retries, context.attempt) }
+        await report(headers.expressions.takeFailures())
+        return try outcome.get()
+    }
+
+    /// The request has had its effect, so a cluster that cannot store these must not fail the job.
+    private func report(_ failures: [ConnectorExpressions.Failure]) async {
+        guard !failures.isEmpty else { return }
+        for failure in failures { context.attempt.note("Null for \(failure.place): \(failure.reason).") }
+        var body = JSONFields()
+        body["failures"] = .array(
+            failures.map {
+                JSONFields(texts: ["place": $0.place, "expression": $0.expression, "reason": $0.reason]).value
+            }
+        )
+        _ = try? await cluster.send(.holding(cluster.job, "failed-expressions", body))
     }
 
     /// The result has no secret in it.
@@ -90,7 +105,7 @@ package struct ConnectorJob {
             isCurrent: inputs.isCurrent
         ) {
             guard !finding.isUnsupported else { throw JobFailure.unsupported(finding.text) }
-            context.attempt.note(finding.text + ".")
+            context.attempt.note(finding.sentence)
         }
         if inputs.isCurrent {
             var functions = IntrinsicFunctions(context)

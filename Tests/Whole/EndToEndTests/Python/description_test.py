@@ -319,6 +319,8 @@ def walk_connector():
     job = call("POST", "/v2/jobs/activation", activation)["jobs"][0]
     body = {"jobLeaseToken": job["jobLeaseToken"]}
     assert step("POST /thalweg/v1/jobs/{jobKey}/connector", body, jobKey=job["jobKey"])["secrets"]
+    failures = [{"place": "a", "expression": "b", "reason": "c"}]
+    step("POST /thalweg/v1/jobs/{jobKey}/failed-expressions", body | {"failures": failures}, jobKey=job["jobKey"])
     step("DELETE /thalweg/v1/secrets/{name}")
 
 

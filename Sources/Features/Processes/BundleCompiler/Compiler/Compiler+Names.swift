@@ -16,7 +16,10 @@ struct Names {
     /// The names that have a value at the current step.
     var visible: Set<String> = ["camunda"]
     /// Of inputs, and of the results that the bundle computes itself.
-    var types = ["loopCounter": StaticType(.number)]
+    var types = [
+        "loopCounter": StaticType(.number),
+        "error": .context(NameScope(["code": StaticType(.string), "message": .any, "step": .any, "details": .any])),
+    ]
     var declared: [String: (kind: Kind, line: Int)] = [:]
     /// For each enclosing loop: the variables that are local to each item.
     var locals: [[String]] = []

@@ -108,6 +108,10 @@ extension Compiler {
         guard case .scalar(let text, isPlain: true) = node.content, !self.rowExpressions.contains(node.position),
             text.utf8.count < 500, !node.isComputed
         else { return }
+        let visible = self.names.visible
+        if let finding = FEELFinding.foreignSyntax(in: text, where: { $1 && visible.contains($0) }) {
+            return self.note(finding, at: node)
+        }
         let parts = text.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
         if parts.allSatisfy(BPMNParser.isVariableName) {
             let isIntoResult =

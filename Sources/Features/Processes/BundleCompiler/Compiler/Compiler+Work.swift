@@ -239,6 +239,9 @@ extension Compiler {
         ]
         var task = Figure("businessRuleTask", .activity, id: step.id, name: step.title)
         task.extensions = [XMLElement("zeebe:calledDecision", attributes)]
+        if let variable = step.variable {
+            self.names.types[variable] = self.declarations.decisions[node["decision"]?.scalar ?? ""]
+        }
         task.extensions += Self.mappings(
             inputs: self.inputs(node["with"]),
             output: step.variable.map { ($0, "=result") }

@@ -36,6 +36,7 @@ struct Compiler {
     var warnings: [String] = []
     var review: [PlacedFinding] = []
     var schemas = DataTypeSchemas()
+    var declarations = Declarations()
     /// The positions of the texts that a runner evaluates as FEEL.
     var rowExpressions: Set<[Int]> = []
     var uncheckedJobs: [String] = []

@@ -51,6 +51,8 @@ extension Command {
         package var businessID: String?
         /// When set, the answer comes when the instance has completed.
         package var awaitedResult: AwaitedResult?
+        /// The `ReportedFailures` of the webhook that has computed the variables.
+        package var failedExpressions: String?
 
         package init(
             definition: DefinitionReference,
@@ -140,6 +142,7 @@ extension Command.CreateInstance: EngineCommand, FieldCoded {
         try visitor.field("businessId", &businessID)
         try visitor.field("awaitCompletion", &awaitedResult)
         try visitor.list("runtimeInstructions", &lastElementIDs)
+        try visitor.field("failedExpressions", &failedExpressions, since: 5)
     }
 
     /// The slot of its business id, even if ids are not unique, since that option may change while the instance runs.

@@ -5,10 +5,6 @@ import Records
 
 /// Records the expressions that have failed where null is accepted. Where it is not, an incident has the reason.
 extension Expressions {
-    /// For each instance.
-    private static let recordLimit = 20
-    private static let textLimit = 300
-
     /// Evaluates an expression whose result may be null.
     ///
     /// - Parameter target: the variable that gets the result.
@@ -26,7 +22,7 @@ extension Expressions {
         if isArguments { try checkArguments(value, failures, of: active) }
         for failure in failures where Self.isWorthNoting(failure, in: active.model) {
             var record = FailedExpressionRecord(processInstanceKey: active.instance.key, elementID: active.element.id)
-            let path = Self.place(of: failure)
+            let path = failure.writtenPlace
             let separator = path.isEmpty || path.hasPrefix("[") || target.isEmpty ? "" : "."
             record.place = isArguments ? path : target.joined(separator: ".") + separator + path
             record.expression = isArguments ? "" : failure.source[...].trimmingSpaces()
@@ -60,33 +56,14 @@ extension Expressions {
         failure.kind == .error || !model.isBundle
     }
 
-    /// As far as the expression itself names the keys. Further ones may come from values.
-    private static func place(of failure: FEELFailure) -> String {
-        var named = failure
-        named.path = Array(
-            failure.path.prefix { step in
-                if case .key(let key) = step { failure.source.firstRange(of: key) != nil } else { true }
-            }
-        )
-        return named.place
-    }
-
-    /// Stores a failure unless the instance has it already, so that a loop adds nothing after its first turn.
     private func note(_ subject: FailedExpressionRecord, _ failure: FEELFailure) throws {
-        func short(_ text: String) -> String {
-            let start = String(text.unicodeScalars.prefix(Self.textLimit))
-            return start.utf8.count < text.utf8.count ? start + "…" : start
-        }
         var record = subject
-        record.place = short(record.place)
-        record.expression = short(record.expression)
-        record.reason = short(failure.reason)
+        record.reason = failure.reason
+        record.shorten()
         record.time = now
         environment.onFailedExpression?(record, failure.source)
         guard transaction.featureLevel >= ExpressionFailed.since, record.processInstanceKey != Key(0) else { return }
-        let known = try state.rows(FailedExpressionRecord.self)
-            .scan(FailedExpressionRecord.process, [.key(record.processInstanceKey)], limit: Self.recordLimit)
-        guard known.count < Self.recordLimit, !known.contains(where: record.repeats) else { return }
+        guard try record.isNew(in: state) else { return }
         record.key = newKey()
         try emit(ExpressionFailed(record))
     }
@@ -105,7 +82,7 @@ extension Expressions {
                     choices.contains(name) && choices.prefix { $0 != name }.allSatisfy { given[$0] ?? .null == .null }
                 }
                 guard isRequired == true else { continue }
-                subject = "argument '\(Self.place(of: failure))' of '\(active.element.id)' has"
+                subject = "argument '\(failure.writtenPlace)' of '\(active.element.id)' has"
             }
             throw StepFailure(
                 type: .ioMapping,
@@ -116,8 +93,28 @@ extension Expressions {
 }
 
 extension FailedExpressionRecord {
+    /// For each instance.
+    private static let limit = 20
+    private static let textLimit = 300
+
+    mutating func shorten() {
+        func short(_ text: String) -> String {
+            let start = String(text.unicodeScalars.prefix(Self.textLimit))
+            return start.utf8.count < text.utf8.count ? start + "…" : start
+        }
+        place = short(place)
+        expression = short(expression)
+        reason = short(reason)
+    }
+
+    /// False if the instance has it already, so that a loop adds nothing after its first turn, or has too many.
+    func isNew(in state: any GroupState) throws -> Bool {
+        let known = try state.rows(Self.self).scan(Self.process, [.key(processInstanceKey)], limit: Self.limit)
+        return known.count < Self.limit && !known.contains(where: repeats)
+    }
+
     /// The position in a list does not count.
-    fileprivate func repeats(_ other: FailedExpressionRecord) -> Bool {
+    private func repeats(_ other: FailedExpressionRecord) -> Bool {
         elementID == other.elementID && decisionID == other.decisionID && expression == other.expression
             && reason == other.reason && place.prefix { $0 != "[" } == other.place.prefix { $0 != "[" }
     }

@@ -48,6 +48,9 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
             variables: variables,
             starts: starts
         )
+        if let text = command.failedExpressions {
+            try ReportedFailures(text: text).store(ofInstance: key, in: transaction)
+        }
         // A schedule may start its run within anybody's command. The user who saved or ran it was checked then.
         if transaction.access != nil, transaction.request == request {
             try authorization.authorize(command, of: try instance(key))

@@ -79,6 +79,7 @@ struct ResourceFormat: Sendable {
         beside files: [DeploymentResource]
     ) throws -> ResourceOutline {
         let model = try file.decisionModel(beside: files)
+        if model.readsSecrets { throw refusal(ofSecretsIn: file) }
         return ResourceOutline(
             resource: file,
             identity: .init(kind: .decisionRequirements, id: model.id, title: model.name),
@@ -89,16 +90,22 @@ struct ResourceFormat: Sendable {
     }
 
     private static func form(_ file: DeploymentResource) throws -> ResourceOutline {
-        do throws(FormError) {
-            let form = try Form(file.content)
-            return ResourceOutline(
-                resource: file,
-                identity: .init(kind: .form, id: form.id, versionTag: form.versionTag),
-                featureLevel: FeatureLevel(form.featureLevel)
-            )
-        } catch {
-            throw Rejection(.invalidArgument, "\(file.name): \(error)")
-        }
+        let form: Form
+        do { form = try Form(file.content) } catch { throw Rejection(.invalidArgument, "\(file.name): \(error)") }
+        if form.readsSecrets { throw refusal(ofSecretsIn: file) }
+        return ResourceOutline(
+            resource: file,
+            identity: .init(kind: .form, id: form.id, versionTag: form.versionTag),
+            featureLevel: FeatureLevel(form.featureLevel)
+        )
+    }
+
+    private static func refusal(ofSecretsIn file: DeploymentResource) -> Rejection {
+        Rejection(
+            .invalidArgument,
+            "\(file.name): Only the inputs of connectors can read 'camunda.secrets', so that no secret is stored or "
+                + "shown. Remove it"
+        )
     }
 }
 
