@@ -23,6 +23,8 @@ public struct DefinitionRecord: Hashable, Sendable {
     public var hasStartForm: Bool?
     /// The feature level whose defaults and checks apply to its connectors. Nil if it has none, or is older than 3.
     public var connectorRules: Int32?
+    /// Its `Recipient`; nil if that is its id.
+    public var inheritedRecipient: String?
 
     @inlinable public init(
         key: Key = Key(0),
@@ -94,6 +96,7 @@ extension DefinitionRecord: Record {
         try visitor.field("deletedAt", &deletedAt)
         try visitor.field("hasStartForm", &hasStartForm, since: 2)
         try visitor.field("connectorRules", &connectorRules, since: 3)
+        try visitor.field("recipient", &inheritedRecipient, since: 5)
     }
 }
 

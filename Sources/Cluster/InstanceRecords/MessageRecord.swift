@@ -10,7 +10,7 @@ package struct MessageRecord: Hashable, Sendable {
     package var variables: VariableDocument
     package var expiresAt: GroupTime
     package var tenantID: String
-    /// The IDs of the processes that it was correlated to. It correlates to each process only once.
+    /// Each `Recipient` that it was correlated to. It correlates to each only once.
     package var correlatedProcessIDs: [String]
     /// The original key; set when the message has moved to another group with its slot.
     package var publishedKey: Key?
@@ -124,6 +124,6 @@ extension MessageRecord {
 
     /// Whether the message was already correlated to the process.
     package func isCorrelated(to processID: String) -> Bool {
-        correlatedProcessIDs.contains { $0.hasSameBytes(as: processID) }
+        correlatedProcessIDs.contains { $0.sharesMessages(with: processID) }
     }
 }

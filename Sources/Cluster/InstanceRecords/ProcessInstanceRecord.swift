@@ -63,6 +63,8 @@ public struct ProcessInstanceRecord: Hashable, Sendable {
     public var migratedAt: GroupTime?
     /// Its trace, and the span that has started it; nil unless it is traced. See `TraceParent`.
     public var traceParent: String?
+    /// Its `Recipient`; nil unless it was migrated to another process.
+    public var jointRecipient: String?
 
     @inlinable public init(
         key: Key = Key(0),
@@ -171,6 +173,7 @@ extension ProcessInstanceRecord: Record {
         try visitor.field("suspendedDate", &suspendedAt)
         try visitor.field("migratedDate", &migratedAt)
         try visitor.field("traceParent", &traceParent, since: 3)
+        try visitor.field("recipient", &jointRecipient, since: 5)
     }
 }
 
@@ -242,7 +245,7 @@ extension RecordStore {
         }
     }
 
-    /// Whether an active instance of this process was started by a message with this correlation key.
+    /// Whether an active instance of this `Recipient` was started by a message with this correlation key.
     package func hasActiveInstance(processID: String, tenantID: String, startCorrelationKey: String) throws -> Bool {
         var last: Key?
         while true {
@@ -253,8 +256,8 @@ extension RecordStore {
                 limit: 100
             )
             for instance in page where instance.tenantID == tenantID {
-                let definition = try definition(instance.definitionKey)
-                if definition?.processID.hasSameBytes(as: processID) ?? false { return true }
+                guard let definition = try definition(instance.definitionKey) else { continue }
+                if instance.recipient(in: definition).sharesMessages(with: processID) { return true }
             }
             guard page.count == 100 else { return false }
             last = page.last?.key

@@ -12,6 +12,8 @@ public struct SubscriptionRecord: Hashable, Sendable {
     public var processID: String
     public var isInterrupting: Bool
     public var tenantID: String
+    /// Its `Recipient`; nil if that is the id of its process.
+    public var otherRecipient: String?
 
     @inlinable public init(
         key: Key = Key(0),
@@ -60,6 +62,7 @@ extension SubscriptionRecord: Record {
         try visitor.field("processDefinitionId", &processID)
         try visitor.field("isInterrupting", &isInterrupting)
         try visitor.field("tenantId", &tenantID)
+        try visitor.field("recipient", &otherRecipient, since: 5)
     }
 }
 

@@ -17,7 +17,7 @@ extension Module {
         ],
         metrics: EngineCounters.all,
         migrations: [LeaseSecretRecord.migration, UserTaskRecord.migration],
-        featureLevel: 4,
+        featureLevel: 5,
         runtime: { _, environment in Engine(environment: environment.required(EngineEnvironment.self)) }
     )
 }

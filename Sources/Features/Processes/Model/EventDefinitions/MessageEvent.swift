@@ -32,21 +32,16 @@ struct MessageEvent: AwaitedEvent, ResumableEvent {
         let correlationKey = try execution.expressions.evaluateCorrelationKey(keyExpression, in: active, chain: chain)
         return { host in
             let key = execution.newKey()
-            try execution.emit(
-                SubscriptionOpened(
-                    SubscriptionRecord(
-                        key: key,
-                        messageName: name,
-                        correlationKey: correlationKey,
-                        processInstanceKey: host.instance.key,
-                        elementInstanceKey: host.key,
-                        elementID: element.id,
-                        processID: host.model.id,
-                        isInterrupting: element.isInterrupting,
-                        tenantID: host.instance.record.tenantID
-                    )
-                )
+            var subscription = SubscriptionRecord(
+                key: key,
+                messageName: name,
+                correlationKey: correlationKey,
+                processInstanceKey: host.instance.key,
+                elementInstanceKey: host.key,
+                tenantID: host.instance.record.tenantID
             )
+            subscription.move(to: element, of: host)
+            try execution.emit(SubscriptionOpened(subscription))
             execution.enqueue(.resume(event: Self.number, key))
         }
     }
@@ -61,8 +56,8 @@ struct MessageEvent: AwaitedEvent, ResumableEvent {
         try execution.state.subscription(key)?.processInstanceKey
     }
 
-    /// A subscription to the same message as in the previous version keeps its key. The key records since when this
-    /// message starts the process, and so which buffered messages may start it.
+    /// A subscription to the same message as in the previous version, or in a renamed process, keeps its key. The key
+    /// records since when this message starts the process, and so which buffered messages may start it.
     func prepareStart(
         _ element: Element,
         of process: CompiledProcess,
@@ -88,7 +83,8 @@ struct MessageEvent: AwaitedEvent, ResumableEvent {
                         definitionKey: definition.key,
                         processID: definition.processID,
                         elementID: element.id,
-                        tenantID: definition.tenantID
+                        tenantID: definition.tenantID,
+                        inheritedRecipient: definition.inheritedRecipient
                     )
                 )
             )
@@ -125,6 +121,7 @@ extension SubscriptionRecord: EventSubscription {
     mutating func move(to event: Element, of host: ActiveElement) {
         elementID = event.id
         processID = host.model.id
+        recipient = host.instance.record.recipient(in: host.instance.process.definition)
         isInterrupting = event.isInterrupting
     }
 }

@@ -16,17 +16,21 @@ package struct InstanceMigrated: EventKind, FieldCoded {
     package var key = Key(0)
     package var definitionKey = Key(0)
     package var time: GroupTime = 0
+    /// Set if the instance counts for several processes from now on.
+    package var recipient: String?
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("processInstanceKey", &key)
         try visitor.field("processDefinitionKey", &definitionKey)
         try visitor.field("time", &time)
+        try visitor.field("recipient", &recipient, since: 5)
     }
 
     package func apply(to state: any GroupState) throws {
         try state.rows(ProcessInstanceRecord.self).update(key) { instance in
             instance.definitionKey = definitionKey
             instance.migratedAt = time
+            if let recipient { instance.jointRecipient = recipient }
         }
     }
 }

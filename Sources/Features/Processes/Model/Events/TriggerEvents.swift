@@ -79,7 +79,8 @@ package struct MessageCorrelated: EventKind, FieldCoded {
 
     package func apply(to state: any GroupState) throws {
         try state.rows(MessageRecord.self).update(key) { message in
-            if !message.isCorrelated(to: processID) { message.correlatedProcessIDs.append(processID) }
+            guard !message.correlatedProcessIDs.contains(where: { $0.hasSameBytes(as: processID) }) else { return }
+            message.correlatedProcessIDs.append(processID)
         }
     }
 }

@@ -84,8 +84,17 @@ struct MessageLookups: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Us
         }
         try emit(MessageLookupOpened(lookup))
         messageWaits.noteLookups(ofTree: root)
-        try slots.updateSlot(.asks(lookup))
+        // What a modification has activated must not run past a buffered message either.
+        if transaction.featureLevel >= 5 { order?.exempt.remove(root) }
+        try send(lookup, for: subscription, mayAct: true)
         return true
+    }
+
+    /// The stored row names the process, for searches. The slot needs the recipient.
+    private func send(_ lookup: MessageLookupRecord, for subscription: SubscriptionRecord?, mayAct: Bool) throws {
+        var question = lookup
+        question.processID = subscription?.recipient ?? lookup.processID
+        try slots.updateSlot(.asks(question), mayAct: mayAct)
     }
 
     /// Repeats a lookup whose slot has moved, or that a recovery has lost.
@@ -96,11 +105,12 @@ struct MessageLookups: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Us
         guard var lookup = try state.rows(MessageLookupRecord.self).get(key) else { return false }
         guard lookup.state == .open else { return true }
         // A migration may have changed it.
-        lookup.processID = try state.subscription(lookup.subscriptionKey)?.processID ?? lookup.processID
+        let subscription = try state.subscription(lookup.subscriptionKey)
+        lookup.processID = subscription?.processID ?? lookup.processID
         lookup.group = try slots.elsewhere(lookup.slot)?.group ?? group
         try emit(MessageLookupChanged(lookup))
         messageWaits.noteLookups(ofTree: lookup.rootInstanceKey)
-        try slots.updateSlot(.asks(lookup), mayAct: mayAct)
+        try send(lookup, for: subscription, mayAct: mayAct)
         return true
     }
 
@@ -225,7 +235,7 @@ struct MessageLookups: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Us
         guard lookup.isLate(at: now, environment.limits) else { return nil }
         let values = MessageCursors.Address(lookup.subscription).values
         return try state.rows(MissedMessageRecord.self).scan(MissedMessageRecord.name, values).first { missed in
-            missed.publishedAt >= lookup.since && !missed.processIDs.contains { $0.hasSameBytes(as: lookup.processID) }
+            missed.publishedAt >= lookup.since && !missed.processIDs.contains(where: lookup.processID.sharesMessages)
         }
     }
 

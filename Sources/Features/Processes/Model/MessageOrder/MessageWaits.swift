@@ -65,7 +65,7 @@ struct MessageWaits: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
         return try state.elementInstance(root)?.state != .terminating
     }
 
-    /// Lets the steps of this command run, because an operator has ordered them.
+    /// Lets the steps of this command run, because an operator has ordered them, until they open a lookup themselves.
     func exempt(_ instance: InstanceContext) { order?.exempt.insert(instance.record.rootInstanceKey) }
 
     func postpones(_ step: Step, ofTree root: Key) throws -> Bool {

@@ -18,7 +18,8 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
         let files = try deployFiles(outlines, tenantID: tenantID, deployment: deploymentKey)
         let models = try compare(processes, of: resources, beside: files, tenantID: tenantID)
         let retired = try retirements(of: command.retiredIDs, beside: models, tenantID: tenantID)
-        try retire(retired)
+        let closed = try retire(retired)
+        let names = try recipients(of: models, retiring: retired, tenantID: tenantID)
         var deployed: [Answer.DeployedProcess] = []
         var definitions: [DefinitionRecord] = []
         var resourceKeys: [Int: Key] = [:]
@@ -55,6 +56,7 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
             )
             definition.hasStartForm = try dataTypes.hasStartForm(entry.model, tenantID: tenantID)
             definition.connectorRules = entry.model.connectorRules(at: transaction.featureLevel)
+            definition.inheritedRecipient = names[TextID(entry.model.id)]
             try dataTypes.checkTypes(of: entry.model, tenantID: tenantID)
             trapIfWanted("deploy:", definition)
             try startTriggers.checkStartEvents(CompiledProcess(definition: definition, model: entry.model))
@@ -70,6 +72,10 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
             try group == EngineGroups.instances
             || state.instanceGroups().allSatisfy { try state.outbox(targetGroup: $0, limit: 1).isEmpty }
         if definitions.isEmpty, retired.isEmpty, isNothingOnItsWay { return .deployed(result) }
+        guard group != EngineGroups.instances else {
+            try openStarts(of: definitions, retired: closed)
+            return .deployed(result)
+        }
         return try distribute(definitions, retiring: retired, of: result, request: request)
     }
 
@@ -142,24 +148,24 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
         return (parsed, others)
     }
 
+    private func openStarts(of definitions: [DefinitionRecord], retired: [TextID: StartTriggers.Keys]) throws {
+        for definition in definitions {
+            let earlier = try state.definition(
+                processID: definition.processID,
+                version: definition.version - 1,
+                tenantID: definition.tenantID
+            )
+            try liftQuarantines(endingWith: QuarantineText.newVersion(definition.processID))
+            try startTriggers.openStartTriggers(of: definition, replacing: earlier, retired: retired)
+        }
+    }
+
     private func distribute(
         _ definitions: [DefinitionRecord],
         retiring retired: [RetiredDefinitionRecord],
         of deployment: Answer.Deployment,
         request: RequestID
     ) throws -> Answer? {
-        guard group != EngineGroups.instances else {
-            for definition in definitions {
-                let earlier = try state.definition(
-                    processID: definition.processID,
-                    version: definition.version - 1,
-                    tenantID: definition.tenantID
-                )
-                try liftQuarantines(endingWith: QuarantineText.newVersion(definition.processID))
-                try startTriggers.openStartTriggers(of: definition, replacing: earlier)
-            }
-            return .deployed(deployment)
-        }
         // All groups of instances get the same transfer, so one sequence identifies it for all.
         let sequence = try state.lastSequence(sentTo: EngineGroups.instances) + 1
         transaction.receipt = .deployment(deployment.key, definitions: deployment.keys, transfer: sequence)
@@ -192,9 +198,11 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
     func takeOver(
         _ definitions: [DefinitionRecord],
         _ resources: [ResourceRecord],
+        retiring retired: [RetiredDefinitionRecord] = [],
         from source: GroupID,
         sequence: Int64
     ) throws {
+        let closed = try retire(retired)
         // A new version of a file that is here already brings no second copy.
         for resource in resources where try state.resource(resource.key) == nil { try emit(ResourceAdded(resource)) }
         let isQuarantined = try quarantinedTransfer(sequence, from: source, definitions)
@@ -209,7 +217,7 @@ struct Deployments: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, Use
             }
             trapIfWanted("receive:", definition)
             try liftQuarantines(endingWith: QuarantineText.newVersion(definition.processID))
-            try startTriggers.openStartTriggers(of: definition, replacing: earlier)
+            try startTriggers.openStartTriggers(of: definition, replacing: earlier, retired: closed)
         }
     }
 

@@ -3,8 +3,8 @@ import Records
 
 /// Correlates messages with instances in other groups (`docs/internals/groups.md`). A slot's group buffers its messages
 /// and tracks its subscriptions. Other groups announce their subscriptions to it, and it sends them matching messages.
-struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesMessageCursors, UsesMessages,
-    UsesMessageWaits, UsesReplies, UsesSlots, UsesTransfers
+struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBehaviors, UsesMessageCursors,
+    UsesMessages, UsesMessageWaits, UsesReplies, UsesSlots, UsesTransfers
 {
     let core: Core<Self>
 
@@ -35,6 +35,9 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
         }
         if mayPostpone, try messageWaits.postpones(message: sent.messageKey, for: subscription) {
             return try messageWaits.postpone(sent, from: keeper)
+        }
+        if try messages.hasTaken(sent.messageKey, subscription) {
+            return try report(to: keeper, sent.deliveryKey, takenBy: subscription.processInstanceKey, ended: nil)
         }
         let message = MessageRecord(
             key: sent.messageKey,
@@ -72,9 +75,17 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
     ///
     /// - Parameter isNew: whether it takes the oldest matching buffered message.
     func openRemote(_ waiter: RemoteSubscriptionRecord, isNew: Bool) throws {
-        try closeRemote(waiter.subscriptionKey)
+        let known = try state.remoteSubscription(of: waiter.subscriptionKey)
         var record = waiter
-        record.key = newKey()
+        if let known { try emit(RemoteSubscriptionClosed(known.key)) }
+        if let known, !isNew, transaction.featureLevel >= Recipient.since {
+            // A migrated subscription keeps its place, as it does in its own group.
+            record.key = known.key
+            let (name, key) = (known.messageName, known.correlationKey)
+            messageCursors[.init(name: name, correlationKey: key, tenantID: known.tenantID)].waiters = [:]
+        } else {
+            record.key = newKey()
+        }
         try emit(RemoteSubscriptionOpened(record))
         try slots.mirror(.waits(record, isNew: false), row: (record.key, .copyingRemoteSubscriptions))
         if isNew { try sendKept(to: record) }
@@ -122,7 +133,7 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
     func yields(_ subscription: SubscriptionRecord, _ message: MessageRecord, declinedThrough: Key) throws -> Bool {
         guard order != nil else { return false }
         if try messageWaits.postpones(message: message.firstKey, for: subscription) { return true }
-        let remote = try waiters(for: message, of: subscription.processID, declinedThrough: declinedThrough).first
+        let remote = try waiters(for: message, of: subscription.recipient, declinedThrough: declinedThrough).first
         guard let remote, remote.key < subscription.key, let other = remote.subscriptionKey.group else { return false }
         return try !replies.isStalled(other)
     }
@@ -134,7 +145,7 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
         of processID: String? = nil,
         declinedThrough declined: Key = Key(0)
     ) throws -> [RemoteSubscriptionRecord] {
-        let isWanted = { (other: String) in processID?.hasSameBytes(as: other) != false }
+        let isWanted = { (other: String) in processID?.sharesMessages(with: other) != false }
         var found = try messages.oldestWaiters(RemoteSubscriptionRecord.self, for: message, ofProcesses: isWanted) {
             $0.key > declined
         }
@@ -162,7 +173,7 @@ struct MessageDeliveries: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, 
     ) throws -> [String] {
         var sent: [String] = []
         func delivery(to processID: String) -> MessageDeliveryRecord? {
-            guard !(reached + sent).contains(where: { $0.hasSameBytes(as: processID) }) else { return nil }
+            guard !(reached + sent).contains(where: processID.sharesMessages) else { return nil }
             sent.append(processID)
             var row = MessageDeliveryRecord(message, processID: processID)
             row.awaitingRequest = request

@@ -44,7 +44,7 @@ extension Messages {
         let newest = try state.rows(MessageRecord.self).scan(MessageRecord.name, values, isReversed: true, limit: 2)
         // A process that has had the previous message has had all of them.
         guard let before = newest.first(where: { $0.key != message.key }) else { return }
-        for subscription in waiting where !before.isCorrelated(to: subscription.processID) {
+        for subscription in waiting where !before.isCorrelated(to: subscription.recipient) {
             let turn = MessageDeliveryRecord(turnOf: subscription).fromBeginning
             if try state.queueHeads(of: turn).isEmpty { try continueQueue(with: turn) }
         }
@@ -208,7 +208,7 @@ extension MessageDeliveryRecord {
             messageName: subscription.messageName,
             correlationKey: subscription.correlationKey,
             tenantID: subscription.tenantID,
-            processID: subscription.processID
+            processID: subscription.recipient
         )
     }
 

@@ -4,11 +4,14 @@ import Records
 protocol MessageWaiter: Record where ID == Key {
     /// By name, correlation key and tenant.
     static var message: Index { get }
-    var processID: String { get }
+    var recipient: String { get }
 }
 
 extension SubscriptionRecord: MessageWaiter {}
-extension RemoteSubscriptionRecord: MessageWaiter {}
+
+extension RemoteSubscriptionRecord: MessageWaiter {
+    var recipient: String { processID }
+}
 
 /// Finds the subscriptions for a message and the messages for a subscription, at a cost that does not grow with the
 /// number of either.
@@ -24,15 +27,15 @@ extension Messages {
         var found: [Row] = []
         let head = try state.rows(type).scan(Row.message, address.values, limit: MessageCursors.shortList)
         guard head.count == MessageCursors.shortList else {
-            for row in head where isWanted(row.processID) {
-                if found.contains(where: { $0.processID.hasSameBytes(as: row.processID) }) { continue }
+            for row in head where isWanted(row.recipient) {
+                if found.contains(where: { $0.recipient.hasSameBytes(as: row.recipient) }) { continue }
                 if try isEligible(row) { found.append(row) }
             }
             return found
         }
         var waiters = messageCursors[address].waiters[Row.table.number] ?? MessageCursors.Waiters()
         try walk(type, Row.message, at: address, after: waiters.last) { row in
-            let process = TextID(row.processID)
+            let process = TextID(row.recipient)
             if waiters.processes[process] == nil { waiters.processes[process] = row.id.predecessor }
             waiters.last = row.id
             return true
@@ -40,7 +43,7 @@ extension Messages {
         for (process, cursor) in waiters.processes.sorted(by: { $0.value < $1.value }) where isWanted(process.text) {
             var oldest: Key?
             try walk(type, Row.message, at: address, after: cursor) { row in
-                guard row.processID.hasSameBytes(as: process.text) else { return true }
+                guard row.recipient.hasSameBytes(as: process.text) else { return true }
                 oldest = oldest ?? row.id
                 guard try isEligible(row) else { return true }
                 found.append(row)
@@ -63,7 +66,7 @@ extension Messages {
         since start: Key? = nil,
         after first: Key = Key(0)
     ) throws -> (messages: [MessageRecord], hasMore: Bool) {
-        let (limits, processID) = (environment.limits, subscription.processID)
+        let (limits, processID) = (environment.limits, subscription.recipient)
         let address = MessageCursors.Address(subscription)
         let consumer = MessageCursors.Consumer(processID: TextID(processID), start: start)
         let cursor = messageCursors[address].consumed[consumer]

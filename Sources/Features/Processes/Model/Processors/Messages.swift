@@ -2,7 +2,7 @@ import BPMNModel
 import Identifiers
 import Records
 
-/// Publishes, buffers and correlates messages in this group.
+/// Publishes, buffers and correlates messages in this group. A process is known by its `Recipient` here.
 struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBehaviors, UsesInstances,
     UsesMessageCursors, UsesMessageDeliveries, UsesMessageLookups, UsesMessageWaits, UsesSlots, UsesTransfers,
     UsesTriggers, UsesVariables
@@ -120,23 +120,22 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
 
     /// Starts an instance of a process that has no subscription for a message, if it has a matching start event.
     func startInstance(of processID: String, with message: MessageRecord) throws -> Key? {
-        let starts = try state.startSubscriptions(messageName: message.name, tenantID: message.tenantID)
-        for start in starts where start.processID.hasSameBytes(as: processID) {
-            if let instance = try startInstance(start, with: message) { return instance }
-        }
-        return nil
+        var reached: [(processID: String, instance: Key)] = []
+        try correlateToStarts(message, only: processID, &reached)
+        return reached.first?.instance
     }
 
     private func correlateToStarts(
         _ message: MessageRecord,
+        only processID: String? = nil,
         besides others: [String] = [],
         _ reached: inout [(processID: String, instance: Key)]
     ) throws {
         for start in try state.startSubscriptions(messageName: message.name, tenantID: message.tenantID)
-        where !reached.contains(where: { $0.processID.hasSameBytes(as: start.processID) })
-            && !others.contains(where: { $0.hasSameBytes(as: start.processID) })
+        where processID?.sharesMessages(with: start.recipient) != false
+            && !(others + reached.map(\.processID)).contains(where: start.recipient.sharesMessages)
         {
-            if let instance = try startInstance(start, with: message) { reached.append((start.processID, instance)) }
+            if let instance = try startInstance(start, with: message) { reached.append((start.recipient, instance)) }
         }
     }
 
@@ -156,22 +155,39 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
                 SubscriptionRecord.self,
                 for: message,
                 ofProcesses: { process in
-                    processID?.hasSameBytes(as: process) != false && !excluded.contains { $0.hasSameBytes(as: process) }
+                    processID?.sharesMessages(with: process) != false
+                        && !excluded.contains(where: process.sharesMessages)
                 },
                 where: { try isRunnable($0.processInstanceKey) }
             )
             for subscription in waiting {
+                // A migrated instance competes with those of each of its processes.
+                if reached.contains(where: { $0.processID.sharesMessages(with: subscription.recipient) }) { continue }
                 // An earlier one may have closed it. Then the next of its process takes the message.
                 guard try state.subscription(subscription.key) != nil else {
                     looksAgain = true
                     continue
                 }
                 if try messageDeliveries.yields(subscription, message, declinedThrough: declined) { continue }
-                reached.append((subscription.processID, subscription.processInstanceKey))
+                reached.append((subscription.recipient, subscription.processInstanceKey))
+                if try processID != nil && hasTaken(message.firstKey, subscription) { continue }
                 try trigger(subscription, with: message)
-                noteTaken(message, by: subscription.processInstanceKey, of: subscription.processID)
+                noteTaken(message, by: subscription.processInstanceKey, of: subscription.recipient)
             }
         }
+    }
+
+    /// Whether a migrated instance has had a message already, from the queue of another of its processes. A queue is
+    /// limited, and so is the search.
+    func hasTaken(_ message: Key, _ subscription: SubscriptionRecord) throws -> Bool {
+        let queues = subscription.otherRecipient.map { Recipient.parts(of: $0).count } ?? 1
+        guard queues > 1 else { return false }
+        return try state.rows(CorrelatedSubscriptionRecord.self).scan(
+            CorrelatedSubscriptionRecord.process,
+            [.key(subscription.processInstanceKey)],
+            isReversed: true,
+            limit: queues * environment.limits.heldMessages
+        ).contains { $0.messageKey == message }
     }
 
     private func noteTaken(_ message: MessageRecord, by instance: Key, of processID: String) {
@@ -193,7 +209,7 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
     /// Starts an instance by a message, unless one with the same correlation key still runs.
     private func startInstance(_ subscription: StartSubscriptionRecord, with message: MessageRecord) throws -> Key? {
         let correlationKey = message.correlationKey.isEmpty ? nil : message.correlationKey
-        let (processID, tenantID) = (subscription.processID, subscription.tenantID)
+        let (processID, tenantID) = (subscription.recipient, subscription.tenantID)
         if let correlationKey,
             try state.hasActiveInstance(processID: processID, tenantID: tenantID, startCorrelationKey: correlationKey)
                 || slots.remoteHolder(.start, correlationKey, processID: processID, tenantID: tenantID) != nil
@@ -239,8 +255,26 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
     /// After an instance that a message started has ended, the next buffered message with its key starts another,
     /// provided that the start subscription existed when it was published.
     func startNextBuffered(processID: String, tenantID: String, correlationKey: String) throws {
-        guard let latest = try state.latestDefinition(processID: processID, tenantID: tenantID) else { return }
-        let candidates = try state.startSubscriptions(definitionKey: latest.key).flatMap {
+        for part in Recipient.parts(of: processID) {
+            try startNextBuffered(of: part, tenantID: tenantID, correlationKey: correlationKey)
+        }
+    }
+
+    /// The start events of the process with this id, or of the one that has inherited the name.
+    private func startSubscriptions(of recipient: String, tenantID: String) throws -> [StartSubscriptionRecord] {
+        if let latest = try state.latestDefinition(processID: recipient, tenantID: tenantID),
+            latest.inheritedRecipient == nil
+        {
+            let own = try state.startSubscriptions(definitionKey: latest.key)
+            if !own.isEmpty { return own }
+        }
+        guard transaction.featureLevel >= Recipient.since else { return [] }
+        return try state.rows(StartSubscriptionRecord.self)
+            .scan(StartSubscriptionRecord.heir, [.text(recipient), .text(tenantID)])
+    }
+
+    private func startNextBuffered(of processID: String, tenantID: String, correlationKey: String) throws {
+        let candidates = try startSubscriptions(of: processID, tenantID: tenantID).flatMap {
             start -> [(start: StartSubscriptionRecord, message: MessageRecord)] in
             let wanted = SubscriptionRecord(
                 messageName: start.messageName,
@@ -298,7 +332,7 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
         }
         let (messages, hasMore) = try keptMessages(for: subscription)
         for message in messages {
-            try markTaken(message, by: subscription.processID)
+            try markTaken(message, by: subscription.recipient)
             try trigger(subscription, with: message)
             if subscription.isInterrupting { return }
         }

@@ -2,8 +2,9 @@ import BPMNModel
 import Records
 
 /// Moves an instance to another definition.
-struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCompensations, UsesMessageWaits,
-    UsesModifications, UsesNodeOverrides, UsesPlacements, UsesRegions, UsesRuntimeInstructions, UsesSlots, UsesTriggers
+struct Migrations: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBehaviors, UsesCompensations,
+    UsesMessageWaits, UsesModifications, UsesNodeOverrides, UsesPlacements, UsesRegions, UsesRuntimeInstructions,
+    UsesSlots, UsesTriggers
 {
     let core: Core<Self>
 
@@ -40,8 +41,10 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
     func migrate(_ instance: InstanceContext, with records: [ElementInstanceRecord], by plan: MigrationPlan) throws {
         let definition = plan.target.definition
         try layOut(plan.target)
-        try emit(InstanceMigrated(key: instance.key, definitionKey: definition.key, time: now))
+        let recipient = jointRecipient(of: instance, and: definition)
+        try emit(InstanceMigrated(key: instance.key, definitionKey: definition.key, time: now, recipient: recipient))
         var record = instance.record
+        record.jointRecipient = recipient
         record.definitionKey = definition.key
         record.migratedAt = now
         _ = try remember(record)
@@ -54,12 +57,16 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesCom
         try runtimeInstructions.migrateInstructions(of: instance, by: plan)
         try messageWaits.migrate(instance, by: plan)
         try nodeOverrides.migrate(instance, by: plan)
-        let former = instance.process.definition
-        if !former.processID.hasSameBytes(as: definition.processID) {
-            // It no longer holds the locks of the old process.
-            try slots.takeLocks(of: record)
-            try slots.releaseLocks(of: instance.record)
-        }
+        try slots.moveLocks(from: instance.record, to: record)
+    }
+
+    /// An instance goes on counting for the processes that it has left, so that their messages stay used up.
+    ///
+    /// - Returns: nil if it counts only for the target.
+    private func jointRecipient(of instance: InstanceContext, and target: DefinitionRecord) -> String? {
+        guard transaction.featureLevel >= Recipient.since else { return nil }
+        let joint = Recipient.joining(instance.record.recipient(in: instance.process.definition), target.recipient)
+        return joint.hasSameBytes(as: target.recipient) ? nil : joint
     }
 
     private func check(

@@ -26,11 +26,17 @@ extension Deployments {
         return found
     }
 
-    func retire(_ versions: [RetiredDefinitionRecord]) throws {
+    /// - Parameter versions: oldest first.
+    /// - Returns: by recipient, the keys of the start events, which a successor takes over.
+    func retire(_ versions: [RetiredDefinitionRecord]) throws -> [TextID: StartTriggers.Keys] {
+        var closed: [TextID: StartTriggers.Keys] = [:]
         for version in versions {
             try emit(DefinitionRetired(version))
-            try startTriggers.closeStartTriggers(of: version.id)
+            let keys = try startTriggers.closeStartTriggers(of: version.id)
+            // A group that is added does not have the definition yet.
+            if let definition = try state.definition(version.id) { closed[TextID(definition.recipient)] = keys }
         }
+        return closed
     }
 }
 

@@ -4,9 +4,9 @@ import Records
 /// Names that only one running instance of a process may have: the correlation key that started it, and a unique
 /// business id. The group of the name's slot knows its own instances, and has a row for each of the others.
 extension Slots {
-    /// The locks that an instance holds while it runs as an instance of this process.
-    private func locks(of instance: ProcessInstanceRecord, as processID: String) -> [SlotLockRecord] {
-        func lock(_ kind: SlotLockRecord.Kind, _ name: String) -> SlotLockRecord {
+    /// The locks that an instance holds while it runs as an instance of this definition.
+    private func locks(of instance: ProcessInstanceRecord, in definition: DefinitionRecord) -> [SlotLockRecord] {
+        func lock(_ kind: SlotLockRecord.Kind, _ name: String, of processID: String) -> SlotLockRecord {
             SlotLockRecord(
                 kind: kind,
                 name: name,
@@ -16,8 +16,12 @@ extension Slots {
             )
         }
         var found: [SlotLockRecord] = []
-        if let name = instance.startCorrelationKey { found.append(lock(.start, name)) }
-        if let name = instance.businessID, instance.parentInstanceKey == nil { found.append(lock(.businessID, name)) }
+        if let name = instance.startCorrelationKey {
+            found = Recipient.parts(of: instance.recipient(in: definition)).map { lock(.start, name, of: $0) }
+        }
+        if let name = instance.businessID, instance.parentInstanceKey == nil {
+            found.append(lock(.businessID, name, of: definition.processID))
+        }
         return found
     }
 
@@ -25,21 +29,28 @@ extension Slots {
         guard instance.state == .active, instance.mayHoldLocks,
             let definition = try state.definition(instance.definitionKey)
         else { return [] }
-        return locks(of: instance, as: definition.processID)
+        return locks(of: instance, in: definition)
     }
 
     /// Acquires the locks of a started instance.
     func takeLocks(of instance: ProcessInstanceRecord) throws {
         guard instance.mayHoldLocks, try hasSlots() else { return }
-        let processID = try process(instance.definitionKey).definition.processID
-        for lock in locks(of: instance, as: processID) { try updateSlot(.lock(lock, isHeld: true)) }
+        let definition = try process(instance.definitionKey).definition
+        for lock in locks(of: instance, in: definition) { try updateSlot(.lock(lock, isHeld: true)) }
     }
 
     /// Releases an instance's locks, so that the next buffered message may start another.
     func releaseLocks(of instance: ProcessInstanceRecord) throws {
         guard instance.mayHoldLocks, try instance.startCorrelationKey != nil || hasSlots() else { return }
-        let processID = try process(instance.definitionKey).definition.processID
-        for lock in locks(of: instance, as: processID) { try updateSlot(.lock(lock, isHeld: false)) }
+        let definition = try process(instance.definitionKey).definition
+        for lock in locks(of: instance, in: definition) { try updateSlot(.lock(lock, isHeld: false)) }
+    }
+
+    /// Exchanges the locks that an instance had before a migration for those that it has after it.
+    func moveLocks(from former: ProcessInstanceRecord, to migrated: ProcessInstanceRecord) throws {
+        let (old, new) = (try heldLocks(of: former), try heldLocks(of: migrated))
+        for lock in new where !old.contains(where: lock.isSameLock) { try updateSlot(.lock(lock, isHeld: true)) }
+        for lock in old where !new.contains(where: lock.isSameLock) { try updateSlot(.lock(lock, isHeld: false)) }
     }
 
     /// The instance in another group that holds a name.

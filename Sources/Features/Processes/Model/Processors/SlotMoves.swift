@@ -170,8 +170,8 @@ extension Slots {
         copied.publishedKey = message.firstKey
         copied.variables = VariableDocument()
         for start in try state.startSubscriptions(messageName: message.name, tenantID: message.tenantID)
-        where start.key > message.key && !copied.isOlder(thanStartOf: start.processID) {
-            copied.laterProcessIDs.append(start.processID)
+        where start.key > message.key && !copied.isOlder(thanStartOf: start.recipient) {
+            copied.laterProcessIDs.append(start.recipient)
         }
         return .message(copied)
     }

@@ -3,6 +3,9 @@ import Records
 
 /// Opens and closes the start events of a definition.
 struct StartTriggers: EnginePart, CallsBehaviors {
+    /// For each kind of event, by name, the keys that a later version may reuse.
+    typealias Keys = [ObjectIdentifier: [TextID: Key]]
+
     let core: Core<Self>
 
     /// The expressions of start events must be evaluable without any variables.
@@ -41,9 +44,16 @@ struct StartTriggers: EnginePart, CallsBehaviors {
     /// Opens the start subscriptions of a new definition and closes those of the previous one. Every group of instances
     /// has the message start events, since a message reaches only one group. Only the first group has the other kinds,
     /// or each group would start instances.
-    func openStartTriggers(of definition: DefinitionRecord, replacing earlier: DefinitionRecord?) throws {
+    ///
+    /// - Parameter retired: by recipient, the keys of the processes that the same deployment has retired.
+    func openStartTriggers(
+        of definition: DefinitionRecord,
+        replacing earlier: DefinitionRecord?,
+        retired: [TextID: Keys] = [:]
+    ) throws {
         guard group != EngineGroups.cluster else { return }
-        let known = try earlier.map { try closeStartTriggers(of: $0.key) } ?? [:]
+        let own = try earlier.map { try closeStartTriggers(of: $0.key) } ?? [:]
+        let known = retired[TextID(definition.recipient)] ?? own
         guard try state.retirement(of: definition.key) == nil else { return }
         let triggers: [StartTrigger]
         do {
@@ -59,10 +69,9 @@ struct StartTriggers: EnginePart, CallsBehaviors {
         }
     }
 
-    /// - Returns: for each kind, by name, the keys that a later version may reuse.
     @discardableResult
-    func closeStartTriggers(of definitionKey: Key) throws -> [ObjectIdentifier: [TextID: Key]] {
-        var known: [ObjectIdentifier: [TextID: Key]] = [:]
+    func closeStartTriggers(of definitionKey: Key) throws -> Keys {
+        var known: Keys = [:]
         for kind in EventBehaviors.waiting {
             known[ObjectIdentifier(kind)] = try kind.closeStarts(of: definitionKey, in: execution)
         }

@@ -54,8 +54,13 @@ struct Transfers: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations,
             case .definitions(let definitions, let resources):
                 try deployments.takeOver(definitions, resources, from: sourceGroup, sequence: sequence)
             case .succession(let retired, let definitions, let resources):
-                try deployments.retire(retired)
-                try deployments.takeOver(definitions, resources, from: sourceGroup, sequence: sequence)
+                try deployments.takeOver(
+                    definitions,
+                    resources,
+                    retiring: retired,
+                    from: sourceGroup,
+                    sequence: sequence
+                )
             case .files(let files, let resources):
                 for resource in resources { try emit(ResourceAdded(resource)) }
                 for file in files { try dataTypes.add(file) }

@@ -12,7 +12,7 @@ package struct MessageDeliveryRecord: Hashable, Sendable {
     package var correlationKey = ""
     package var tenantID = ""
     package var variables = VariableDocument()
-    /// The receiving process. Each process takes a message once.
+    /// The `Recipient`, each of which takes a message once.
     package var processID = ""
     /// The `RemoteSubscriptionRecord` that it was sent to; if that has ended, later ones are tried next. A held row has
     /// not been sent, and stores its `place` here.

@@ -85,6 +85,9 @@ extension Transfer {
     var neededLevel: FeatureLevel {
         switch self {
         case .slots(.change(.asks, _)), .slots(.bounce(.asks, _)), .slots(.found): MessageOrder.since
+        case .definitions(let definitions, _) where definitions.contains(where: { $0.inheritedRecipient != nil }),
+            .succession(_, let definitions, _) where definitions.contains(where: { $0.inheritedRecipient != nil }):
+            Recipient.since
         case .succession: 4
         case .tickets: 3
         case .setting(let change) where change.setting.isJobLimit: 3

@@ -9,6 +9,7 @@ package struct RemoteSubscriptionRecord: Hashable, Sendable {
     package var messageName = ""
     package var correlationKey = ""
     package var tenantID = ""
+    /// Its `Recipient`.
     package var processID = ""
     package var isInterrupting = false
 }
@@ -21,7 +22,7 @@ extension RemoteSubscriptionRecord {
             messageName: subscription.messageName,
             correlationKey: subscription.correlationKey,
             tenantID: subscription.tenantID,
-            processID: subscription.processID,
+            processID: subscription.recipient,
             isInterrupting: subscription.isInterrupting
         )
     }

@@ -13,6 +13,7 @@ package struct SlotLockRecord: Hashable, Sendable {
     package var key = Key(0)
     package var kind = Kind.start
     package var name = ""
+    /// For a correlation key, the `Recipient` of one process.
     package var processID = ""
     package var tenantID = ""
     /// The instance.

@@ -8,17 +8,22 @@ package struct StartSubscriptionRecord: Hashable, Sendable {
     package var processID = ""
     package var elementID = ""
     package var tenantID = ""
+    /// That of its definition.
+    package var inheritedRecipient: String?
+
+    var recipient: String { inheritedRecipient ?? processID }
 }
 
 extension StartSubscriptionRecord: Record {
     package static let message = Index("start_subscription_message", ["messageName", "tenantId"])
     package static let definition = Index("start_subscription_definition", ["processDefinitionKey"])
+    static let heir = Index("start_subscription_recipient", ["recipient", "tenantId"], where: .isPresent("recipient"))
 
     package static let table = Table(
         number: 3,
         name: "start_subscription",
         key: ["startSubscriptionKey"],
-        indexes: [message, definition]
+        indexes: [message, definition, heir]
     )
     package static let blank = StartSubscriptionRecord()
     package var id: Key { key }
@@ -30,6 +35,7 @@ extension StartSubscriptionRecord: Record {
         try visitor.field("processDefinitionId", &processID)
         try visitor.field("elementId", &elementID)
         try visitor.field("tenantId", &tenantID)
+        try visitor.field("recipient", &inheritedRecipient, since: 5)
     }
 }
 
