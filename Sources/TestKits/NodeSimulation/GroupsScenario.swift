@@ -5,7 +5,8 @@ import ReplicaCore
 package import Simulation
 
 /// The same random models and the same sequential client on one group and on several, where messages are delayed and
-/// lost, leaders change and slots move. Results, jobs, paths and variables must be equal.
+/// lost, leaders change and slots move. Results, jobs, paths and variables must be equal. They must also
+/// be equal whether the client changes the ids of processes, by renames and migrations, or only their versions.
 ///
 /// It leaves out what differs by design, and `docs/guides/scaling.md` names each:
 /// - A group that is away for longer than a reply waits. Replies wait without a limit here.
@@ -30,32 +31,44 @@ package struct GroupsScenario: Scenario {
 
     /// - Parameter raisesLevel: false keeps the groups at the first feature level, where they do differ from one.
     package func run(seed: UInt64, options: ScenarioOptions, raisesLevel: Bool) -> ScenarioReport {
-        let one = Self.observe(seed: seed, options, groups: 1, raisesLevel)
-        let several = Self.observe(seed: seed, options, groups: options.groups ?? 4, raisesLevel)
+        let plain = Self.observe(seed: seed, options, groups: 1, raisesLevel, changesIDs: false)
+        let one = Self.observe(seed: seed, options, groups: 1, raisesLevel, changesIDs: raisesLevel)
+        let several = Self.observe(
+            seed: seed,
+            options,
+            groups: options.groups ?? 4,
+            raisesLevel,
+            changesIDs: raisesLevel
+        )
         var report = several.report
-        report.violations += one.report.violations
+        report.violations += plain.report.violations + one.report.violations
         guard report.violations.isEmpty else { return report }
-        for name in Set(one.lines.keys).union(several.lines.keys).sorted() {
-            let expected = one.lines[name] ?? []
-            let found = several.lines[name] ?? []
-            guard expected != found else { continue }
-            let equal = zip(expected, found).prefix { $0 == $1 }.count
-            report.violations.append(
-                "seed \(seed): groups change no result: \(name), after \(expected.prefix(equal).suffix(6)), has "
-                    + "\(found.dropFirst(equal).prefix(4)) instead of \(expected.dropFirst(equal).prefix(4))"
-            )
-        }
+        report.violations =
+            Self.differences(plain.lines, one.lines, rule: "seed \(seed): ids change no result")
+            + Self.differences(one.lines, several.lines, rule: "seed \(seed): groups change no result")
         return report
+    }
+
+    private static func differences(_ left: [String: [String]], _ right: [String: [String]], rule: String) -> [String] {
+        Set(left.keys).union(right.keys).sorted().compactMap { name -> String? in
+            let expected = left[name] ?? []
+            let found = right[name] ?? []
+            guard expected != found else { return nil }
+            let equal = zip(expected, found).prefix { $0 == $1 }.count
+            return "\(rule): \(name), after \(expected.prefix(equal).suffix(6)), has "
+                + "\(found.dropFirst(equal).prefix(4)) instead of \(expected.dropFirst(equal).prefix(4))"
+        }
     }
 
     private static func observe(
         seed: UInt64,
         _ scenario: ScenarioOptions,
         groups: Int,
-        _ raisesLevel: Bool
+        _ raisesLevel: Bool,
+        changesIDs: Bool
     ) -> (report: ScenarioReport, lines: [String: [String]]) {
         let world = NodeWorld(Self.options(seed: seed, scenario, groups: groups))
-        let client = SequentialClient(world, seed: seed)
+        let client = SequentialClient(world, seed: seed, changesIDs: changesIDs)
         let recorder = PathRecorder()
         for host in world.hosts { world.start(host) }
         world.placement.begin()
@@ -112,7 +125,8 @@ final class PathRecorder {
         switch event.content {
         case let event as InstanceCreated: self.roots[event.row.key] = event.row.rootInstanceKey
         case let event as ElementEntered:
-            self.names[event.record.key] = (event.record.processInstanceKey, event.record.elementID)
+            let name = event.record.scopeKey == nil ? "process" : event.record.elementID
+            self.names[event.record.key] = (event.record.processInstanceKey, name)
             self.add("\(event.record.state)", about: event.record.key)
         case let event as ElementCompleted: self.add("completed", about: event.key)
         case let event as ElementTerminated: self.add("terminated", about: event.key)

@@ -21,36 +21,69 @@ struct MessageModel {
     private var calledID: String?
     private var lastNumber = 0
     private var text = ""
+    private var ids: [String] = []
+
+    /// The process, to be deployed under any id.
+    struct Template {
+        fileprivate let contents: String
+        /// The process that it calls; empty if there is none.
+        fileprivate let called: String
+        /// Of its elements and flows.
+        let ids: [String]
+
+        /// The elements that a modification can activate.
+        var activities: [String] {
+            let kinds = ["scope", "serviceTask", "scriptTask", "receiveTask", "callActivity", "eventBasedGateway"]
+            return self.ids.filter { id in !id.contains("-") && kinds.contains { id.hasPrefix($0) } }
+        }
+
+        /// - Parameter file: a new name makes a new version.
+        func resource(_ id: String, file: String, withCalled: Bool = false) -> DeploymentResource {
+            let text = MessageModel.process(id, self.contents) + (withCalled ? self.called : "")
+            return MessageModel.resource(file, processes: text)
+        }
+    }
 
     /// - Parameter isStarted: whether the message `start` starts it.
-    static func resource(_ id: String, seed: UInt64, isPlain: Bool, isStarted: Bool) -> DeploymentResource {
+    static func template(_ id: String, seed: UInt64, isPlain: Bool, isStarted: Bool) -> Template {
         var model = MessageModel(random: SplitMix64(seed: seed), isPlain: isPlain)
         model.calledID = isPlain ? nil : "\(id)-called"
-        model.process(id, start: isStarted ? "<messageEventDefinition messageRef=\"\(Self.start)\"/>" : "", depth: 2)
+        let start = isStarted ? "<messageEventDefinition messageRef=\"\(Self.start)\"/>" : ""
+        let contents = model.processContents(start: start, depth: 2)
+        let ids = model.ids
+        var called = ""
         if let calledID = exchange(&model.calledID, with: nil) {
             model.names = Self.calledNames
-            model.process(calledID, start: "", depth: 1)
+            called = Self.process(calledID, model.processContents(start: "", depth: 1))
         }
+        return Template(contents: contents, called: called, ids: ids)
+    }
+
+    private static func resource(_ file: String, processes: String) -> DeploymentResource {
+        var messages = ""
         for name in Self.names + Self.calledNames {
             for key in ["first", "second"] {
-                model.text += "<message id=\"\(name)-\(key)\" name=\"\(name)\"><extensionElements>"
-                model.text += "<zeebe:subscription correlationKey=\"=\(key)\"/></extensionElements></message>"
+                messages += "<message id=\"\(name)-\(key)\" name=\"\(name)\"><extensionElements>"
+                messages += "<zeebe:subscription correlationKey=\"=\(key)\"/></extensionElements></message>"
             }
         }
         let text = """
             <definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" \
-            xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" targetNamespace="t">\(model.text)\
+            xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" targetNamespace="t">\(processes)\(messages)\
             <message id="\(Self.start)" name="\(Self.start)"/><signal id="\(Self.signal)" name="\(Self.signal)"/>\
             </definitions>
             """
-        return DeploymentResource(name: "\(id).bpmn", content: Array(text.utf8))
+        return DeploymentResource(name: "\(file).bpmn", content: Array(text.utf8))
     }
 
-    private mutating func process(_ id: String, start: String, depth: Int) {
-        self.text += "<process id=\"\(id)\" isExecutable=\"true\">"
+    private static func process(_ id: String, _ contents: String) -> String {
+        "<process id=\"\(id)\" isExecutable=\"true\">\(contents)</process>"
+    }
+
+    private mutating func processContents(start: String, depth: Int) -> String {
         let handled = self.random.next(below: 2) == 0 ? self.messages(1)[0] : nil
         self.contents(start: start, handling: handled, depth: depth, length: depth + 2)
-        self.text += "</process>"
+        return exchange(&self.text, with: "")
     }
 
     /// - Parameter handled: the message of its event sub-process, if it has one.
@@ -158,7 +191,9 @@ struct MessageModel {
 
     private mutating func newID(_ kind: String) -> String {
         self.lastNumber += 1
-        return "\(kind)\(self.lastNumber)"
+        let id = "\(kind)\(self.lastNumber)"
+        self.ids.append(id)
+        return id
     }
 
     private mutating func add(_ kind: String, _ attributes: String = "", inside: String = "") -> String {
@@ -168,6 +203,7 @@ struct MessageModel {
     }
 
     private mutating func connect(_ source: String, _ target: String) {
+        self.ids.append("\(source)-\(target)")
         self.text += "<sequenceFlow id=\"\(source)-\(target)\" sourceRef=\"\(source)\" targetRef=\"\(target)\"/>"
     }
 }

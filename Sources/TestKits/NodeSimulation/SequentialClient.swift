@@ -7,13 +7,20 @@ import Simulation
 /// A client that sends its next command when the last one is acknowledged. Its choices depend only on its seed and on
 /// what it was told, so it does the same in two clusters for as long as they behave alike.
 final class SequentialClient {
-    private static let commands = 70
+    private static let commands = 80
     private static let created = ["one", "two"]
     private static let started = "started"
 
     private unowned let world: NodeWorld
     private var random: SplitMix64
     private let isPlain: Bool
+    /// Whether it migrates to other processes and renames. If not, it uses versions of the same ones.
+    private let changesIDs: Bool
+    private var templates: [String: MessageModel.Template] = [:]
+    /// By the first id of a process: its present id, its latest definition, and an equal process.
+    private var ids: [String: String] = [:]
+    private var definitions: [String: Key] = [:]
+    private var twins: [String: Key] = [:]
     private var lastRequest = 0
     private var number = 0
     /// The newest instance of each process and first correlation key.
@@ -24,32 +31,64 @@ final class SequentialClient {
     private(set) var dialogue: [String] = []
     private(set) var isDone = false
 
-    init(_ world: NodeWorld, seed: UInt64) {
+    init(_ world: NodeWorld, seed: UInt64, changesIDs: Bool) {
         self.world = world
+        self.changesIDs = changesIDs
         self.random = SplitMix64(seed: seed ^ 0x0DE5_0000_C11E_0105)
         self.isPlain = self.random.next(below: 4) == 0
     }
 
     func deploy(_ done: @escaping () -> Void) {
-        let resources = (Self.created + [Self.started]).map { id in
-            MessageModel.resource(id, seed: self.random.next(), isPlain: self.isPlain, isStarted: id == Self.started)
+        var resources: [DeploymentResource] = []
+        for id in Self.created + [Self.started] {
+            let isStarted = id == Self.started
+            let template = MessageModel.template(
+                id,
+                seed: self.random.next(),
+                isPlain: self.isPlain,
+                isStarted: isStarted
+            )
+            self.templates[id] = template
+            resources.append(template.resource(id, file: id, withCalled: true))
+            if !isStarted { resources.append(template.resource("\(id).twin", file: "\(id).twin")) }
         }
-        self.send(.deploy(resources: resources, tenantID: defaultTenantID)) { [unowned self] answer in
-            guard answer.deployment != nil else { return self.world.violation("the deployment came to \(answer)") }
+        self.deploy(resources, retiring: [], done)
+    }
+
+    private func deploy(_ resources: [DeploymentResource], retiring: [String], _ done: @escaping () -> Void) {
+        let command = Command.deploy(resources: resources, tenantID: defaultTenantID, retiring: retiring)
+        self.send(command) { [unowned self] answer in
+            guard let deployment = answer.deployment else {
+                return self.world.violation("the deployment came to \(answer)")
+            }
+            for process in deployment.processes {
+                let first = Self.firstID(of: process.processID)
+                if process.processID.hasSuffix(".twin") {
+                    self.twins[first] = process.definitionKey
+                } else {
+                    self.ids[first] = process.processID
+                    self.definitions[first] = process.definitionKey
+                }
+            }
             done()
         }
     }
+
+    private static func firstID(of processID: String) -> String { String(processID.prefix { $0 != "." && $0 != " " }) }
 
     func next() {
         self.number += 1
         guard self.number <= Self.commands else { return self.activate { [unowned self] in self.isDone = true } }
         let pair = self.random.next(below: 2)
-        switch self.random.next(below: 20) {
+        switch self.random.next(below: 25) {
         case 0...2: self.replace(Self.created[self.random.next(below: 2)], pair: pair)
         case 3: self.publish(MessageModel.start, key: "k0", variables: self.firstVariables(pair: 0))
         case 4...7: self.activate { [unowned self] in self.complete() }
         case 8: self.perform("signal", .broadcastSignal(MessageModel.signal))
         case 9 where self.isPlain: self.suspendOrResume()
+        case 20, 21: self.migrate()
+        case 22, 23: self.modify()
+        case 24: self.rename()
         default:
             let names = MessageModel.names + (self.isPlain ? [] : MessageModel.names + MessageModel.calledNames)
             let key = "k\(self.isPlain || self.random.next(below: 3) > 0 ? pair : pair + 2)"
@@ -72,7 +111,8 @@ final class SequentialClient {
         let name = "\(processID) k\(pair)"
         let create = { [unowned self] in
             let variables = self.firstVariables(pair: pair)
-            let command = Command.CreateInstance(definition: .processID(processID, version: nil), variables: variables)
+            let latest = DefinitionReference.processID(self.ids[processID] ?? processID, version: nil)
+            let command = Command.CreateInstance(definition: latest, variables: variables)
             self.send(.createInstance(command)) { [unowned self] answer in
                 self.instances[name] = answer.createdInstance?.processInstanceKey
                 self.note("create \(name)", answer)
@@ -104,6 +144,42 @@ final class SequentialClient {
         self.perform("suspend \(name)", .suspendInstance(key))
     }
 
+    private func any<Value>(of values: [Value]) -> Value? {
+        values.isEmpty ? nil : values[self.random.next(below: values.count)]
+    }
+
+    private func rename() {
+        guard let first = self.any(of: Self.created + [Self.started]), let template = self.templates[first],
+            let present = self.ids[first]
+        else { return self.next() }
+        let next = "\(first).\(self.number)"
+        let resource = template.resource(self.changesIDs ? next : first, file: next)
+        self.deploy([resource], retiring: self.changesIDs ? [present] : []) { [unowned self] in self.next() }
+    }
+
+    /// To an equal process, or back.
+    private func migrate() {
+        let isToTwin = self.random.next(below: 3) > 0 && self.changesIDs
+        guard let name = self.any(of: self.instances.keys.sorted()), let key = self.instances[name],
+            let template = self.templates[Self.firstID(of: name)],
+            let target = (isToTwin ? self.twins : self.definitions)[Self.firstID(of: name)]
+        else { return self.next() }
+        let mappings = template.ids.map { MappingInstruction($0, to: $0) }
+        self.perform("migrate \(name)", .migrateInstance(key, to: target, mappings))
+    }
+
+    /// Activates an element, and may end another for it.
+    private func modify() {
+        guard let name = self.any(of: self.instances.keys.sorted()), let key = self.instances[name],
+            let activities = self.templates[Self.firstID(of: name)]?.activities, let target = self.any(of: activities)
+        else { return self.next() }
+        let source = self.any(of: self.jobs.filter { $0.processInstanceKey == key })?.elementID
+        let change =
+            source.map { Command.ModifyInstance(move: [MoveInstruction(.element($0), to: target)]) }
+            ?? Command.ModifyInstance(activate: [ActivateInstruction(target)])
+        self.perform("modify \(name) from \(source ?? "nowhere") to \(target)", .modifyInstance(key, change))
+    }
+
     /// Takes all jobs, from each group in turn.
     private func activate(in group: Int = 1, found: [Answer.ActivatedJob] = [], _ done: @escaping () -> Void) {
         guard group <= self.world.options.instanceGroups else {
@@ -126,7 +202,7 @@ final class SequentialClient {
 
     private static func text(of job: Answer.ActivatedJob) -> String {
         let variables = job.variables.entries.map { "\($0.name)=\(String(decoding: $0.value, as: UTF8.self))" }
-        return "\(job.processID) \(job.elementID) \(variables.sorted().joined(separator: " "))"
+        return "\(Self.firstID(of: job.processID)) \(job.elementID) \(variables.sorted().joined(separator: " "))"
     }
 
     private func complete() {
