@@ -256,6 +256,17 @@ class Migration(Case):
         self.assertIn(warning, self.thalweg.cli("migrate", "--process", "m1", *plan, "--dry-run").stdout)
         self.assertIn(warning, self.thalweg.cli("migrate", key, *plan).stderr)
 
+    def test_it_warns_of_a_compensation_outside_regions(self):
+        content = task("book", "n1-book") + task("pay", "n1-pay") + handler("book", "n1-release")
+        content += tag("startEvent", id="start") + flows("start", "book", "pay")
+        self.deploy(process("n1", content), process("n2", content))
+        key = self.start("n1")
+        self.complete(self.job(key, "n1-book"))
+        (target,) = self.search("/v2/process-definitions", processDefinitionId="n2")
+        plan = ["--to", target["processDefinitionKey"], "--map", "pay"]
+        self.assertNotIn("Warning", self.thalweg.cli("migrate", key, *plan, "--map", "book", "--dry-run").stdout)
+        self.assertIn("Warning: 'book' has completed", self.thalweg.cli("migrate", key, *plan).stderr)
+
 
 class Failover(Case):
     def test_an_invalid_answer_is_undone_before_the_next_provider_is_called(self):

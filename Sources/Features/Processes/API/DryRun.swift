@@ -67,8 +67,8 @@ extension Call {
 extension Answer.ChangeForecast {
     fileprivate var warnings: [String] {
         (lostUndo?.elementIDs ?? []).map {
-            "'\($0)' has completed in an open region, whose abort will no longer undo it. To keep that, map it to an "
-                + "activity with a compensation handler"
+            "'\($0)' has completed in an open region or with a compensation handler, and will no longer be undone. To "
+                + "keep that, map it to an activity with a compensation handler"
         }
     }
 }

@@ -72,20 +72,21 @@ extension Compensations {
 }
 
 extension Compensations {
-    /// The completed work that the open regions among these active elements would undo.
-    func undoableWork(inRegionsOf elements: [ElementInstanceRecord]) throws -> [CompensationRecord] {
+    /// The completed work in these active elements that has a handler, or that an open region would undo.
+    func undoableWork(in elements: [ElementInstanceRecord]) throws -> [CompensationRecord] {
         guard let first = elements.first else { return [] }
         let process = try instance(first.processInstanceKey).process
-        var scopes = try elements.filter { element in
-            try scopeChain(element).contains { try state.region($0)?.isActive == true }
-        }.map(\.key)
+        var scopes = try elements.map { element -> (key: Key, isInRegion: Bool) in
+            guard process.regions != nil else { return (element.key, false) }
+            return (element.key, try scopeChain(element).contains { try state.region($0)?.isActive == true })
+        }
         var work: [CompensationRecord] = []
-        while process.regions != nil, let scope = scopes.popLast() {
-            for record in try state.compensations(scope: scope) {
-                scopes.append(record.elementInstanceKey)
+        while let scope = scopes.popLast() {
+            for record in try state.compensations(scope: scope.key) {
+                scopes.append((record.elementInstanceKey, scope.isInRegion))
                 let hasHandler =
                     record.hasHandler && process.model.index(of: record.elementID).map(process.hasHandler) == true
-                if hasHandler || record.calledInstanceKey != nil { work.append(record) }
+                if hasHandler || scope.isInRegion && record.calledInstanceKey != nil { work.append(record) }
             }
         }
         return work

@@ -54,7 +54,7 @@ extension Command.RehearseChange: CommandKind, FieldCoded {
         let instance = try incident.flatMap { try state.incident($0)?.processInstanceKey } ?? key
         let before = try Execution(transaction).placements.activeElements(of: instance).records
         let isMigration = operation.kind == .migrate && transaction.featureLevel >= 4
-        let undoable = isMigration ? try Execution(transaction).compensations.undoableWork(inRegionsOf: before) : []
+        let undoable = isMigration ? try Execution(transaction).compensations.undoableWork(in: before) : []
         try Execution.run(in: transaction, isRehearsal: true) { execution in
             if let modification {
                 try execution.authorization.authorize(modification)
@@ -66,7 +66,7 @@ extension Command.RehearseChange: CommandKind, FieldCoded {
         let after = try Execution(transaction).placements.activeElements(of: instance).records
         var forecast = try Answer.ChangeForecast(from: before, to: after, in: state)
         if !undoable.isEmpty {
-            let kept = Set(try Execution(transaction).compensations.undoableWork(inRegionsOf: after).map(\.key))
+            let kept = Set(try Execution(transaction).compensations.undoableWork(in: after).map(\.key))
             let ids = Set(undoable.filter { !kept.contains($0.key) }.map(\.elementID)).sorted()
             forecast.lostUndo = ids.isEmpty ? nil : .init(elementIDs: Array(ids.prefix(Answer.ChangeForecast.limit)))
         }
@@ -92,7 +92,7 @@ extension Answer {
             }
         }
 
-        /// Completed activities that an open region would undo now, but not after a migration.
+        /// Completed activities that can be undone now, but not after a migration.
         package struct LostUndo: Hashable, Sendable {
             package var elementIDs: [String]
         }
