@@ -261,6 +261,10 @@ class Bindings(TypesCase):
         )
         self.assertEqual((result.returncode, result.stdout.splitlines()[0]), (0, "Compatible with guest@1."))
         self.assertEqual(self.validate("guest", CHILD)["version"], 1)
+        edit = {"operation": "INSERT", "elementId": "extra", "after": "step0"}
+        self.api.call("POST", f"/thalweg/v1/process-instances/{young}/changes", {"reason": "a", "edits": [edit]})
+        report = json.loads(self.impact("guest", ADULT, "--json").stdout)
+        self.assertIn(young, [misfit.get("processInstanceKey") for misfit in report["misfits"]])
 
     def test_compatibility(self):
         text, closed = {"type": "string"}, {"additionalProperties": False}

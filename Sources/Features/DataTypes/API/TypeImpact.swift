@@ -116,7 +116,7 @@ final class TypeImpact {
         }
     }
 
-    /// The latest version of each process, and earlier ones with running instances.
+    /// The latest version of each process, and earlier or private ones with running instances.
     private func findProcesses() async throws {
         let view = View.processDefinition
         var definitions: [(key: Key, id: String, version: Int64)] = []
@@ -128,6 +128,7 @@ final class TypeImpact {
             definitions.append((key, row.text("processDefinitionId", of: view), row.integer("version", of: view) ?? 0))
         }
         let newest = Dictionary(definitions.map { ($0.id, $0.version) }, uniquingKeysWith: max)
+        definitions += try await self.privateVersions()
         let names = self.schemas.keys.map { Array($0.utf8) }
         for (key, id, version) in definitions {
             let request = SearchRequest(view: .processInstance, filter: Self.running(key), limit: 1)
@@ -149,6 +150,23 @@ final class TypeImpact {
             }
             try await self.checkVariables(of: model, key)
         }
+    }
+
+    /// Only the group of its instance has a private version, so the search for definitions does not find it.
+    private func privateVersions() async throws -> [(key: Key, id: String, version: Int64)] {
+        let view = View.processInstance
+        let filter = SearchFilter.all([
+            view.equals("tenantId", .text(self.tenantID)), Self.isRunning,
+            .compare(field: view.position("processDefinitionVersion"), .less, values: [.integer(0)]),
+        ])
+        var found: [(key: Key, id: String, version: Int64)] = []
+        var seen: Set<Key> = []
+        try await self.call.seeingAll.forEachRow(of: view, filter) { row in
+            let key = Key(row.integer("processDefinitionKey", of: view) ?? 0)
+            let version = row.integer("processDefinitionVersion", of: view) ?? 0
+            if seen.insert(key).inserted { found.append((key, row.text("processDefinitionId", of: view), version)) }
+        }
+        return found
     }
 
     private func findServices() async throws {
@@ -222,12 +240,12 @@ final class TypeImpact {
 
     // MARK: Stored values
 
+    private static var isRunning: SearchFilter {
+        .compare(field: View.processInstance.position("state"), .in, values: [.text("ACTIVE"), .text("SUSPENDED")])
+    }
+
     private static func running(_ definition: Key) -> SearchFilter {
-        let view = View.processInstance
-        return .all([
-            view.equals("processDefinitionKey", .key(definition)),
-            .compare(field: view.position("state"), .in, values: [.text("ACTIVE"), .text("SUSPENDED")]),
-        ])
+        .all([View.processInstance.equals("processDefinitionKey", .key(definition)), Self.isRunning])
     }
 
     private func checkVariables(of model: ProcessModel, _ definition: Key) async throws {
