@@ -94,6 +94,25 @@ class Pruning(PruningCase):
         project.commit({})
         self.assertEqual(self.api.send("POST", "/inbound/orders", {})[0], 404)
 
+    def test_a_running_instance_keeps_what_it_will_start_by_a_signal(self):
+        signal, roots = '<signalEventDefinition signalRef="s"/>', '<signal id="s" name="sold"/>'
+        seller = {"a.bpmn": model("seller", "start sell end", user_task("sell"), f'<endEvent id="end">{signal}</endEvent>', roots=roots)}
+
+        def listener(name):
+            return {"b.bpmn": model(name, "heard end", start("heard", signal), roots=roots)}
+
+        project = Project(self, "sales")
+        project.commit(seller | listener("first-name"))
+        key = self.api.call("POST", "/v2/process-instances", {"processDefinitionId": "seller"})["processInstanceKey"]
+        # A successor takes the signal over.
+        project.commit(seller | listener("invoicing"))
+        self.assertEqual(self.api.search("/v2/signal-subscriptions", signalName="sold")[1:], [])
+        self.assertIn("keep process invoicing", project.commit({}))
+        (waiting,) = self.api.search("/v2/user-tasks", processInstanceKey=key)
+        self.api.call("POST", f"/v2/user-tasks/{waiting['userTaskKey']}/completion", {})
+        wait_for("the start", lambda: self.api.search("/v2/process-instances", processDefinitionId="invoicing", state="COMPLETED"))
+        self.assertEqual(project.commit({}), ["delete process invoicing", "delete process seller"])
+
     def test_what_stays_keeps_what_it_names(self):
         library, user = Project(self, "library"), Project(self, "user")
         shared = bundle("called") | bundle("timed") | bundle("unused") | {"a.dmn": decisions("rates", rate=1)}

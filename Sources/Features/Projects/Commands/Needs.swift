@@ -15,12 +15,17 @@ struct Needs {
     static let every = "*"
     static let service = "service"
     static let form = "form"
+    static let signal = "signal"
+    static let message = "message"
 
     private(set) var names: Set<ItemID> = []
     /// Those of the names that may mean an older version.
     private(set) var pinned: Set<ItemID> = []
     /// Whether events start it.
     private(set) var hasStartEvents = false
+    /// The signals and messages that start it, and those that it sends.
+    private(set) var startedBy: Set<ItemID> = []
+    private(set) var sent: Set<ItemID> = []
     /// Bound to the version that was deployed with the model.
     private var bound: Set<ItemID> = []
     /// The kinds of which an expression chooses one.
@@ -125,9 +130,39 @@ struct Needs {
             if element.name == "genericNode" || element["name"] == "thalweg:pool" { computedKinds.insert(Self.service) }
             if Self.isEventStart(element, in: document) { hasStartEvents = true }
         }
+        readEvents(in: document)
         // This job takes the id of a process as an argument.
-        let startsProcesses = names.contains { $0.name == "thalweg:start" || $0.name.hasPrefix("thalweg:start@") }
-        if startsProcesses { addProcessesForWords() }
+        if hasJob("thalweg:start") { addProcessesForWords() }
+    }
+
+    private func hasJob(_ type: String) -> Bool { names.contains { $0.name == type || $0.name.hasPrefix(type + "@") } }
+
+    private mutating func readEvents(in document: XMLDocument) {
+        var declared: [String: String] = [:]
+        for element in document.elements where element.name == Self.signal || element.name == Self.message {
+            declared[element["id"] ?? ""] = element["name"]
+        }
+        for element in document.elements {
+            let kind = element["signalRef"] == nil ? Self.message : Self.signal
+            guard let reference = element[kind + "Ref"]?.split(separator: ":").last,
+                let name = declared[String(reference)]
+            else { continue }
+            let ids = name.hasPrefix("=") ? Self.quotedTexts(in: name) : [name]
+            let owners = [element.name, element.parent.map { document[$0].name } ?? ""]
+            if Self.isEventStart(element, in: document) {
+                startedBy.formUnion(ids.map { ItemID(kind, $0) })
+            } else if owners.contains(where: ["intermediateThrowEvent", "endEvent", "sendTask"].contains) {
+                sent.formUnion((Self.isComputed(name) ? [Self.every] : ids).map { ItemID(kind, $0) })
+            }
+        }
+        guard hasJob("thalweg:message") else { return }
+        sent.formUnion(names.filter { $0.kind == Self.word }.map { ItemID(Self.message, $0.name) })
+    }
+
+    /// Whether it is an expression, other than a string literal.
+    private static func isComputed(_ value: String) -> Bool {
+        let text = quotedTexts(in: value).first ?? ""
+        return value.hasPrefix("=") && value.filter { !$0.isWhitespace } != "=\"\(text.filter { !$0.isWhitespace })\""
     }
 
     private static func isEventStart(_ element: XMLDocument.Element, in document: XMLDocument) -> Bool {
@@ -141,11 +176,8 @@ struct Needs {
     }
 
     private mutating func add(link: String, kind: String, binding: String?) {
-        var found = [link]
-        if link.hasPrefix("=") {
-            found = Self.quotedTexts(in: link)
-            if link.filter({ !$0.isWhitespace }) != "=\"\(found.first ?? "")\"" { computedKinds.insert(kind) }
-        }
+        let found = link.hasPrefix("=") ? Self.quotedTexts(in: link) : [link]
+        if Self.isComputed(link) { computedKinds.insert(kind) }
         let ids = found.map { ItemID(kind, $0) }
         names.formUnion(ids)
         if binding == "versionTag" { pinned.formUnion(ids) }

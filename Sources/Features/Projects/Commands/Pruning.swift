@@ -41,6 +41,7 @@ struct Pruning {
         }
         var usage = try await usageByWhatStays(leftovers)
         let lasting = usage.reasons
+        try await addListeners(among: leftovers, to: &usage)
         let running = try await inventory.tenant.runningDefinitions()
         let ownKeys = Set(leftovers.flatMap { $0.item?.versions.map(\.key) ?? [] })
         for key in running {
@@ -56,6 +57,11 @@ struct Pruning {
         }
         var changes = moved
         for leftover in leftovers {
+            if let event = usage.started[leftover.id] {
+                let reason = "a running instance may start it by the \(event), so its start events stay open"
+                changes.append(Change(keeping: leftover.id, because: reason))
+                continue
+            }
             let isRunning = leftover.item?.versions.contains { running.contains($0.key) } ?? false
             let reason =
                 lasting[leftover.id] ?? (isRunning ? "it has running instances" : leftover.obstacle)
@@ -63,6 +69,20 @@ struct Pruning {
             changes.append(try await change(of: leftover, keptBecause: reason, isLasting: lasting[leftover.id] != nil))
         }
         return changes
+    }
+
+    /// A renamed process is no listener, because its successor takes over its events.
+    private func addListeners(among leftovers: [Leftover], to usage: inout Usage) async throws {
+        var takenOver: Set<ItemID> = []
+        for (resource, ids) in zip(contents.resources, contents.identities) {
+            guard let new = ids.first(where: { $0.kind == ItemID.process && inventory.item($0)?.isRetired != false })
+            else { continue }
+            takenOver.formUnion(Needs(ofFile: resource.stored.content, new).startedBy)
+        }
+        for leftover in leftovers where leftover.id.kind == ItemID.process && leftover.item?.isRetired == false {
+            let events = try await needs(of: leftover).startedBy
+            if events.isDisjoint(with: takenOver) { usage.add(listener: leftover.id, of: events) }
+        }
     }
 
     private func change(of leftover: Leftover, keptBecause reason: String?, isLasting: Bool) async throws -> Change {

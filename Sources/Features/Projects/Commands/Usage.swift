@@ -26,6 +26,8 @@ struct Usage {
 
     /// Why each item is needed, if it is.
     private(set) var reasons: [ItemID: String] = [:]
+    /// The processes that a running instance may start by a signal or a message, with that event.
+    private(set) var started: [ItemID: ItemID] = [:]
     private let inventory: Inventory
     private let wanted: Set<ItemID>
     private let leftovers: Set<ItemID>
@@ -33,6 +35,8 @@ struct Usage {
     /// The nodes that a name stands for, and those of which it may mean an older version.
     private var named: [ItemID: [Int]] = [:]
     private var pinned: [ItemID: [Int]] = [:]
+    /// The events that start processes which the project no longer has.
+    private var listeners: [(event: ItemID, node: Int)] = []
     private var visits: Set<Visit> = []
 
     /// - Parameter services: those that the project's files offer.
@@ -93,13 +97,24 @@ struct Usage {
         )
     }
 
+    /// Lets running instances keep a process that these events start.
+    mutating func add(listener id: ItemID, of events: Set<ItemID>) {
+        guard let node = nodes.firstIndex(where: { $0.id == id }) else { return }
+        listeners += events.sorted().map { (event: $0, node: node) }
+    }
+
     mutating func add(_ first: User) async throws {
         var users = [first]
         while let user = users.popLast() {
             let needs = user.isInstance || user.isLeftover ? user.needs.ofInstance : user.needs
-            let reached: [(Int, Bool)] =
+            var reached: [(Int, Bool)] =
                 needs.names.sorted().flatMap { named[$0] ?? [] }.map { ($0, false) }
                 + needs.pinned.sorted().flatMap { pinned[$0] ?? [] }.map { ($0, true) }
+            for (event, place) in listeners
+            where user.isInstance && !needs.sent.isDisjoint(with: [event, ItemID(event.kind, Needs.every)]) {
+                started[nodes[place].id] = event
+                reached.append((place, false))
+            }
             for (place, isPinned) in reached {
                 let node = nodes[place]
                 // A limit that leaves the folder is meant to be lifted, except for work that is left over with it.
