@@ -53,24 +53,42 @@ struct Replay {
         }
         var processes = Self.newestFirst(definitions.filter { $0.text("state") != "DELETED" })
         let versions = try await session.all("/resource-versions/search", root: APIRequest.ownRoot, where: tenant)
-        var files = Self.newestFirst(
-            versions.filter { $0.member("deletedAt") == nil && $0.text("kind") != "embeddedForm" }
-        )
+        let evaluated = Set(history.events.map { $0.detail("decisionDefinitionKey") })
+        var files =
+            versions.filter { evaluated.contains($0.text("resourceKey")) }
+            + Self.newestFirst(versions.filter { $0.member("deletedAt") == nil && $0.text("kind") != "embeddedForm" })
+        var added: [JSONValue] = []
         while true {
             if let place = processes.firstIndex(where: { isNamed($0.text("processDefinitionId")) }) {
                 try await add(process: processes.remove(at: place))
             } else if let place = files.firstIndex(where: { isNamed($0.text("resourceId")) || isImported($0) }) {
-                let row = files[place]
-                files.removeAll {
-                    $0.text("resourceName") == row.text("resourceName")
-                        || $0.text("resourceId") == row.text("resourceId") && $0.text("kind") == row.text("kind")
-                }
-                let content = try await Tenant(session: session).content(row.text("resourceKey"), kind: "resource")
-                add(content, named: row.text("resourceName"))
+                let row = files.remove(at: place)
+                let parts = Self.parts(ofFileWith: row, among: versions)
+                // One deployment cannot have two versions of anything.
+                if parts.contains(where: { part in added.contains { Self.isSameItem($0, part) } }) { continue }
+                added += parts
+                // A decision has no content of its own.
+                let key = (parts.first { $0.text("kind") != ItemID.decision } ?? row).text("resourceKey")
+                let content = try await Tenant(session: session).content(key, kind: "resource")
+                let name = row.text("resourceName")
+                // A plain file is known by its name, but two files of decisions or forms may have the same one.
+                add(content, named: resources.contains { $0.name == name } ? "\(key)-\(name)" : name)
             } else {
                 return
             }
         }
+    }
+
+    /// The rows of one version of a file: its own, and those of its decisions.
+    private static func parts(ofFileWith row: JSONValue, among versions: [JSONValue]) -> [JSONValue] {
+        guard [ItemID.decision, ItemID.decisionFile].contains(row.text("kind")) else { return [row] }
+        return versions.filter { other in
+            ["deploymentKey", "resourceName"].allSatisfy { other.text($0) == row.text($0) }
+        }
+    }
+
+    private static func isSameItem(_ first: JSONValue, _ second: JSONValue) -> Bool {
+        ["resourceId", "kind"].allSatisfy { first.text($0) == second.text($0) }
     }
 
     private static func newestFirst(_ rows: [JSONValue]) -> [JSONValue] {
