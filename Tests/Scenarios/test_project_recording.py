@@ -5,7 +5,7 @@ import unittest
 
 from change_models import boundary, task, timer
 from harness import LONG, PROJECT, SEED, start_thalweg, wait_for
-from projects import Folder, call, message, model, run_tests, user_task
+from projects import Folder, call, decisions, message, model, run_tests, user_task
 
 MAPPED = '<zeebe:ioMapping><zeebe:output source="=value" target="{}"/></zeebe:ioMapping>'
 LOOP = """<multiInstanceLoopCharacteristics><extensionElements><zeebe:loopCharacteristics inputCollection="=[1, 2, 3]"
@@ -206,6 +206,27 @@ class Recording(unittest.TestCase):
         self.assertIn("'id' holds a value of uuid()", result.stderr)
         self.assertNotIn(awaited, result.stdout)
         self.assertRegex(result.stdout.split("expect:")[1], f"(?s)at: .*given: .?{given}")
+
+    def test_decisions_in_the_versions_that_the_instance_used(self):
+        def rule(name):
+            called = f'<zeebe:calledDecision decisionId="{name}" resultVariable="{name}"/>'
+            return f'<businessRuleTask id="get_{name}"><extensionElements>{called}</extensionElements></businessRuleTask>'
+
+        priced = model("priced", "start get_rate get_fee get_tax end", rule("rate"), rule("fee"), rule("tax"))
+        self.api.deploy({"priced.bpmn": priced, "a.dmn": decisions("rates", rate=1, fee=2)})
+        self.api.deploy({"a.dmn": decisions("taxes", tax=3)})
+        key = self.start("priced")
+        self.api.deploy({"b.dmn": decisions("rates", rate=4, fee=5)})
+        self.assertRegex(self.thalweg.cli("test", "record", key, "--strict").stdout, "rate: 1, fee: 2, tax: 3")
+
+    def test_resolving_a_process_names_the_incidents_of_what_it_called(self):
+        callers = {"top": "middle", "middle": "bottom", "bottom": "missing"}
+        self.api.deploy({f"{a}.bpmn": model(a, "start call end", call("call", b)) for a, b in callers.items()})
+        self.start("top")
+        self.start("bottom")
+        result = self.thalweg.cli("resolve", "--process", "top", "--yes")
+        self.assertRegex(result.stderr, "^Warning: the called process bottom has 1 open incident, .* --process bottom\n$")
+        self.assertEqual(self.thalweg.cli("resolve", "--process", "bottom", "--dry-run").stderr, "")
 
     def test_an_instance_that_a_message_started(self):
         started = self.api.call("POST", "/v2/messages/correlation", {"name": "mail", "variables": {"a": 1}})

@@ -73,7 +73,7 @@ struct ResolveCommand: AsyncParsableCommand {
             Fix the cause first: deploy what was missing, or set a variable with "thalweg variables set". If the \
             incident's job has no retries left, set new ones with --retries. With --process or --state, all open \
             incidents of the matching active instances are resolved after you confirm their number; jobs without \
-            retries then get one.
+            retries then get one. Incidents in called processes are only reported.
 
             Examples:
               thalweg resolve 2251799813685290
@@ -111,6 +111,11 @@ struct ResolveCommand: AsyncParsableCommand {
         try await self.common.perform { session in
             if self.many.isUsed {
                 let change = ManyInstancesChange(path: "incident-resolution", noun: "incidents", result: "resolved")
+                if let processID = self.many.processID {
+                    for line in try await CalledIncidents(session: session).notes(below: processID) {
+                        Console.note(line)
+                    }
+                }
                 return try await session.change(self.many, change, isDryRun: self.isDryRun)
             }
             try await session.forEach(self.keys) { key in
