@@ -1,11 +1,21 @@
 /// An authority's certificate and key in PEM, for a cluster whose nodes issue their own certificates.
 package struct AuthorityPair: Hashable, Codable, Sendable {
+    /// macOS and iOS refuse a server's certificate that spans more than 825 days, even from a private authority.
+    private static let longestSpan: Int64 = 824 * 86_400
+
     package let certificate: String
     private let key: String
 
     package init(clusterID: ClusterIdentifier, validity: Validity) throws(CertificateError) {
         let subject = CertificateSubject(clusterID: clusterID, nodeID: nil)
         try self.init(CertificateRequest(subject: subject, validity: validity), key: try PrivateKey())
+    }
+
+    /// Reads the authority that `thalweg certs create-ca` has made.
+    package init(folder: String, now: Int64) throws(CertificateError) {
+        let authority = try Authority(folder: folder, now: now)
+        self.certificate = String(decoding: try authority.certificate.pem(), as: UTF8.self)
+        self.key = String(decoding: try authority.key.pem(), as: UTF8.self)
     }
 
     private init(_ request: CertificateRequest, key: PrivateKey) throws(CertificateError) {
@@ -23,7 +33,8 @@ package struct AuthorityPair: Hashable, Codable, Sendable {
     }
 
     /// Writes a new key and certificate for a node, unless the folder has a pair that is good for a while: one that
-    /// this authority has signed, that names `hosts`, and that has more than a third of `seconds` left.
+    /// this authority has signed, that names `hosts`, that all clients accept now, and that has more than a third of
+    /// `seconds` left.
     ///
     /// - Parameter hosts: are added to those of the present certificate.
     /// - Returns: whether it has written them.
@@ -38,12 +49,15 @@ package struct AuthorityPair: Hashable, Codable, Sendable {
         let files = CertificateFiles(folder: folder)
         let subject = CertificateSubject(clusterID: own.clusterID, nodeID: node)
         var validity = own.validity
-        // It begins when the authority does, so a clock that is ahead cannot issue one that the others refuse.
-        validity.notAfter = min(max(now, validity.notBefore) + seconds, validity.notAfter)
+        let today = max(now, validity.notBefore)
+        validity.notAfter = min(today + seconds, validity.notAfter)
+        // It begins as early as it may, so that the others accept it even if this clock is months ahead.
+        validity.notBefore = max(validity.notBefore, validity.notAfter - Self.longestSpan)
         let present = try? CertificateFolder.readPair(files)
         let names = present?.certificate.names ?? CertificateNames()
         if let present, !present.isUnfinished, let end = present.certificate.notAfter, names.subject == subject,
             present.certificate.isSigned(by: own.certificate), hosts.allSatisfy(names.hosts.contains),
+            let start = present.certificate.notBefore, start <= today, end - start <= Self.longestSpan,
             end - now > seconds / 3 || end >= validity.notAfter
         {
             return false

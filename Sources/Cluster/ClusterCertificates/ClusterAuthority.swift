@@ -151,7 +151,7 @@ package enum ClusterAuthority {
 }
 
 /// An authority that was read from its folder and may sign.
-private struct Authority {
+struct Authority {
     let certificate: Certificate
     let key: PrivateKey
     let clusterID: ClusterIdentifier

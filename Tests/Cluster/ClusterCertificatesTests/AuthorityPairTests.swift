@@ -24,8 +24,18 @@ import Testing
         let renewals = try [0, 199, 201, 202, 800, 990].map { try certify(day: $0) }
 
         #expect(renewals == [true, false, true, false, true, false])
-        // It was issued by a clock that is far ahead, and is valid all the same.
-        #expect(try CertificateFolder.read(scratch.path).notAfter == now + 1_000 * Self.day)
+        #expect(try CertificateFolder.read(scratch.path, now: now + 990 * Self.day).notAfter == now + 1_000 * Self.day)
+    }
+
+    @Test func `a certificate spans at most 825 days, and a clock that was ahead leaves a valid one`() throws {
+        // The clock of each renewal, and the day on which the result is read.
+        let spans = try [(0, 0), (250, 0), (500, 0), (750, 750), (1, 1)].map { (clock: Int64, day: Int64) in
+            _ = try certify(day: clock)
+            let identity = try CertificateFolder.read(scratch.path, now: now + day * Self.day)
+            return (identity.notAfter - identity.notBefore) / Self.day
+        }
+
+        #expect(spans == [300, 550, 800, 824, 301])
     }
 
     @Test func `a new host or another authority renews it at once, and its hosts stay`() throws {
