@@ -261,6 +261,8 @@ struct ServeCommand: AsyncParsableCommand {
         }
         Self.raiseFileLimit()
         let logger = Logger(level: level) { [logFormat] in LineLogHandler(format: logFormat).log($0) }
+        // The new program reads the options' files as that user.
+        if ServingUser.becomeOwner(of: data, logger: logger) { try RestartInPlace().perform() }
         var configuration = nodeConfiguration(retention, ahead, budget, logger)
         configuration.backups = try backups.settings(data: data, jobFolders: runner.settings.folderPaths)
         configuration.backups?.serveArguments = recordedArguments
