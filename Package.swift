@@ -1033,7 +1033,7 @@ let targets: [Target] = [
         uses: [
             "Alarms", "AlarmsFeature", "Authentication", "ClusterCertificates", "ClusterTransport", "FeatureKit",
             "Gateway", "Hashing", "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "IdentityFeature", "Invitations",
-            "JSON", "Logs", "Node", "Outcomes", "Records", "SetupKeys", "StateMachine", "StateStore",
+            "JSON", "Logs", "Node", "Outcomes", "Records", "SettingLayers", "SetupKeys", "StateMachine", "StateStore",
         ]
     ),
     .library(
@@ -1042,14 +1042,14 @@ let targets: [Target] = [
         .cold,
         uses: [
             "Authentication", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient", "CommandParsing",
-            "Gateway", "Identity", "JSON", "Node", "ProcessKit", "SettingLayers", "SetupKeys",
+            "Gateway", "Identity", "JSON", "Networking", "Node", "ProcessKit", "SettingLayers", "SetupKeys",
         ]
     ),
     .library(
         "Features/Setup/Keys",
         named: "SetupKeys",
         .cold,
-        uses: ["ClusterCertificates", "Encodings", "Encryption", "Hashing"]
+        uses: ["ClusterCertificates", "Encodings", "Encryption", "Hashing", "SettingLayers"]
     ),
     .library("Features/Setup/Model", named: "Invitations", uses: ["Identifiers", "Records", "StateMachine"]),
     .library(

@@ -8,7 +8,7 @@ from machines import Machines
 
 
 class CertificatesGuideTests(unittest.TestCase):
-    def test_it_leads_to_three_voters_and_a_renewed_certificate(self):
+    def test_it_leads_to_three_voters_a_renewed_certificate_and_an_adopted_cluster(self):
         machines = Machines(self.addCleanup, 3)
         single = f"--url http://127.0.0.1:{machines.port}"
         machines.replacements |= {
@@ -25,3 +25,9 @@ class CertificatesGuideTests(unittest.TestCase):
 
         self.assertEqual(machines.run(1, "thalweg cluster members").count("voter"), 3)
         self.assertIn("reloaded the node's certificates", (machines.home(2) / "log").read_text())
+        self.assertIn("Node 3 of cluster", machines.run(3, "thalweg cluster setup --data data"))
+        # That needs the CA's key in use on every member.
+        self.assertIn("know the new CA", machines.run(1, "thalweg cluster replace-ca"))
+        self.assertIn((machines.home(1) / "secrets.key").read_text().strip(), (machines.home(1) / "thalweg.recovery-kit").read_text())
+        machines.run(2, "thalweg certs create-ca --out other")
+        self.assertIn("Correct --ca", machines.run(2, "! thalweg cluster setup --data data --ca other"))

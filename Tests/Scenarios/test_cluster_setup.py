@@ -106,7 +106,7 @@ class Machine:
     def presented(self):
         context = ssl.create_default_context(cafile=self.keys / "ca.pem")
         with context.wrap_socket(socket.create_connection(("127.0.0.1", self.port)), server_hostname="127.0.0.1") as secure:
-            return secure.getpeercert()["serialNumber"]
+            return secure.getpeercert()
 
 
 class SetupTests(unittest.TestCase):
@@ -115,7 +115,8 @@ class SetupTests(unittest.TestCase):
 
     def test_the_life_of_a_cluster(self):
         first, second, third, spare = self.machines(4)
-        report = first.setup("--admin", "ada")
+        common = ["--allow-host", "flow.example.com", "--", "--webhook-allow-network", "10.0.0.0/8", "--base-path", "/flow"]
+        report = first.setup("--admin", "ada", "--site", "north", *common, "--grpc-port", free_port(), "--ftps-public-address", "192.0.2.7")
         token = report["token"]
         self.assertIn("began with --groups 1", first.refusal("--admin", "ada", "--groups", 3))
         first.start().wait_until_ready(report["caFile"])
@@ -135,7 +136,10 @@ class SetupTests(unittest.TestCase):
         for _ in range(2):
             self.assertEqual(second.setup("--join", token)["nodeId"], 2)
         (third.home / "token").write_text(textwrap.fill(token, 70) + "\n")
-        third.setup("--join", "token")
+        joined = third.setup("--join", "token", "--site", "south")
+        copied = ["--allow-host=flow.example.com", "--base-path=/flow", "--webhook-allow-network=10.0.0.0/8"]
+        self.assertEqual(joined["copiedOptions"], copied)
+        self.assertRegex(" ".join(joined["warnings"]), r"--grpc-port \d+ of node 1 is not available.*not copied: --ftps-public-address\.")
         self.assertIn("admitted all", spare.refusal("--join", token))
         self.assertIn("node 2 does not respond", first.run("cluster", "replace-ca").stderr)
         second.start()
@@ -146,16 +150,19 @@ class SetupTests(unittest.TestCase):
         self.assertEqual([node.ask("GET", "/cluster/members")[0] for node in nodes], [401] * 3)
         self.assertIn("ada", third.cli("whoami"))
         self.assertIn(f"node 3 at {third.address}, invited by ada", first.ask("POST", "/v2/audit-logs/search", {}, "ada")[1])
+        self.assertIn(("DNS", "flow.example.com"), second.presented()["subjectAltName"])
         self.check_keys(nodes)
         self.check_replacing_the_ca(nodes)
         self.assertIn("make another token", spare.refusal("--join", token))
+        wait_for("the alarms", lambda: first.alarms("settings-differ") == ["settings-differ:grpc-port", "settings-differ:site"])
 
         third.kill()
         wait_for("the loss", lambda: 3 not in first.roles())
         spare.address = third.address
         token = first.cli("cluster", "invite").strip()
         self.assertIn("add --replace 3", spare.refusal("--join", token))
-        self.assertEqual(spare.setup("--join", token, "--replace", 3)["nodeId"], 4)
+        replacement = spare.setup("--join", token, "--replace", 3)
+        self.assertEqual((replacement["nodeId"], "--site=south" in replacement["copiedOptions"]), (4, True))
         spare.start()
         wait_for("the replacement", lambda: first.roles() == {1: "voter", 2: "voter", 4: "voter"})
 
@@ -201,7 +208,7 @@ class SetupTests(unittest.TestCase):
         self.assertIn("Stop it", old.refusal("--admin", "ada"))
         old.stop()
         options = ["--secrets-key-file", "secrets.key", "--backup-key-file", "backup.key", "--backup-dir", "backups"]
-        options += ["--backup-verify-every", "never", "--history-retention", "400d"]
+        options += ["--backup-verify-every", "never", "--history-retention", "400d", "--allow-host", "flow.example.com"]
         self.assertIn("would refuse", old.refusal("--admin", "ada", "--", "--no-such-option"))
         self.assertIn("would refuse", old.refusal("--admin", "ada", "--", "--history-retention", "4x"))
         self.assertIn("8 to 1024 bytes", old.refusal("--admin", "ada", env=old.environment | {"THALWEG_PASSWORD": "short"}))
@@ -235,6 +242,8 @@ class SetupTests(unittest.TestCase):
         new.start().wait_until_ready(report["caFile"])
 
         self.assertNotEqual(restored["clusterId"], report["clusterId"])
+        self.assertIn(("DNS", "flow.example.com"), new.presented()["subjectAltName"])
+        self.assertIn("not copied: --alarms.", " ".join(restored["warnings"]))
         self.assertEqual(new.get("/cluster/hold")["cause"], "TRIAL")
         new.cli("hold", "lift")
         self.assertIn("ACTIVE", new.cli("instance", instance))
@@ -290,11 +299,37 @@ class SetupTests(unittest.TestCase):
         certificate, key = make_certificate(first.home)
         report = first.setup("--admin", "ada", "--ca-file", certificate, "--", "--tls-cert", certificate, "--tls-key", key)
         first.start().wait_until_ready(certificate)
+        self.assertEqual([report["caFile"], first.setup()["caFile"]], [str(certificate.resolve())] * 2)
 
         self.assertIn("--ca-file", second.refusal("--join", report["token"]))
         self.assertIn("must be a file", second.refusal("--join", report["token"], "--ca-file", "/etc"))
         self.assertEqual(second.setup("--join", report["token"], "--ca-file", certificate)["nodeId"], 2)
         wait_for("the alarm", lambda: "its certificate for clients" in first.run("alarms", "--json").stdout)
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_root_serves_a_folder_as_its_owner(self):
+        (node,) = self.machines(1)
+        node.cli("certs", "create-ca", "--out", "ca")
+        node.cli("certs", "create-node", "--ca", "ca", "--node", 1, "--host", "127.0.0.1", "--out", node.keys)
+        node.cli("cluster", "init", "--data", node.data, "--certs", node.keys, "--members", f"1={node.address}")
+        subprocess.run(["chown", "--recursive", "65534:65534", node.home], check=True)
+        node.start("--port", node.port, "--tls-cert", node.keys / "node.pem", "--tls-key", node.keys / "node.key")
+        node.wait_until_ready().stop()
+
+        self.assertEqual({path.stat().st_uid for path in node.data.rglob("*")}, {65534})
+
+    def test_a_name_with_only_an_ipv6_address(self):
+        (node,) = self.machines(1)
+        (node.home / "hosts").write_text("fd00::7 six.example.com\n")
+        script = "ip link set lo up && ip address add fd00::7/128 dev lo nodad && mount --bind hosts /etc/hosts"
+        isolated = ["unshare", "--map-root-user", "--net", "--mount", "sh", "-c", f'{script} && exec "$@"', "-"]
+        if subprocess.run([*isolated, "true"], cwd=node.home, capture_output=True, check=False).returncode:
+            self.skipTest("needs namespaces with IPv6")
+        options = ["--data", "data", "--address", "six.example.com", "--port", "443", "--admin", "ada"]
+        command = [*isolated, binary_under_test(), "cluster", "setup", *options]
+        subprocess.run(command, cwd=node.home, env=node.environment, stdout=subprocess.DEVNULL, check=True)
+
+        self.assertEqual(json.loads((node.data / "settings/remembered.json").read_text())["options"]["host"], ["::"])
 
 
 if __name__ == "__main__":

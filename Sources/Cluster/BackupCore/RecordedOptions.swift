@@ -86,6 +86,18 @@ package struct RecordedOptions: Sendable {
         }
     }
 
+    /// By the option's name without dashes. A flag has `true` or `false`, and a withheld option has no words.
+    package var words: [String: [String]] {
+        var words: [String: [String]] = [:]
+        for option in options {
+            let isNegated = option[0].hasPrefix("--no-")
+            let name = String(option[0].dropFirst(isNegated ? 5 : 2))
+            words[name, default: []] += option.count > 1 ? Array(option.dropFirst()) : [String(!isNegated)]
+        }
+        for name in withheld { words[String(name.dropFirst(2))] = [] }
+        return words
+    }
+
     /// Whether an option names an S3 bucket.
     var usesBucket: Bool { options.joined().contains { $0.hasPrefix("s3://") } }
 

@@ -56,12 +56,16 @@ extension ClusterSettings {
         DataFolder.noteHolder(lock)
         try FolderSync.settle(folder)
         try DataFolder.writeFormatIfMissing(folder)
-        let text = String(decoding: settings.encoded(), as: UTF8.self) + "\n"
-        try DataFolder.writeDurably(text, to: fileName, in: folder)
+        try settings.save(in: folder)
         try level?.note(in: folder)
         // Best effort: if the parent folder is not writable, an emptied folder will go unnoticed.
         try? settings.owner.keep(of: folder)
         try DataFolder.writeIdentity(folder, cluster: settings.clusterID, node: settings.nodeID, marks: [.cluster])
+    }
+
+    /// Replaces the file atomically. A running node goes on with the settings that it started with.
+    package func save(in folder: String) throws {
+        try DataFolder.writeDurably(encoded() + Array("\n".utf8), to: Self.fileName, in: folder)
     }
 
     var owner: FolderOwner { FolderOwner(clusterID: clusterID, nodeID: nodeID) }

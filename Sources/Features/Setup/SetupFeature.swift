@@ -17,9 +17,8 @@ package struct SetupFeature: Feature {
     package var backupContent: (any BackupContent)? { KeysBackup() }
 
     package func nodeService(on node: NodeContext) throws -> (any NodeService)? {
-        guard let settings = try ClusterSettings.load(folder: node.folder.path),
-            let keyring = try KeyFolder(settings.certificates).keyring()
-        else { return nil }
+        guard let settings = try ClusterSettings.load(folder: node.folder.path) else { return nil }
+        guard let keyring = try KeyFolder(settings.certificates).keyring() else { return KeylessNode() }
         return try KeyKeeper(keyring, settings, on: node)
     }
 

@@ -9,6 +9,9 @@ package struct SavedContext {
         self.context = try ContextFile.load().contexts[name] ?? ClientContext()
     }
 
+    package var isNew: Bool { self.context.url == nil }
+    package var authorityFile: String? { self.context.authorityFile }
+
     package var token: String? {
         get { self.context.token }
         set { self.context.token = newValue }

@@ -10,6 +10,11 @@ extension DataFolder {
         guard (try? Self.readFile("\(path)/\(RecordedOptions.fileName)", limit: bytes.count)) != bytes else { return }
         try Self.writeDurably(bytes, to: RecordedOptions.fileName, in: path)
     }
+
+    /// The options of a folder's last start, or of the node that it was restored from; nil if none were recorded.
+    package static func lastOptions(in folder: String) throws -> [String: [String]]? {
+        try RecordedOptions.load(folder: folder)?.words
+    }
 }
 
 extension RecordedOptions {
@@ -53,6 +58,7 @@ extension RecordedOptions {
             if let recorded = try load() {
                 options = adapted(recorded)
                 try DataFolder.writeDurably(options.environmentFile, to: "thalweg.env", in: folder)
+                try DataFolder.writeDurably(recorded.encoded(), to: fileName, in: folder)
                 report.set("configuration", .string("\(folder)/thalweg.env"))
                 toSupply = options.toSupply
             }

@@ -65,7 +65,7 @@ extension ClusterSettings {
         settings.listen = listen ?? settings.listenAddress(following: own)
         settings.address = own
         try moves.keep(in: folder)
-        try DataFolder.writeDurably(settings.encoded() + Array("\n".utf8), to: fileName, in: folder)
+        try settings.save(in: folder)
         return settings
     }
 

@@ -59,6 +59,7 @@ package struct NodeContext: Sendable {
     package var link: ClusterLink? { base.link }
     /// Including this node; empty for a single server.
     package var members: [NodeID] { link == nil ? [] : Array(groups.membership.configuration.allMembers) }
+    package var isVoter: Bool { groups.membership.configuration.voters.contains(node) }
     /// Whether some member has no vote, as those of a standby site.
     package var hasLearners: Bool { !groups.membership.configuration.learners.isEmpty }
     /// The standby nodes that should follow a group; nil if all its learners are there to stay.

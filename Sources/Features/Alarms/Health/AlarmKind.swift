@@ -127,7 +127,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .objectStore: "Run 'thalweg objects store' on that node, and check the bucket and its credentials."
         case .channelFailing: "Fix the receiver, then try it with 'thalweg alarms test'."
         case .channelsDiffer: "Give every node the same --alarms file and reload them."
-        case .settingsDiffer: "Run 'thalweg settings', and restart the nodes that differ with the same value."
+        case .settingsDiffer: "Give the nodes the same value, with 'thalweg settings' or 'thalweg cluster setup'."
         case .settingsUnusable: "Give the node what it lacks, or change the setting with 'thalweg settings set'."
         case .retentionUnknown: "Set it with 'thalweg settings set', and restart the nodes."
         case .alarmStorm: "Run 'thalweg alarms' and look for the common cause."

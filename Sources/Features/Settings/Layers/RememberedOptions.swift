@@ -11,6 +11,9 @@ package struct RememberedOptions: SettingsFile {
 
     package init() {}
 
+    /// Whether `cluster setup` has written them, which always adds this option.
+    package var isFromSetup: Bool { values["require-cluster"] != nil }
+
     /// Empty if the data folder has none.
     package init(folder: String) throws { self = try Self.load(from: folder) ?? Self() }
 }

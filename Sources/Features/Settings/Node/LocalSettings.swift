@@ -44,6 +44,10 @@ final class LocalSettings: Sendable {
     var report: NodeReport {
         var report = state.withLock { NodeReport(inForce: $0.inForce, layers: $0.layers) }
         report.problem = problem
+        // Whoever configures nodes by hand may want them to differ.
+        if host.start.layers.remembered.isFromSetup {
+            report.claimDuties(layers.values, isVoter: node.isVoter)
+        }
         report.claim(host.secretsKeyID, as: "secrets-key-file")
         if let backups = node.configuration.backups {
             report.claim(backups.keys.first?.id, as: "backup-key-file", scope: backups.directory)

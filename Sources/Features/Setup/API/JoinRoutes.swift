@@ -106,6 +106,7 @@ enum JoinRoutes {
         call.note?.set(description: "node \(node) at \(newcomer.address)\(replaced), invited by \(admitted.invitedBy)")
         let status = await call.backend.status.clusterStatus()
         let groups = max(1, status.groups.count { $0.group != .cluster })
+        let peer = try await keeper.options(forReplacing: newcomer.replaces, among: members)
         // With one group, a standby node is a learner like any other.
         try await enter(newcomer, as: node, among: members, isPlacedStandby: newcomer.isStandby && groups > 1, call)
         var welcome = Welcome(
@@ -116,6 +117,7 @@ enum JoinRoutes {
             invitedBy: admitted.invitedBy,
             keys: await keeper.keys
         )
+        welcome.peer = peer
         if newcomer.hasRunner {
             welcome.runnerToken = try await call.issueToken(for: Welcome.runnerAccount, named: "runner of node \(node)")
         }

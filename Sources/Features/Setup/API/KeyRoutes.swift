@@ -65,7 +65,10 @@ enum KeyRoutes {
 extension Call {
     func keeper() throws(Problem) -> KeyKeeper {
         guard let keeper = services[KeyKeeper.self] else {
-            throw .conflict("This server was not made by 'thalweg cluster setup'. See docs/reference/certificates.md")
+            throw .conflict(
+                "This server was not made by 'thalweg cluster setup'. To adopt a node whose certificates you manage, "
+                    + "run that command there with --ca, and restart the node. See docs/reference/certificates.md"
+            )
         }
         guard isSecure else { throw .conflict("The cluster's keys are handled only over HTTPS") }
         return keeper

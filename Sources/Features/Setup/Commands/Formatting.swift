@@ -7,6 +7,7 @@ import Glibc
 import JSON
 import Node
 import ProcessKit
+import SettingLayers
 import SetupKeys
 
 /// Makes the key folder and the data folder of a node. The data folder's identity is written last, and until then
@@ -39,9 +40,8 @@ struct Formatting {
         warnings += try await machine.asOwner { try checkRestore() }
         try machine.units?.stopNode()
         if singleID != nil, options.data != nil { try requireStopped() }
-        if let obstacle = PortProbe.obstacle(host: serve.host, port: serve.port) {
-            throw SetupFailure("Cannot listen for clients on port \(serve.port): \(obstacle). Choose another --port")
-        }
+        // Otherwise the port may yet become a peer's.
+        if !serve.defaulted.contains("port") || setup.token == nil && kit == nil { try serve.checkPort() }
         let attempt = try await machine.asOwner { try beginAttempt() }
         if let token = setup.token {
             try await join(with: token, attempt: attempt)
@@ -209,12 +209,20 @@ struct Formatting {
             try install(welcome.keys, node: welcome.nodeId)
             try Files.makeFolder(machine.data)
             chmod(machine.data, 0o750)
+            // Only the first response knows the site of a node that it has removed.
+            if try PeerOptions.load(from: machine.data) == nil { try welcome.peer?.save(in: machine.data) }
             if options.standby {
                 unlink(machine.promotionFile)
             } else {
                 try SelfPromotion.request(folder: machine.data)
             }
             try ClusterSettings.initialize(folder: machine.data, settings: settings)
+        }
+        if welcome.runnerToken == nil, machine.units?.hasRunner == true {
+            warnings.append(
+                "This machine's runner was not started, because the cluster has no account "
+                    + "'\(Welcome.runnerAccount)'. See docs/guides/runners.md."
+            )
         }
         self.welcome = welcome
     }

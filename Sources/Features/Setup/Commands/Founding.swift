@@ -27,6 +27,19 @@ struct Founding {
         }
         try context.use(addresses: [server.url], authorityFile: server.authorityFile, user: nil)
         let login = Credentials.bearer(context.token ?? "")
+        if setup.options.ca == nil {
+            try await prepareNewCluster(as: login, report: &report)
+        } else if machine.units?.hasRunner == true {
+            // For machines that join later. The adopted ones keep their runners and options.
+            try await createRunnerAccount(as: login)
+        }
+        try await connection.saveRecoveryKit(as: login) { text in
+            try await machine.asOwner { try ServerConnection.write(kit: text, to: machine.kitFile) }
+        }
+        report.kit = machine.kitFile
+    }
+
+    private func prepareNewCluster(as login: Credentials, report: inout SetupReport) async throws {
         report.warnings += try await shareSettings(as: login)
         if let units = machine.units, units.hasRunner {
             try await createRunnerAccount(as: login)
@@ -38,10 +51,6 @@ struct Founding {
         body["nodes"] = .integer(2)
         report.token = try await send(.own("invitations", body, about: "the invitation"), as: login)["token"]
             .stringValue
-        try await connection.saveRecoveryKit(as: login) { text in
-            try await machine.asOwner { try ServerConnection.write(kit: text, to: machine.kitFile) }
-        }
-        report.kit = machine.kitFile
     }
 
     @discardableResult
@@ -79,7 +88,10 @@ struct Founding {
     private func shareSettings(as login: Credentials) async throws -> [String] {
         var remembered = try RememberedOptions(folder: machine.data)
         let given = remembered.values
-        let items = try await send(Self.settingsRequest(.get, nil), as: login)["items"].arrayValue ?? []
+        // An option of the original node must not replace a setting that was restored.
+        let inherited = try PeerOptions.load(from: machine.data)?.values.filter { given[$0.key] == $0.value } ?? [:]
+        let all = try await send(Self.settingsRequest(.get, nil), as: login)["items"].arrayValue ?? []
+        let items = all.filter { inherited[$0["name"].stringValue ?? ""] == nil }
         let alarms = JSONValue.string("alarms")
         try await share(items.filter { $0["name"] != alarms }, of: given, as: login)
         // The machine asks for logins whatever becomes of the setting.

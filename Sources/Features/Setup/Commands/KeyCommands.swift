@@ -124,6 +124,7 @@ struct ReplaceAuthorityCommand: AsyncParsableCommand {
             "The nodes know the new CA, and still use the old one. \(out) has both.",
             "First give that file to every client, worker, runner, proxy and browser, in place of its CA file.",
             "On the nodes' machines, copy it to \(SystemUnits.runnerAuthorityFile) and restart thalweg-runner.",
+            "Skip both steps if the nodes serve clients with a company's certificate, whose CA stays.",
             "Then switch with: thalweg cluster replace-ca --clients-ready",
         ]
     }

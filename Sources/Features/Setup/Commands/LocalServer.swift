@@ -9,7 +9,7 @@ struct LocalServer {
 
     let machine: Machine
     let serve: MachineOptions
-    /// `--ca-file`.
+    /// `--ca-file`, of this run or an earlier one.
     let otherAuthority: String?
 
     var hasOtherCertificate: Bool { serve.hasOtherCertificate }
@@ -19,8 +19,8 @@ struct LocalServer {
 
     /// Needs neither DNS nor a way back through NAT.
     var localURL: String {
-        let loopback = ["0.0.0.0": "127.0.0.1", "127.0.0.1": "127.0.0.1", "::": "::1"][serve.host]
-        return url(of: (hasOtherCertificate ? nil : loopback) ?? serve.address.host)
+        let own = ["0.0.0.0": "127.0.0.1", "::": "::1"][serve.host] ?? serve.host
+        return url(of: hasOtherCertificate ? serve.address.host : own)
     }
 
     private func url(of host: String) -> String { "https://\(host.contains(":") ? "[\(host)]" : host):\(serve.port)" }

@@ -12,7 +12,7 @@ struct Machine {
     /// Nil with `--data`.
     let units: SystemUnits?
 
-    init(data: String?, keys: String?) throws {
+    init(data: String?, keys: String?, isAdopting: Bool) throws {
         func absolute(_ path: String) -> String { URL(filePath: path).absoluteURL.standardizedFileURL.path }
         let units = data == nil ? try SystemUnits() : nil
         guard let folder = data ?? units?.data, !folder.isEmpty else {
@@ -20,8 +20,10 @@ struct Machine {
         }
         self.units = units
         self.data = absolute(folder)
-        let present = try? ClusterSettings.load(folder: self.data)
-        self.keys = KeyFolder(present?.certificates ?? absolute(keys ?? self.data + ".keys"))
+        var present = (try? ClusterSettings.load(folder: self.data)).map { KeyFolder($0.certificates) }
+        // The folder of hand-made certificates may be read-only for the server.
+        if isAdopting, try present?.keyring() == nil { present = nil }
+        self.keys = present ?? KeyFolder(absolute(keys ?? self.data + ".keys"))
         guard !(self.keys.path + "/").hasPrefix(self.data + "/") else {
             throw ClientFailure.usage("--keys must lie outside the data folder, whose copies must expose no key")
         }

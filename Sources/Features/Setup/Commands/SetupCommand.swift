@@ -24,6 +24,7 @@ struct SetupCommand: AsyncParsableCommand {
               thalweg cluster setup --address node1.example.com --admin ada
               thalweg cluster setup --address node2.example.com --join TOKEN
               thalweg cluster setup --address node3.example.com --join TOKEN --replace 3
+              thalweg cluster setup --ca /root/ca
               thalweg cluster setup --address node1.example.com --admin ada \\
                 --restore /backup/thalweg --kit data.recovery-kit
             """
@@ -33,11 +34,11 @@ struct SetupCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Where other nodes and clients reach this one. The port for nodes is 9301.",
+            "Where other nodes and clients reach this one. The port for nodes is 9301. A node keeps its address.",
             valueName: "host[:port]"
         )
     )
-    var address: String
+    var address: String?
 
     @Option(help: ArgumentHelp("Found the cluster, with this administrator.", valueName: "name"))
     var admin: String?
@@ -45,7 +46,13 @@ struct SetupCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Join with this token, or with the one in this file.", valueName: "token-or-file"))
     var join: String?
 
-    @Option(help: "The port for clients. Default: that of the present server, else 8080.")
+    @Option(
+        help: ArgumentHelp("Adopt a node that was made by hand, with the CA in this folder.", valueName: "folder"),
+        completion: .directory
+    )
+    var ca: String?
+
+    @Option(help: "The port for clients. Default: that of the present server or the other nodes, else 8080.")
     var port: Int?
 
     @Option(
@@ -133,6 +140,7 @@ struct SetupCommand: AsyncParsableCommand {
     func validate() throws {
         let rules = [
             (admin == nil || join == nil, "Pass --admin on the first machine and --join on the others, not both."),
+            (ca == nil || join == nil && kit == nil, "--ca adopts an existing node, so it excludes --join and --kit."),
             (join != nil || !standby && replace.isEmpty, "--standby and --replace require --join."),
             (admin != nil || kit == nil && groups == nil, "--kit and --groups require --admin."),
             (kit != nil || restore == nil, "--restore requires --kit. Without a kit, run 'thalweg restore' first."),
@@ -148,7 +156,8 @@ struct SetupCommand: AsyncParsableCommand {
 
     var restoreTime: Int64? { until.flatMap(UTCTime.seconds).map { $0 * 1_000 } }
 
-    func nodeAddress() throws -> NodeAddress {
+    func nodeAddress() throws -> NodeAddress? {
+        guard let address else { return nil }
         let forms = [address, "\(address):\(Self.nodePort)", "[\(address)]:\(Self.nodePort)"]
         guard let own = forms.compactMap({ NodeAddress($0) }).first, (try? HostName(own.host)) != nil,
             !["0.0.0.0", "::"].contains(own.host)
@@ -167,7 +176,11 @@ struct SetupCommand: AsyncParsableCommand {
         Interrupts.ignoreBrokenPipes()
         do {
             var setup = try Setup(self)
-            try await setup.run()
+            do { try await setup.run() } catch {
+                // They may explain why the node does not start, and a repetition does not find them again.
+                if !isJSON { setup.report.printWarnings() }
+                throw error
+            }
         } catch {
             let failure = error as? ClientFailure ?? .refused("\(error)")
             CommonOptions.report(failure, isJSON: isJSON)

@@ -1,3 +1,4 @@
+import ClusterCertificates
 import CommandLineClient
 import Glibc
 import ProcessKit
@@ -7,8 +8,18 @@ import SetupKeys
 struct SystemUnits {
     /// The runner's user cannot read the node's folders.
     static let runnerAuthorityFile = "/etc/thalweg-ca.pem"
-    private static let nodeFile = "/etc/thalweg/thalweg.env"
+    static let nodeFile = "/etc/thalweg/thalweg.env"
     private static let runnerFile = "/etc/thalweg/runner.env"
+    private static let portsFile = "/etc/systemd/system/thalweg.service.d/low-ports.conf"
+    private static let portsText = """
+        # Written by 'thalweg cluster setup', because the node has a port below 1024.
+        [Service]
+        CapabilityBoundingSet=CAP_NET_BIND_SERVICE
+        AmbientCapabilities=CAP_NET_BIND_SERVICE
+        # In a user namespace, the capability would not apply to the machine's network.
+        PrivateUsers=no
+
+        """
 
     let owner: (user: uid_t, group: gid_t)
     /// As it was before set-up.
@@ -26,6 +37,16 @@ struct SystemUnits {
     var data: String? { node["THALWEG_DATA"] }
     var hasRunner: Bool { Files.exists(Self.runnerFile) }
     var runnerToken: String? { (try? EnvironmentFile(Self.runnerFile))?["THALWEG_TOKEN"] }
+
+    func hasVariable(_ name: String) -> Bool { node[name] != nil }
+
+    /// Whether the unit's sandbox lets the node write to a folder.
+    func mayWrite(to path: String) throws -> Bool {
+        let listed = try CommandResult.of(["systemctl", "show", "--value", "--property=ReadWritePaths", "thalweg"])
+        let folders = listed.output.split(whereSeparator: \.isWhitespace).map { $0.drop { $0 != "/" } }
+        let parts = path.split(separator: "/")
+        return (folders + ["/var/lib/thalweg"]).contains { parts.starts(with: $0.split(separator: "/")) }
+    }
 
     /// The unit's `--host` and `--port`.
     var listenerArguments: [String] {
@@ -58,6 +79,22 @@ struct SystemUnits {
         if !Files.exists(Self.nodeFile + ".before-setup") { try node.save(as: Self.nodeFile + ".before-setup") }
         try file.save(as: Self.nodeFile)
         return true
+    }
+
+    /// Grants or withdraws the permission to listen on ports below 1024.
+    ///
+    /// - Returns: whether the unit has changed.
+    func allowLowPorts(_ isAllowed: Bool) throws -> Bool {
+        let hasChanged = (Files.text(Self.portsFile) == Self.portsText) != isAllowed
+        if hasChanged, isAllowed {
+            try Files.makeFolder("/etc/systemd/system/thalweg.service.d")
+            try CertificateFolder.write(Self.portsText, to: Self.portsFile, isSecret: false)
+        } else if hasChanged {
+            unlink(Self.portsFile)
+        }
+        // An interrupted run may have written the file without this.
+        if hasChanged || isAllowed { try systemctl("daemon-reload") }
+        return hasChanged
     }
 
     func save(runnerToken: String) throws {

@@ -1,5 +1,6 @@
 import Encryption
 import Foundation
+package import SettingLayers
 
 /// All that a machine needs beside the data: the content of a recovery kit, and what a joining node receives.
 package struct ClusterKeys: Codable, Sendable {
@@ -61,6 +62,8 @@ package struct Welcome: Codable, Sendable {
     package let invitedBy: String
     package let keys: ClusterKeys
     package var runnerToken: String?
+    /// Nil from release 0.4.0.
+    package var peer: PeerOptions?
 
     package init(nodeID: UInt64, members: [String], groups: Int, epoch: Int64, invitedBy: String, keys: ClusterKeys) {
         self.nodeId = nodeID

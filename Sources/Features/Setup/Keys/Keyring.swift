@@ -39,6 +39,12 @@ package struct Keyring: Hashable, Codable, Sendable {
         self.certificateSeconds = certificateSeconds
     }
 
+    /// The same on every node that is given this CA.
+    package init(_ authority: AuthorityPair) {
+        authorities = [authority]
+        certificateSeconds = Self.standardSeconds
+    }
+
     private static func newAuthority(_ clusterID: ClusterIdentifier, now: Int64) throws -> AuthorityPair {
         try AuthorityPair(clusterID: clusterID, validity: Validity(now: now, seconds: authoritySeconds))
     }

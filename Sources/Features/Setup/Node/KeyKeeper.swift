@@ -19,7 +19,7 @@ actor KeyKeeper: NodeService {
     nonisolated let settings: ClusterSettings
     /// Whether clients are served with a certificate of another CA.
     nonisolated let hasOtherCertificate: Bool
-    private let node: NodeContext
+    nonisolated let node: NodeContext
     private let folder: KeyFolder
     /// The keyring, and the other keys as the node has loaded them.
     private(set) var keys: ClusterKeys
@@ -189,4 +189,18 @@ private struct OfferKeyring: PeerRequest {
     init(from reader: inout ByteReader, group: GroupID) throws { json = try reader.string() }
 
     func write(to writer: inout ByteWriter) { writer.write(json) }
+}
+
+/// Stands in for the keeper on a node whose certificates are managed by hand, while its cluster is being adopted.
+struct KeylessNode: NodeService {
+    var peerHandlers: [PeerHandler] {
+        [
+            PeerHandler(OfferKeyring.self) { _, incoming in
+                var writer = ByteWriter(reserving: 128)
+                writer.write(false)
+                writer.write("it needs 'thalweg cluster setup --ca FOLDER' and a restart")
+                incoming.reply(writer.bytes)
+            }
+        ]
+    }
 }

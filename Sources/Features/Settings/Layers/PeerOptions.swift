@@ -1,0 +1,40 @@
+import Node
+
+/// What a new node learns of the node that admitted it, or that it was restored from (`docs/internals/security.md`).
+package struct PeerOptions: SettingsFile {
+    package static let fileName = "peer.json"
+    package static let remedy = "Delete it"
+    /// The options that name a place outside the data folder, and how their S3 variables begin.
+    package static let stores = [
+        "backup-dir": "THALWEG_BACKUP_", "lake": "THALWEG_LAKE_", "object-store": "THALWEG_OBJECTS_",
+    ]
+
+    /// For messages, like `node 1`.
+    package let origin: String
+    /// Its command line and remembered options. An option whose value may hold a secret has no words.
+    package var values: [String: [String]]
+    /// The sites of the cluster's voters.
+    package var sites: [String] = []
+    /// Hosts that only its certificate names.
+    package var otherHosts: [String] = []
+    /// The cluster's settings for `stores`.
+    private var locations: [StoredSettings.Entry]
+
+    package init(origin: String, values: [String: [String]], settings: StoredSettings = StoredSettings()) {
+        self.origin = origin
+        self.values = values
+        locations = settings.entries.filter { Self.stores[$0.name] != nil }
+    }
+
+    /// Those of a data folder's last start; nil if it has not recorded them.
+    package init?(origin: String, folder: String) throws {
+        guard let values = try DataFolder.lastOptions(in: folder) else { return nil }
+        self.init(origin: origin, values: values, settings: try StoredSettings.load(from: folder) ?? StoredSettings())
+    }
+
+    /// The value that a node with these options of its own has for one of `stores`.
+    package func location(_ name: String, for own: [String: [String]]) -> String? {
+        let entry = locations.last { $0.name == name && ($0.site == nil || $0.site == own["site"]?.last) }
+        return (entry?.values ?? own[name])?.last
+    }
+}
