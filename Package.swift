@@ -495,7 +495,7 @@ let targets: [Target] = [
             "Authentication", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "BundlesCommands",
             "CBundlesConsole", "CommandLineClient", "Console", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages",
             "Identifiers", "JSON", "Node", "PluginManifest", "PluginStore", "ProcessEngine", "ProcessesCommands",
-            "StateMachine",
+            "ProcessesFeature", "StateMachine",
         ]
     ),
     .library(

@@ -308,6 +308,11 @@ def work_file(site, _):
     return Sample([job["processInstanceKey"], "a"])
 
 
+TRIAL = {"name": "trial.bundle.yaml", "content": "name: trial\nsteps: [{id: a, set: 1}]"}
+simple("/dry-runs", body=TRIAL)
+recipe("/dry-runs/.*")(lambda site, _: Sample([site.post(f"{OWN}/dry-runs", **TRIAL)["processInstanceKey"]]))
+
+
 @recipe(r"/job-logs/parts/\{name}(/text)?")
 def log_part(site, _):
     return Sample([site.admin.call("GET", f"{OWN}/job-logs/parts")["items"][0]["name"]])

@@ -234,6 +234,28 @@ class SQLTests(DatabaseCase):
         job = self.sql(self.maria, query="select :at", parameters={"at": {"timestamp": "2026-02-29T00:00:00Z"}})
         self.assertRegex(job.failure(), "^INVALID.*not a timestamp")
 
+    def test_a_dry_run_only_reads(self):
+        for database in self.all:
+            database.sql("create table tried (id int primary key, name varchar(9))")
+            database.sql("create table tried_copy (id int primary key, name varchar(9))")
+            database.sql("insert into tried values (1, 'a'), (2, null)")
+            at = {"connection": database.name}
+            read = at | {"query": "select * from tried order by id"}
+            copy = at | {"table": "tried_copy"}
+            steps = [
+                {"id": "read", "sql": read},
+                {"id": "write", "sql": at | {"query": "delete from tried returning id"}},
+                {"id": "load", "transform": {"from": read, "to": copy}},
+                {"id": "sync", "sync": {"from": at | {"table": "tried"}, "to": copy}},
+            ]
+            bundle = json.dumps({"name": "tried", "steps": steps})
+            read, write, load, sync = self.thalweg.run_bundle(bundle, "--dry-run")["steps"]
+            self.assertEqual((read["counts"], write["outcome"]), ({"count": 2}, "SKIPPED"), database.name)
+            for step in (load, sync):
+                self.assertEqual(step["targets"][0]["rows"], [{"id": 1, "name": "a"}, {"id": 2, "name": None}])
+            counts = (sync["counts"]["inserted"], database.count("tried"), database.count("tried_copy"))
+            self.assertEqual(counts, (2, 2, 0), database.name)
+
     def test_a_missing_library_names_its_package(self):
         for database, library, package in [(self.postgres, "libpq.so.5", "libpq5"), (self.maria, "libodbc.so.2", "libodbc2")]:
             # The loader stops at the first file with this name.

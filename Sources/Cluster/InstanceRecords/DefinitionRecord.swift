@@ -55,6 +55,13 @@ public struct DefinitionRecord: Hashable, Sendable {
     }
 }
 
+extension DefinitionRecord {
+    /// The `versionTag` of the private version that a bundle's dry run uses.
+    package static let dryRunTag = "dry-run"
+
+    package var isDryRun: Bool { version < 0 && versionTag == Self.dryRunTag }
+}
+
 extension DefinitionRecord: Record {
     public static let version = Index(
         "process_definition_version",
@@ -137,7 +144,8 @@ extension RecordStore {
     package func lastVersion(processID: String, tenantID: String) throws -> Int32 {
         let prefix: [IndexValue] = [.text(processID), .text(tenantID)]
         let last = try rows(DefinitionRecord.self).scan(DefinitionRecord.version, prefix, isReversed: true, limit: 1)
-        return last.first?.version ?? 0
+        // A process that was never deployed may have the private versions of dry runs.
+        return max(last.first?.version ?? 0, 0)
     }
 
     package func latestDefinition(processID: String, tenantID: String) throws -> DefinitionRecord? {

@@ -13,7 +13,7 @@ package import StateMachine
 package struct BundlesFeature: Feature {
     package init() {}
 
-    package var routes: [Route] { BundleRoutes.routes + SyncRoutes.routes }
+    package var routes: [Route] { BundleRoutes.routes + SyncRoutes.routes + DryRunRoutes.routes }
 
     package var commands: Subcommands { bundleCommands }
 

@@ -8,6 +8,11 @@ package struct JobDeclaration: Sendable {
 
     /// Job types are this prefix and the name of a kind.
     package static let typePrefix = "thalweg:"
+    /// All jobs of a dry run have this kind, which runners of earlier releases do not take.
+    package static let dryRunKind = "dry-run"
+    /// The header in which such a job names its real kind.
+    package static let dryRunHeader = "kind"
+    package static let noDryRun = "this kind of step has no dry run"
 
     package let name: String
     package let summary: String
@@ -15,6 +20,8 @@ package struct JobDeclaration: Sendable {
     /// The argument that a bundle step sets when its whole value is a text, and when it is a list.
     package let shorthand: (text: String?, list: String?)
     package let arguments: [JobArgument]
+    /// Whether the kind is a `DryRunJob`.
+    package var hasDryRun = false
 
     package init(
         _ name: String,

@@ -52,7 +52,11 @@ package struct BuiltInJobs: Sendable {
         RemoteFileWatcher.self,
     ]
 
-    package static let declarations = kinds.map { $0.declaration }
+    package static let declarations: [JobDeclaration] = kinds.map { kind in
+        var declaration = kind.declaration
+        declaration.hasDryRun = kind is any DryRunJob.Type
+        return declaration
+    }
 
     /// Further job types under which a kind is taken by runners that allow less than its declaration needs.
     private static let variants: [(name: String, kind: String, needs: JobDeclaration.Allowance?)] = [
@@ -110,6 +114,7 @@ package struct BuiltInJobs: Sendable {
             throw JobFailure.unsupported("The job '\(name)' is not supported by this version of Thalweg")
         }
         let with = try Self.arguments(value, of: kind)
+        let dry = attempt.dryRun == nil ? nil : try Self.admit(kind, toDryRun: with)
         if let cluster, with.namesConnection { attempt.use(try await cluster.namedConnection()) }
         for name in try with.sideConnections() {
             if let cluster { attempt.use(try await cluster.namedConnection(name), named: name) }
@@ -119,7 +124,7 @@ package struct BuiltInJobs: Sendable {
             $0.settings["path"]
         }
         try await cluster?.place(kind.paths(in: value, context.allowances) + databases)
-        let result = try await kind.run(with, context)
+        let result = if let dry { try await dry.dryRun(with, context) } else { try await kind.run(with, context) }
         try attempt.checkWarnings()
         let masked = attempt.masked(result)
         guard masked.serialized().count <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }

@@ -155,7 +155,7 @@ extension Row {
         return .object(object)
     }
 
-    private func json(_ index: Int) -> JSONValue {
+    func json(_ index: Int) -> JSONValue {
         switch cells[index].kind {
         case .null: .null
         case .number: JSONNumber(text: self[index].text).map { .number($0) } ?? .null

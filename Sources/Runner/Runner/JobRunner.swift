@@ -5,6 +5,7 @@ import ConnectorKit
 import FEEL
 import JSON
 import JobKit
+import JobSchema
 import ProcessKit
 import Synchronization
 
@@ -87,6 +88,7 @@ struct JobRunner: Sendable {
     }
 
     private static func work(_ kind: String, type: String, _ jobs: BuiltInJobs) -> LeasedWork.Work {
+        if kind == JobDeclaration.dryRunKind { return .dryRun(jobs) }
         guard let connector = OutboundConnector(rawValue: type) else {
             return .step(kind) { try await jobs.perform(kind, with: $0, $1.attempt, cluster: $1) }
         }

@@ -58,7 +58,9 @@ package struct RunnerSettings: Sendable {
 
     var leaseDuration: Duration { DurationArgument(parsing: self.lease)?.duration ?? .zero }
 
-    var kinds: [String] { BuiltInJobs.names(allowedBy: self.allowances) + self.connectors.map(\.kind) }
+    var kinds: [String] {
+        BuiltInJobs.names(allowedBy: self.allowances) + [JobDeclaration.dryRunKind] + self.connectors.map(\.kind)
+    }
 
     private var connectors: [OutboundConnector] { self.takesConnectors ? OutboundConnector.allCases : [] }
 

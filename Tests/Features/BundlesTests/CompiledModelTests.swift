@@ -31,6 +31,20 @@ import Testing
         #expect(CompiledBundle.source(in: Array(try Self.text("examples/one-task.bpmn").utf8)) == nil)
     }
 
+    @Test func `the model of a dry run reaches nothing but runners that know dry runs`() throws {
+        let plugin = "name: a\nsteps: [{id: hello, acme.hello: {name: Ada}}, {id: b, set: =hello.text}]"
+        let effects = ["<callActivity", "<userTask", "<receiveTask", "thalweg:serviceNode", "<message "]
+        for file in try Self.examples() + [plugin] {
+            let jobs = BuiltInJobs.declarations
+            let bytes = try CompiledBundle.dryRunModel(of: Array(file.utf8), fileName: "a.bundle.yaml", jobs: jobs)
+            let model = String(decoding: bytes, as: UTF8.self)
+            let types = model.components(separatedBy: "<zeebe:taskDefinition type=\"").dropFirst()
+            let found = effects.filter { model.contains($0) } + types.filter { !$0.hasPrefix("thalweg:dry-run") }
+
+            #expect(found.isEmpty, "\(file)")
+        }
+    }
+
     @Test func `the published schema is the one that the program has`() throws {
         let schema = BundleSchema.text(jobs: BuiltInJobs.declarations)
         if ProcessInfo.processInfo.environment["THALWEG_REWRITE_GOLDEN"] == "1" {

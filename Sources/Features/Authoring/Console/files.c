@@ -41,6 +41,9 @@ static const void *const files[] = {
     "assets/editor/draft.mjs", (const unsigned char[]){
 #embed "assets/editor/draft.mjs"
     , 0},
+    "assets/editor/dry-run.mjs", (const unsigned char[]){
+#embed "assets/editor/dry-run.mjs"
+    , 0},
     "assets/editor/feedback.mjs", (const unsigned char[]){
 #embed "assets/editor/feedback.mjs"
     , 0},
@@ -139,6 +142,9 @@ static const void *const files[] = {
     , 0},
     "assets/texts/drafts.mjs", (const unsigned char[]){
 #embed "assets/texts/drafts.mjs"
+    , 0},
+    "assets/texts/dry-run.mjs", (const unsigned char[]){
+#embed "assets/texts/dry-run.mjs"
     , 0},
     "assets/texts/file-editors.mjs", (const unsigned char[]){
 #embed "assets/texts/file-editors.mjs"

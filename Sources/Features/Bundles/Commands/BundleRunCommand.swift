@@ -17,11 +17,16 @@ struct BundleRunCommand: AsyncParsableCommand {
             its steps is printed to standard error. The exit code is 1 if the run stops at an incident, fails or \
             is cancelled, and 4 if the connection to the server is lost. Ctrl-C does not cancel the run.
 
+            A dry run reads the real sources, deploys nothing and writes nothing. It prints what each step would \
+            write: the counts, the first rows, and each column's types and share of nulls.
+
             Examples:
+              thalweg bundle run nightly.bundle.yaml --dry-run
               thalweg bundle run nightly --input day=2027-01-31
               thalweg bundle run nightly.bundle.yaml upload.bundle.yaml --variables @inputs.json --detach
 
-            With --json one document is printed, with processInstanceKey, state, outputs, failure and incidents.
+            With --json one document is printed, with processInstanceKey, state, outputs, failure and incidents. \
+            That of a dry run has processInstanceKey, state, steps and outputs.
             """
     )
 
@@ -42,15 +47,22 @@ struct BundleRunCommand: AsyncParsableCommand {
     @Flag(name: .customLong("detach"), help: "Do not follow the run.")
     var isDetached = false
 
+    @Flag(name: .customLong("dry-run"), help: "Show what the run would write, and change nothing.")
+    var isDryRun = false
+
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
         let looksLikeFile = self.bundle.contains("/") || self.bundle.hasSuffix(".yaml") || self.bundle.hasSuffix(".yml")
         if looksLikeFile || !self.others.isEmpty { _ = try BundleCommand.file(self.bundle) }
+        if self.isDryRun, self.isDetached || !self.others.isEmpty {
+            throw ValidationError("--dry-run takes one bundle and follows it. Leave out --detach and other files.")
+        }
     }
 
     func run() async throws {
         try await self.common.perform { session in
+            guard !self.isDryRun else { return try await self.dryRun(in: session) }
             let (bundle, started) =
                 BundleFile.isNamed(self.bundle)
                 ? try await self.startFile(in: session) : try await self.startDeployed(in: session)
@@ -66,6 +78,20 @@ struct BundleRunCommand: AsyncParsableCommand {
                 throw ClientFailure(code: .unknown, message: "\(failure.message)\n\(advice)", processInstanceKey: key)
             }
         }
+    }
+
+    private func dryRun(in session: Session) async throws {
+        let isFile = BundleFile.isNamed(self.bundle)
+        let name = isFile ? String(self.bundle.split(separator: "/").last ?? "") : self.bundle + ".bundle.yaml"
+        let file =
+            isFile ? try BundleCommand.read(self.bundle) : try await BundleCommand.deployed(self.bundle, in: session)
+        let bundle = try BundleCommand.compile(file, named: isFile ? self.bundle : name)
+        if isFile {
+            let (_, warnings) = try DeployCommand.reviewedForm(of: [self.bundle], tenantID: nil)
+            try StrictOption.report(warnings, isStrict: false)
+        }
+        let variables = try Self.variables(self.inputs, over: try self.variables.load(), of: bundle)
+        try await BundleDryRun(session: session).run(file, named: name, variables: variables)
     }
 
     private func startFile(in session: Session) async throws -> (CompiledBundle, JSONValue) {

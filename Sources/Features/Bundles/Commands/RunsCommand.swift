@@ -66,6 +66,7 @@ struct RunsListCommand: AsyncParsableCommand {
     func run() async throws {
         try await self.common.perform { session in
             var search = SearchRequest.processInstances(processID: self.bundle, state: nil)
+            search.filter["processDefinitionVersionTag"] = JSONValue(members: ["$neq": .string("dry-run")])
             if self.bundle == nil {
                 let names = try await Self.bundleNames(in: session)
                 // An empty list would be no condition, and no process has a space in its id.

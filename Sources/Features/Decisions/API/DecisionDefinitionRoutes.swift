@@ -74,7 +74,8 @@ enum DecisionDefinitionRoutes {
     static let viewRules = [
         ViewRule(.decisionDefinition) { viewer in
             // Runners evaluate decisions for each row of a transform.
-            let isRunner = viewer.access.resources(.work)?.contains { $0.hasPrefix("thalweg:transform") } ?? true
+            let types = ["thalweg:transform", "thalweg:dry-run"]
+            let isRunner = viewer.access.resources(.work)?.contains { types.contains(where: $0.hasPrefix) } ?? true
             return isRunner ? [] : viewer.granted(.readDecision, on: "decisionDefinitionId")
         },
         ViewRule(.decisionRequirements, needs: .readDecisionRequirements, on: "decisionRequirementsId"),

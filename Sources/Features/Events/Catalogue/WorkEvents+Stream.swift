@@ -199,7 +199,9 @@ extension UserTaskChanged: StreamedEvent {
 // MARK: Decisions
 
 extension DecisionEvaluated: StreamedEvent {
-    package func note(in notes: inout EventNotes, _ transaction: Transaction) {
+    package func note(in notes: inout EventNotes, _ transaction: Transaction) throws {
+        let instance = try row.processInstanceKey.flatMap { try transaction.state.processInstance($0) }
+        if let instance, try transaction.state.definition(instance.definitionKey)?.isDryRun == true { return }
         notes.add(owner: EventOwner(tenantID: row.tenantID, resourceID: row.decisionID))
     }
 

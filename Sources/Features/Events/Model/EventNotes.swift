@@ -25,6 +25,8 @@ package struct EventNotes {
     private var lastPlace = 0
     private var owner = EventOwner()
     private var isOwnerWritten = true
+    /// Whether the owner's instance is a dry run. That has no events, so it fires no trigger.
+    private var isDryRun = false
 
     var bytes: [UInt8] { writer.bytes }
 
@@ -70,6 +72,7 @@ package struct EventNotes {
         if owner.instance?.definitionKey != row.definitionKey {
             let definition = try state.definition(row.definitionKey)
             (owner.resourceID, version) = (definition?.processID ?? "", definition?.version ?? 0)
+            isDryRun = definition?.isDryRun == true
         }
         owner.tenantID = row.tenantID
         owner.instance = .init(
@@ -89,6 +92,7 @@ package struct EventNotes {
         _ key: Key?,
         _ ending: EventEnding? = nil
     ) {
+        if isDryRun, owner.instance != nil { return }
         if writer.bytes.isEmpty { writer = ByteWriter(reserving: 256) }
         var flags: UInt8 = isOwnerWritten ? 0 : Flag.owner
         if variant != 0 { flags |= Flag.variant }

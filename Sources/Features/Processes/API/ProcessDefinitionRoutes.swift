@@ -4,8 +4,23 @@ import HTTPMessages
 import ProcessEngine
 
 enum ProcessDefinitionRoutes {
+    private static let notOfDryRun = SearchFilter.any([
+        .compare(field: View.processDefinition.position("version"), .greater, values: [.integer(0)]),
+        .compare(
+            field: View.processDefinition.position("versionTag"),
+            .notEqual,
+            values: [.text(DefinitionRecord.dryRunTag)]
+        ),
+    ])
+
     static let routes: [Route] = [
-        Route.search("/v2/process-definitions/search", .processDefinition, needs: .login, audit: .resource),
+        Route.search(
+            "/v2/process-definitions/search",
+            .processDefinition,
+            within: notOfDryRun,
+            needs: .login,
+            audit: .resource
+        ),
         Route.row(
             "/v2/process-definitions/{processDefinitionKey}",
             .processDefinition,

@@ -114,6 +114,7 @@ extension Reconciler {
             if item.incomplete != nil { outcome.partlyWritten += 1 }
             if let former = item.formerKey { outcome.respelled.insert(former) }
             if isDry { note("\(change) in \(side)", at: main, detail: difference(item), in: &outcome) }
+            if isDry { preview(item, on: side) }
         }
         guard !held.isEmpty, item.incomplete == nil else { return }
         for place in Side.allCases.compactMap(place) where held[place] != nil && !(remains && place == main) {

@@ -85,7 +85,8 @@ struct Definition: Sendable {
         }
         owner = "\(name) in \(try to.required("connection"))"
         let action = try Action(rawValue: with.word("action")) ?? .run
-        self.action = try with.flag("dryRun") && action != .status ? .verify : action
+        let isDry = try with.flag("dryRun") || context.attempt.dryRun != nil
+        self.action = isDry && action != .status ? .verify : action
         let isTwoWay = try with.flag("twoWay")
         self.isTwoWay = isTwoWay
         mode = try with.text("mode").flatMap(Mode.init) ?? (isTwoWay ? .changes : .full)

@@ -62,6 +62,7 @@ final class ODBCSession: DatabaseSession {
         ThreadGroup().start("odbc-watchdog") { [watchdog] in watchdog.watch(attempt) }
         if dialect == .postgres { _ = try execute(SQL(raw: "set timezone = '\(zone.name)'")) }
         if dialect == .mysql { try configureMySQL() }
+        if dialect == .mysql, attempt.dryRun != nil { _ = try execute("set session transaction read only") }
     }
 
     deinit {

@@ -95,6 +95,7 @@ final class PostgresSession: DatabaseSession {
         isPooled = try value("select pg_backend_pid()").integer != Int64(pq.backendPID(handle))
         let settings = ["timezone = '\(zone.name)'"] + Self.trackedSettings + (isPooled ? [] : Self.otherSettings)
         try run(settings.map { "set " + $0 })
+        if attempt.dryRun != nil, !isPooled { try run(["set default_transaction_read_only = on"]) }
     }
 
     private func logIn(_ handle: OpaquePointer) throws {
@@ -169,7 +170,8 @@ final class PostgresSession: DatabaseSession {
     }
 
     func begin(_ mode: TransactionMode) throws {
-        let begin = mode == .write ? "begin" : "begin isolation level repeatable read read only"
+        let begin =
+            mode == .write && attempt.dryRun == nil ? "begin" : "begin isolation level repeatable read read only"
         try run([begin] + (isPooled ? Self.otherSettings.map { "set local " + $0 } : []))
     }
 

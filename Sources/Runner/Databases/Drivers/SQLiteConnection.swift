@@ -30,6 +30,7 @@ package enum SQLiteConnection: ConnectionType, DatabaseType {
         let place = try context.folders.locate(connection.settings["path"] ?? "", isTarget: true).warnIfOutdated(
             context.attempt
         )
+        if context.attempt.dryRun != nil, place.facts == nil { throw JobFailure.file("open", place.path, ENOENT) }
         if let kind = place.facts?.kind, kind != S_IFREG {
             throw JobFailure.file("open", place.path, kind == S_IFLNK ? ELOOP : kind == S_IFDIR ? EISDIR : EINVAL)
         }

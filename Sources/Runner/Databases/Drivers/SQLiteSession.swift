@@ -70,7 +70,8 @@ final class SQLiteSession: DatabaseSession {
 
     init(path: String, _ zone: ConnectionZone, _ attempt: Attempt) throws {
         (self.zone, self.attempt) = (zone, attempt)
-        let flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOFOLLOW | SQLITE_OPEN_NOMUTEX
+        let access = attempt.dryRun == nil ? SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE : SQLITE_OPEN_READONLY
+        let flags = access | SQLITE_OPEN_NOFOLLOW | SQLITE_OPEN_NOMUTEX
         guard sqlite3_open_v2(path, &handle, flags, nil) == SQLITE_OK else { throw failure() }
         sqlite3_limit(handle, SQLITE_LIMIT_LENGTH, Int32(SQLValue.sizeLimit))
         let context = Unmanaged.passUnretained(attempt).toOpaque()
@@ -119,6 +120,8 @@ final class SQLiteSession: DatabaseSession {
         case SQLITE_CONSTRAINT, SQLITE_MISMATCH, SQLITE_TOOBIG: return DatabaseError(.data, message)
         case SQLITE_BUSY, SQLITE_LOCKED, SQLITE_FULL, SQLITE_IOERR, SQLITE_PROTOCOL, SQLITE_NOMEM:
             return DatabaseError(.retryable, message)
+        case SQLITE_READONLY where attempt.dryRun != nil:
+            return DatabaseError(.statement, message, state: DatabaseError.readOnlyState)
         case let code where code == SQLITE_AUTH || message.hasPrefix("not authorized"):
             return JobFailure.notAllowed("SQLite statements cannot use other files or load extensions: \(message)")
         default: return DatabaseError(.statement, message)

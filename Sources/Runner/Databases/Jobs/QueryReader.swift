@@ -16,6 +16,7 @@ package final class QueryReader: RowReader {
     /// - Parameter from: has `connection`, `query` and `parameters`.
     package init(_ from: JobArguments, _ context: JobContext) throws {
         let session = try Database(in: from, context).open()
+        try session.checkInDryRun(from.required("query"))
         let query = SQLText(try from.required("query"), in: session)
         do {
             cursor = try session.stream(query.bound(to: from["parameters"]))

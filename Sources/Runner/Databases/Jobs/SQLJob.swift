@@ -52,7 +52,7 @@ package enum SQLJob: JobRules {
         }
     }
 
-    private static func perform(_ with: JobArguments, in session: any DatabaseSession) throws -> JSONValue {
+    static func perform(_ with: JobArguments, in session: any DatabaseSession) throws -> JSONValue {
         func bound(_ text: String) throws -> SQL {
             try SQLText(text, in: session).bound(to: with["parameters"])
         }

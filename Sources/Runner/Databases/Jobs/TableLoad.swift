@@ -25,6 +25,7 @@ package final class TableLoad {
     private typealias Work = (any DatabaseSession) throws -> JSONValue
     private typealias Refusal = (number: Int, reason: String, input: Row?)
 
+    static let noObject = RowFault("A row for a table must be an object. Build one with 'map'")
     private static let defaultBatchSize = 10_000
     private static let batchBytes = 16 << 20
     /// With a rejects file, the progress holds the reasons for which the database has refused rows.
@@ -56,19 +57,24 @@ package final class TableLoad {
         let tableName = TableName(try to.required("table"))
         let target = try FencedTarget(Database(in: to, context).copyingRows, name: name)
         let table = try target.session.existingTable(tableName)
-        let key = try (to.texts("key") ?? []).map { try table.existingColumn($0).name }
-        guard key.isEmpty || table.isUnique(key) || Set(key) == Set(table.primaryKey) else {
-            throw JobFailure.invalid(
-                "The table \(quoted(tableName.description)) has no primary key or unique index on exactly "
-                    + "\(key.joined(separator: ", ")). Create one, or correct 'with.to.key'"
-            )
-        }
+        let key = try Self.key(to.texts("key") ?? [], of: table, named: tableName)
         try target.session.requireTransactions(for: table.name)
         (self.target, self.table, self.key, attempt) = (target, table, key, context.attempt)
         (dialect, zone) = (target.session.dialect, target.session.zone)
         batchSize = try to.integer("batchSize") ?? Self.defaultBatchSize
         // Without a key, rows that have been committed cannot be written again if the source changes.
         isAtomic = to["atomic"]?.boolValue ?? key.isEmpty
+    }
+
+    static func key(_ names: [String], of table: TableDescription, named tableName: TableName) throws -> [String] {
+        let key = try names.map { try table.existingColumn($0).name }
+        guard key.isEmpty || table.isUnique(key) || Set(key) == Set(table.primaryKey) else {
+            throw JobFailure.invalid(
+                "The table \(quoted(tableName.description)) has no primary key or unique index on exactly "
+                    + "\(key.joined(separator: ", ")). Create one, or correct 'with.to.key'"
+            )
+        }
+        return key
     }
 
     /// - Parameter open: starts the flow from its first row. No earlier flow is left when it is called.
@@ -187,7 +193,7 @@ package final class TableLoad {
     }
 
     private func values(of row: Row) throws -> (values: [SQLValue], writer: TableWriter) {
-        guard row.layout.isObject else { throw RowFault("A row for a table must be an object. Build one with 'map'") }
+        guard row.layout.isObject else { throw Self.noObject }
         let current = try mapping.flatMap { $0.layout === row.layout ? $0 : nil } ?? map(row.layout)
         var values: [SQLValue] = []
         values.reserveCapacity(current.cells.count)
@@ -201,11 +207,17 @@ package final class TableLoad {
     }
 
     private func map(_ layout: Layout) throws -> (layout: Layout, writer: TableWriter, cells: [Int]) {
+        let made = try Self.map(layout, to: table, key: key)
+        mapping = made
+        return made
+    }
+
+    static func map(_ layout: Layout, to table: TableDescription, key: [String]) throws
+        -> (layout: Layout, writer: TableWriter, cells: [Int])
+    {
         let cells = layout.names.indices.filter { table.column(layout.names[$0])?.isComputed != true }
         do {
-            let made = (layout, try TableWriter(table, columns: cells.map { layout.names[$0] }, key: key), cells)
-            mapping = made
-            return made
+            return (layout, try TableWriter(table, columns: cells.map { layout.names[$0] }, key: key), cells)
         } catch let error as DatabaseError {
             // Skipping would drop every row because of one misspelled name.
             throw JobFailure("BAD_ROW", "\(error). Name the columns with 'map'", isFinal: true)

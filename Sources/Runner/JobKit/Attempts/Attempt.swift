@@ -32,6 +32,7 @@ package final class Attempt: Sendable {
         var secrets = SecretMask()
         var hasActed = false
         var moves: [FolderMove] = []
+        var dryRun: DryRun?
     }
 
     /// Milliseconds by a clock that cannot be set, and that goes on while the process is frozen or the machine sleeps.
@@ -128,6 +129,17 @@ package final class Attempt: Sendable {
     package func noteMaskedResult() {
         guard state.withLock({ !exchange(&$0.hasMaskedResult, with: true) }) else { return }
         note("The result contained a credential, which was replaced by ***.")
+    }
+
+    // MARK: Dry runs
+
+    /// Nil unless the work must change nothing outside its run.
+    package var dryRun: DryRun? { state.withLock { $0.dryRun } }
+
+    package func beginDryRun() -> DryRun {
+        let dryRun = DryRun()
+        state.withLock { $0.dryRun = dryRun }
+        return dryRun
     }
 
     // MARK: Placement

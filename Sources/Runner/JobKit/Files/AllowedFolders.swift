@@ -31,8 +31,12 @@ package final class Descriptor: Sendable {
 /// followed, so nothing that happens to the folder meanwhile leads out of it.
 package struct AllowedFolders: Sendable {
     private let roots: [[String]]
+    private let makesFolders: Bool
 
-    package init(_ paths: [String]) { roots = paths.map(Self.names) }
+    package init(_ paths: [String], makesFolders: Bool = true) {
+        roots = paths.map(Self.names)
+        self.makesFolders = makesFolders
+    }
 
     /// Splits by bytes: a slash followed by a combining accent is another character, but the same separator.
     package static func names(in path: String) -> [String] {
@@ -46,7 +50,7 @@ package struct AllowedFolders: Sendable {
     package func locate(_ path: String, isTarget: Bool = false) throws -> FilePlace {
         let (root, names) = try split(path)
         let top = FilePlace(folder: try Descriptor(folder: root), name: ".", path: root)
-        return try top.descend(names, isTarget: isTarget)
+        return try top.descend(names, isTarget: isTarget && makesFolders)
     }
 
     /// The allowed folder of a path, and the names below it. It touches no disk.

@@ -6,8 +6,8 @@ import Glibc
 /// Unlike `FileReplacement`, it never resolves a path. It works in a folder that is already open, so that a link which
 /// appears meanwhile cannot lead a job out of its allowed folders.
 package final class FileDraft: Sendable {
-    /// Uploads the file, and returns the version that it has become.
-    typealias Upload = @Sendable (FileSource, Overwrite) throws -> ObjectPath
+    /// Uploads the file, and returns the name and the path of the version that it has become.
+    typealias Upload = @Sendable (FileSource, Overwrite) throws -> (name: String, path: String)
 
     /// How many earlier attempts are cleaned up after.
     private static let sweptAttempts = 16
@@ -21,6 +21,7 @@ package final class FileDraft: Sendable {
     /// - Parameter role: distinguishes drafts that an attempt has open at the same time.
     package init(for target: FilePlace, _ attempt: Attempt, role: String = "part") throws {
         try attempt.check()
+        guard attempt.dryRun == nil else { throw DryRunSkip("it would write \(quoted(target.path))") }
         func name(_ number: Int) -> String { ".thalweg-\(attempt.jobKey)-\(number).\(role)" }
         // This also fences an earlier attempt that was only frozen: it has nothing left to rename.
         for number in max(0, attempt.number - Self.sweptAttempts)...max(0, attempt.number) {
@@ -33,10 +34,10 @@ package final class FileDraft: Sendable {
         upload = nil
     }
 
-    init(for object: ObjectPath, _ attempt: Attempt, upload: @escaping Upload) throws {
+    init(named name: String, path: String, _ attempt: Attempt, upload: @escaping Upload) throws {
         try attempt.check()
         let scratch = try ScratchFile()
-        let target = FilePlace(folder: scratch.folder, name: object.fileName, path: object.plain)
+        let target = FilePlace(folder: scratch.folder, name: name, path: path)
         (file, self.target, place, self.attempt) = (scratch.file, target, target, attempt)
         self.upload = upload
     }
@@ -61,7 +62,7 @@ package final class FileDraft: Sendable {
         if let upload {
             let content = try FileSource(file, path: target.path, object: nil)
             let stored = try upload(content, overwrite)
-            return (FilePlace(folder: target.folder, name: stored.fileName, path: stored.text), content.size)
+            return (FilePlace(folder: target.folder, name: stored.name, path: stored.path), content.size)
         }
         // What replaces a private file, or is kept beside one, stays private.
         if let old = target.facts, old.kind == S_IFREG { fchmod(file.number, old.st_mode & 0o777) }

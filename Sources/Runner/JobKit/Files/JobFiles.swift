@@ -21,6 +21,7 @@ package struct JobFiles: Sendable {
     ///
     /// - Parameter isReadAgain: whether later jobs will read the same object, so that its copy is worth keeping.
     package func source(_ path: String, isReadAgain: Bool = false) throws -> FileSource {
+        if let written = try standIn(for: path, isReadAgain: isReadAgain) { return written }
         guard let object = try ObjectPath(path) else {
             return try FileSource(folders.locate(path).warnIfOutdated(attempt))
         }
@@ -38,6 +39,7 @@ package struct JobFiles: Sendable {
     ///   - contentType: of an object. By default it follows from the extension.
     package func target(_ path: String, role: String = "part", contentType: String? = nil) throws -> FileDraft {
         if let object = try ObjectPath(path) { return try target(object, contentType: contentType) }
+        if let dryRun = attempt.dryRun { return try draftOfStandIn(for: path, dryRun) }
         return try FileDraft(for: folders.locate(path, isTarget: true).warnIfAway(attempt), attempt, role: role)
     }
 
@@ -47,9 +49,18 @@ package struct JobFiles: Sendable {
         guard object.version == nil else {
             throw JobFailure.invalid("\(quoted(object.text)) names a version, which cannot be written. Leave it out")
         }
+        if let dryRun = attempt.dryRun, !object.isOfRun { return try draftOfStandIn(for: object.plain, dryRun) }
         let objects = try objects
-        return try FileDraft(for: object, attempt) { content, overwrite in
-            try objects.upload(content, as: object, contentType: contentType, timeToLive: timeToLive, overwrite)
+        return try FileDraft(named: object.fileName, path: object.plain, attempt) { content, overwrite in
+            let stored = try objects.upload(
+                content,
+                as: object,
+                contentType: contentType,
+                timeToLive: timeToLive,
+                overwrite
+            )
+            attempt.dryRun?.mention(object.plain, bytes: content.size)
+            return (stored.fileName, stored.text)
         }
     }
 

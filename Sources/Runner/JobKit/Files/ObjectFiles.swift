@@ -134,6 +134,7 @@ package struct ObjectFiles: Sendable {
     /// - Returns: whether it existed.
     @discardableResult
     package func delete(_ object: ObjectPath, sparesOlder: Bool) throws -> Bool {
+        guard attempt.dryRun == nil || object.isOfRun else { return false }
         while let found = try find(object) {
             if sparesOlder, !object.isOfRun, found.isLatest, try hasVersions(before: found.path) {
                 let text =

@@ -39,7 +39,10 @@ extension FileJob {
         for path in try with.texts("paths") ?? [with.required("path")] {
             if let object = try ObjectPath(path) {
                 try write(files.source(path), as: object.fileName)
+            } else if let written = try files.standIn(for: path) {
+                try write(written, as: written.name)
             } else {
+                try files.checkIsListable(path)
                 let source = try files.folders.locate(path).warnIfOutdated(attempt)
                 try add(source, as: AllowedFolders.names(in: source.path).suffix(1))
             }
@@ -51,7 +54,7 @@ extension FileJob {
     func extract() throws -> JSONValue {
         let limit = try with.requiredInteger("maxMegabytes") << 20
         let (source, to) = (try self.source(), try with.required("to"))
-        let folder = try isObject("to") ? nil : place("to", isTarget: true)
+        let folder = try isObject("to") || attempt.dryRun != nil ? nil : place("to", isTarget: true)
         func draft(_ names: [String]) throws -> FileDraft {
             try folder.map { try FileDraft(for: $0.descend(names, isTarget: true), attempt) }
                 ?? files.target(to + (to.hasSuffix("/") ? "" : "/") + names.joined(separator: "/"))

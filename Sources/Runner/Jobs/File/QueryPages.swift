@@ -7,7 +7,6 @@ import Rows
 /// The action `query` of `file`, which a loop over a query is made of (`docs/internals/runners.md`). The query runs
 /// once, so the loop's steps may change its tables. The last page is in the result, and the others are in an object.
 struct QueryPages {
-    private static let collection = "thalweg-loops"
     /// For the object of a loop that never reaches its last page.
     private static let lifetime = Duration.seconds(90 * 86_400)
 
@@ -84,7 +83,7 @@ struct QueryPages {
     }
 
     private func newObject() throws -> FileDraft {
-        let object = ObjectPath(collection: Self.collection, name: "\(context.attempt.jobKey).jsonl")
+        let object = ObjectPath(collection: JobFiles.loopCollection, name: "\(context.attempt.jobKey).jsonl")
         return try context.files.target(object, timeToLive: Self.lifetime)
     }
 }

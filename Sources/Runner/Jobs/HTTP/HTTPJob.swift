@@ -50,7 +50,7 @@ struct HTTPJob {
         if !headers.contains(name: "User-Agent") { headers.add(name: "User-Agent", value: "Thalweg") }
     }
 
-    private static func method(_ with: JobArguments) throws -> String {
+    static func method(_ with: JobArguments) throws -> String {
         let bodies = RequestBody.arguments.filter { with[$0] != nil }
         guard bodies.count <= 1 else {
             throw JobFailure.invalid("A request has one body. Give either '\(bodies[0])' or '\(bodies[1])'")

@@ -55,7 +55,11 @@ struct TransformJob {
         let overwrite = try to.map(Overwrite.init) ?? .replace
         var result = JSONObject()
         let (end, flow): (RowFlow.Position, RowFlow?)
-        if let to, let checkpoint, try Destination(to, attempt) == .table {
+        if let dryRun = attempt.dryRun, let to, try Destination(to, attempt) != .file {
+            let read = try openFlow()
+            try Self.preview(read, to: to, in: dryRun, context)
+            (end, flow) = (read.position, read)
+        } else if let to, let checkpoint, try Destination(to, attempt) == .table {
             let load = try TableLoad(to, context, name: checkpoint.jobName)
             (end, flow) = try load.run(hasRejects: with["rejects"] != nil, openFlow)
             if load.mergedCount > 0 { result.set("merged", .count(load.mergedCount)) }
@@ -67,7 +71,8 @@ struct TransformJob {
             let written = try openFlow()
             let target = try openTarget(to)
             if written.readsXML { target.expectXML() }
-            while try written.next(target.add) {}
+            let add = try Self.previewing(target.add, to: to, context)
+            while try written.next(add) {}
             let query = written.source.reader as? QueryReader
             result = try target.finish(overwrite) { written.columns(ofSource: query?.columns) }
             if query != nil, let rows = result["rows"] {
@@ -170,9 +175,7 @@ struct TransformJob {
     private func openRejects(for source: RowSource, beside to: JobArguments?) throws -> Rejects? {
         guard let path = try with.text("rejects") else { return nil }
         let draft = try files.target(path, role: "rejects")
-        let other = try to?.text("file").map {
-            try ObjectPath($0)?.plain ?? files.folders.locate($0, isTarget: true).path
-        }
+        let other = try to?.text("file").map(files.plain)
         guard other != draft.target.path else {
             throw JobFailure.invalid("'with.rejects' and 'with.to.file' must be different files")
         }

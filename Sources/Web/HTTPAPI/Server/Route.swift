@@ -133,6 +133,7 @@ package struct Route: Sendable {
     package static func search(
         _ pattern: String,
         _ view: View,
+        within: SearchFilter? = nil,
         needs need: RouteNeed,
         audit: RouteAudit = .cluster,
         flags: [String] = [],
@@ -149,7 +150,7 @@ package struct Route: Sendable {
             flags: flags,
             gives: .page(view),
             note: note
-        ) { try await $0.search(view) }
+        ) { try await $0.search(view, within: within) }
     }
 
     /// The row of a view whose key ends the path.

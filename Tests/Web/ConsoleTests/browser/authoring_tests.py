@@ -1,5 +1,6 @@
 """The editors of bundles and models, the tour, and single sign-on."""
 
+import json
 import re
 import subprocess
 import sys
@@ -63,6 +64,25 @@ class EditorTests(BrowserTest):
         press(page, "Deploy and run")
         answer(page, "Deploy and run", count="21")
         self.assertEqual(eventually(lambda: self.node.client.search("variables", name="twice"))[0]["value"], "42")
+
+    def test_a_dry_run_is_shown_beside_its_step(self):
+        node = self.enterContext(Node("--runner"))
+        page = self.open(node, "editor/new-bundle")
+        source = page.get_by_label("Source of the bundle")
+        rows = f"[{{name: {json.dumps(MARKUP)}, count: =count}}, {{name: b}}]"
+        steps = f"  - id: own\n    job: charge\n  - id: rows\n    transform: {{from: {{rows: {rows}}}}}"
+        source.fill(f"name: tried\ninputs: {{count: integer}}\nsteps:\n{steps}")
+        press(page, "Dry run")
+        answer(page, "Dry run", count="21")
+        expect(page.locator(".dry-run")).to_contain_text("The dry run has completed")
+        source.press("Control+End")
+        shown = page.locator(".dry-run details[open]")
+        expect(shown).to_have_attribute("data-step", "rows")
+        expect(shown.get_by_role("row")).to_contain_text([json.dumps(MARKUP, ensure_ascii=False), "50% (1)"])
+        self.look(page, "editor-dry-run")
+        source.press("Enter")
+        expect(page.locator(".dry-run")).to_contain_text("The file has changed since this dry run.")
+        self.assertEqual(node.client.search("process-definitions", processDefinitionId="tried"), [])
 
     def test_a_model_is_drawn_deployed_and_run(self):
         page = self.open(self.node, "editor/new-model")

@@ -436,6 +436,8 @@ def walk():
     assert step("GET /thalweg/v1/lake")["tables"]
     assert b'"isComplete":true' in send(OPERATIONS["GET /thalweg/v1/lake/event-log"].Case()).content
     assert step("POST /thalweg/v1/validation", {"name": "a.bundle.yaml", "content": "steps: 1"})["findings"]
+    trial = step("POST /thalweg/v1/dry-runs", {"name": "a.bundle.yaml", "content": "name: tried\nsteps: [{job: a}]"})
+    assert step("GET /thalweg/v1/dry-runs/{processInstanceKey}", **trial)["steps"]
     step("PUT /thalweg/v1/calendars/{name}", {"workdays": ["MON"], "holidays": [{"easter": 1}]})
     schedule = {"processDefinitionId": "guarded", "cron": "@daily", "timeZone": "UTC", "calendar": "a"}
     step("PUT /thalweg/v1/schedules/{name}", schedule)

@@ -92,7 +92,8 @@ export async function searchRuns(reader, bundles, filter, page) {
     // An empty list would be no condition.
     if (bundles.length === 0) return { items: [], page: { totalItems: 0 } };
     const ids = [...new Set(bundles.map(bundle => bundle.processDefinitionId))];
-    const found = await reader.search(runsPath, { processDefinitionId: { $in: ids }, ...filter }, page);
+    const real = { processDefinitionId: { $in: ids }, processDefinitionVersionTag: { $neq: 'dry-run' } };
+    const found = await reader.search(runsPath, { ...real, ...filter }, page);
     await markFailures(reader, found.items);
     return found;
 }

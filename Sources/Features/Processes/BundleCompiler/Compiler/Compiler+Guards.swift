@@ -12,7 +12,7 @@ extension Compiler {
         if let outputs = root["outputs"] {
             for entry in outputs.entries ?? [] { self.reviewText(entry.value, isLikely: true) }
             self.reviewValues(outputs)
-            body.append(Self.script("_outputs", name: "outputs", sets: "outputs", to: self.value(outputs)))
+            body.append(Self.script("_outputs", name: "outputs", sets: "outputs", to: self.outputs(outputs)))
         }
         if root["timeout"] != nil {
             body = self.subProcess("_steps", name: "steps", body)

@@ -104,6 +104,8 @@ extension Compiler {
         case "steps": return self.sequence(step["steps"])
         case "parallel": return self.branches(of: step, merge: "parallelGateway")
         case "race":
+            self.dryRun?.raceDepth += 1
+            defer { self.dryRun?.raceDepth -= 1 }
             let end = Figure("endEvent", .event, id: step.part("won"), parts: [XMLElement("terminateEventDefinition")])
             let body = self.branches(of: step, merge: "exclusiveGateway").followed(by: Block(end))
             return self.subProcess(step.id, name: step.title ?? "race", body)

@@ -122,6 +122,7 @@ extension Compiler {
         guard let names = self.parsed(source, at: node)?.variableNames else { return formula }
         self.review(source, at: node, expecting: kinds)
         formula.names = Set(names)
+        self.noteRead(formula.names)
         let isPath = source.allSatisfy { $0.isLetter || $0.isNumber || $0 == "_" || $0 == "." }
         let zoned = self.zone?.applied(to: source) ?? source
         // A comment at its end must not take the parenthesis with it.

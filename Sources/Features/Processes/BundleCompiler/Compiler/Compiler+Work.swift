@@ -9,6 +9,7 @@ import JobSchema
 extension Compiler {
     mutating func work(_ step: Step) -> Block {
         guard let node = step[step.action] else { return Block() }
+        if let skipped = self.skipped(step) { return skipped }
         if let job = self.vocabulary.jobs.first(where: { $0.name == step.action }) {
             self.review(job, node, into: step.variable)
             return self.builtIn(job, node, step)
@@ -125,6 +126,11 @@ extension Compiler {
         let type =
             kind == "file"
             ? Self.fileJobType(step["file"] ?? step.node, suffix: suffix) : JobDeclaration.typePrefix + kind + suffix
+        guard self.dryRun == nil else {
+            task.extensions = self.dryRunJob(suffix, with: arguments, into: variable)
+            task.extensions += Self.headers(headers + [(JobDeclaration.dryRunHeader, kind)])
+            return Block(task)
+        }
         task.extensions = self.attempts(of: step, type: type, timeout: nil) + Self.headers(headers)
         let output = variable.map { (target: $0, source: "=result") }
         task.extensions += Self.mappings(inputs: [("with", arguments.attribute)], output: output)

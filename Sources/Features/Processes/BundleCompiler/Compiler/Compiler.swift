@@ -41,6 +41,8 @@ struct Compiler {
     var rowExpressions: Set<[Int]> = []
     var uncheckedJobs: [String] = []
     var localOutputs: [String] = []
+    /// Nil for the model that is deployed.
+    var dryRun: DryRunPlan?
 
     var vocabulary: Vocabulary { self.findings.vocabulary }
 

@@ -1,5 +1,5 @@
 /// Raises incidents.
-struct Incidents: EnginePart, EmitsEvents, UsesTransaction, UsesServiceNodes {
+struct Incidents: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesServiceNodes {
     let core: Core<Self>
 
     /// Raises an incident for a failure. The element keeps its state.
@@ -24,6 +24,8 @@ struct Incidents: EnginePart, EmitsEvents, UsesTransaction, UsesServiceNodes {
             )
         )
         try environment.observer?.incidentRaised(under: owner.rootInstanceKey, in: transaction)
+        // Nobody repairs a dry run, and its incident must not wait for an operator.
+        if try instance(owner.key).process.definition.isDryRun { enqueue(.terminate(owner.key)) }
         if owner.parentInstanceKey != nil {
             try serviceNodes.failOver(afterIncidentAt: record, message: failure.message)
         }

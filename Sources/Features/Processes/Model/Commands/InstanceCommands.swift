@@ -5,7 +5,7 @@ extension EngineCommands {
     static let deployments: [any CommandKind.Type] = [Command.Deploy.self, Command.DeleteResource.self]
 
     static let instances: [any CommandKind.Type] = [
-        Command.CreateInstance.self, Command.CancelInstance.self, Command.SetVariables.self,
+        Command.CreateInstance.self, Command.CancelInstance.self, Command.SetVariables.self, Command.StartDryRun.self,
     ]
 
     static let incidents: [any CommandKind.Type] = [Command.ResolveIncident.self, Command.LiftQuarantine.self]

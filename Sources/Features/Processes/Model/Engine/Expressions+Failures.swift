@@ -75,6 +75,7 @@ extension Expressions {
         if case .literal(let type)? = active.element.job?.type, !type.hasPrefix("thalweg:file-") {
             kind = String(type.drop { $0 != ":" }.dropFirst().prefix { $0 != "@" })
         }
+        if kind == "dry-run" { kind = active.element.job?.headers.first { $0.key == "kind" }?.value ?? kind }
         for failure in failures where failure.kind == .error {
             var subject = "arguments of '\(active.element.id)' have"
             if case .key(let name)? = failure.path.first, case .context(let given) = arguments {

@@ -13,6 +13,12 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         let definition = try wantedDefinition(command.definition, tenantID: command.tenantID)
         // A schedule's run has a request of its own.
         if transaction.request == request { try state.requireNotRetired(definition.key) }
+        return try start(definition, command, request: request)
+    }
+
+    /// The same for any definition, also a private one.
+    func start(_ definition: DefinitionRecord, _ command: Command.CreateInstance, request: RequestID) throws -> Answer?
+    {
         let process = try process(definition.key)
         let placements = try command.startElementIDs.map {
             Placement(

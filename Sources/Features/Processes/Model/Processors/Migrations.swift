@@ -39,6 +39,9 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsB
 
     /// Carries out a plan that has been checked for these active elements.
     func migrate(_ instance: InstanceContext, with records: [ElementInstanceRecord], by plan: MigrationPlan) throws {
+        guard !instance.process.definition.isDryRun else {
+            throw Rejection(.invalidState, "Instance \(instance.key) is a dry run, and cannot become a real one")
+        }
         let definition = plan.target.definition
         try layOut(plan.target)
         let recipient = jointRecipient(of: instance, and: definition)

@@ -10,6 +10,7 @@ import { mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { Deployment } from './deployment.mjs';
+import { askForDryRun } from './dry-run.mjs';
 import { fileKey } from './files.mjs';
 import { companionsOf } from './links.mjs';
 
@@ -104,6 +105,7 @@ export function actions(console, draft) {
     return [
         draft.isChanged && formButton(console, discarding),
         button(t('editor.download'), () => saveFile(draft.text, draft.savedName)),
+        draft.isBundle && button(t('preview.start'), () => askForDryRun(console, draft), { disabled }),
         button(t('editor.deploy'), () => askToDeploy(console, draft), { disabled }),
         mayRun && button(t('editor.run'), () => askToRun(console, draft), { disabled, kind: 'primary' }),
         from && button(t('editor.back'), back, { kind: 'primary' }),

@@ -5,6 +5,7 @@ import { h } from '../element.mjs';
 import { t } from '../text.mjs';
 import { CodeArea } from './code.mjs';
 import { completionsAt } from './completion.mjs';
+import { dryRunCard } from './dry-run.mjs';
 import { changes, findings } from './feedback.mjs';
 import { stepsIn } from './yaml.mjs';
 
@@ -48,6 +49,7 @@ export function bundleView(console, draft) {
             'div',
             null,
             findings(draft, ({ line, column }) => areas.get(draft).goTo(line, column)),
+            dryRunCard(draft, console.local.step),
             changes(console, draft),
         ),
     );

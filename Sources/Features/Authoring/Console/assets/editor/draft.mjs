@@ -16,6 +16,7 @@ const pause = 250;
  * - `report`: the server's last answer about it, and `isChecked` whether that is about the present text
  * - `model`: of a bundle, the diagram of its last valid text
  * - `session`: of all but a bundle, see `History`
+ * - `trial`: of a bundle, its last dry run
  * - `base`: the `key` and `version` of what it was begun from, if that is deployed
  */
 export class Draft {

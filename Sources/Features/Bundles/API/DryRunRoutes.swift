@@ -1,0 +1,190 @@
+import Authentication
+import BPMNModel
+import BPMNParsing
+import BuiltInJobs
+import Bundles
+import Gateway
+import HTTPAPI
+import HTTPMessages
+import Identifiers
+import JSON
+import PluginManifest
+import ProcessEngine
+import ProcessesFeature
+import StateMachine
+
+/// Runs a bundle without deploying it, and without effects (`docs/guides/dry-runs.md`).
+enum DryRunRoutes {
+    /// A report adds up so many executions of steps.
+    private static let previewLimit = 10_000
+    private static let pageSize = 200
+
+    private static let target: Shape = [
+        "name": .text, "note": .text.orNull, "bytes": .integer.orNull, "rowCount": .integer, "rows": [.variables],
+        "columns": [["name": .text, "types": .variables, "nulls": .integer]],
+    ]
+
+    private static let job: Shape = ["elementId": .text, "hasRunner": .boolean]
+
+    private static let step: Shape = [
+        "elementId action": .text, "outcome": .words(["PREVIEWED", "SKIPPED", "STOPPED", "FAILED"]),
+        "reason": .text.orNull, "previewed skipped": .integer, "counts": .variables, "targets": [target],
+        "hasMoreTargets": .boolean, "warnings": [.text],
+    ]
+
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            "/thalweg/v1/dry-runs",
+            "Start a dry run of a bundle",
+            needs: .oneOf([.deploy]),
+            audit: .processInstance.action("CREATE"),
+            takes: ["name": .name, "content": .text, "variables?": .variables, "tenantId?": .tenant],
+            gives: ["processInstanceKey": .key],
+            note: "`name` ends in `.bundle.yaml`. It deploys nothing, and changes nothing outside the run",
+            handler: start
+        ),
+        Route(
+            .GET,
+            "/thalweg/v1/dry-runs/{processInstanceKey}",
+            "Get the report of a dry run",
+            needs: .oneOf([.deploy]),
+            audit: .processInstance,
+            gives: [
+                "processInstanceKey": .key,
+                "state": .words(["RUNNING", "COMPLETED", "STOPPED", "FAILED", "CANCELED"]),
+                "latestJob": job.orNull, "steps": [step],
+                "isTruncated": .boolean, "outputs": .anything,
+            ],
+            note: "`steps` is empty until the run has ended",
+            handler: report
+        ),
+    ]
+
+    @Sendable
+    private static func start(_ call: Call) async throws -> Response {
+        let body = try call.object()
+        let name = try body.requiredString("name")
+        guard BundleFile.isNamed(name) else {
+            throw Problem.invalid("The name \(Problem.quoted(name)) must end in .bundle.yaml")
+        }
+        let file = DeploymentResource(name: name, content: Array(try body.requiredString("content").utf8))
+        let tenantID = try body.tenantID()
+        try await call.checkQuota(of: tenantID, startsInstance: true)
+        let plugins = try await BundleRoutes.plugins(for: [file], call)
+        let model = try await BundleRoutes.inTurn { Result { try Self.compile(file, plugins) } }.get()
+        let command = Command.StartDryRun(model, variables: try body.variables(), tenantID: tenantID)
+        guard let run = try await call.submit(Command(command)).createdInstance else {
+            throw Call.unexpectedAnswer(Command.StartDryRun.name)
+        }
+        call.note?.set(created: run.processInstanceKey, tenantID: tenantID)
+        return .json(JSONValue(members: ["processInstanceKey": .string(run.processInstanceKey.description)]))
+    }
+
+    /// What a deployment would refuse is refused here too.
+    private static func compile(_ file: DeploymentResource, _ plugins: [PluginManifest]) throws(Problem)
+        -> DeploymentResource
+    {
+        let jobs = BuiltInJobs.declarations
+        do {
+            _ = try CompiledBundle.compile(file.content, fileName: file.name, jobs: jobs, plugins: plugins)
+            let model = try CompiledBundle.dryRunModel(of: file.content, fileName: file.name, jobs: jobs)
+            return DeploymentResource(name: file.name, content: model)
+        } catch {
+            throw .invalid(error.description)
+        }
+    }
+
+    /// Whoever may deploy in the tenant may read it, without the permission to read instances.
+    @Sendable
+    private static func report(_ call: Call) async throws -> Response {
+        let key = try call.key("processInstanceKey")
+        let all = call.seeingAll
+        let view = View.processInstance
+        guard let run = try await all.queries({ try await $0.row(view, key: key, consistency: $1) }),
+            run.text("processDefinitionVersionTag", of: view) == DefinitionRecord.dryRunTag,
+            run.integer("processDefinitionVersion", of: view) ?? 0 < 0,
+            call.access?.belongs(to: run.text("tenantId", of: view)) != false
+        else { throw Problem.notFound("There is no dry run with key \(key)") }
+        var report = DryRunReport()
+        var state = "RUNNING"
+        var isTruncated = false
+        var outputs = JSONValue.null
+        if run.integer("endDate", of: view) != nil {
+            isTruncated = try await addPreviews(of: key, to: &report, all)
+            try await addFaults(of: key, to: &report, all)
+            outputs = try await variable("outputs", of: key, all) ?? .null
+            state = report.ending ?? (run.text("state", of: view) == "COMPLETED" ? "COMPLETED" : "CANCELED")
+        }
+        let job = state == "RUNNING" ? try await latestJob(of: key, all) : .null
+        return .json(
+            JSONValue(members: [
+                "processInstanceKey": .string(key.description), "state": .string(state), "latestJob": job,
+                "steps": .array(report.steps), "isTruncated": .bool(isTruncated), "outputs": outputs,
+            ])
+        )
+    }
+
+    private static func search(_ view: View, of run: Key, _ filters: SearchFilter...) -> SearchRequest {
+        SearchRequest(
+            view: view,
+            filter: .all([view.equals("processInstanceKey", .key(run))] + filters),
+            limit: pageSize
+        )
+    }
+
+    private static func value(of variable: ViewRow) -> JSONValue {
+        (try? JSONParser.parse(Array(variable.text("value", of: .variable).utf8))) ?? .null
+    }
+
+    private static func variable(_ name: String, of run: Key, _ call: Call) async throws -> JSONValue? {
+        let view = View.variable
+        let request = search(view, of: run, view.equals("name", .text(name)), view.equals("scopeKey", .key(run)))
+        return try await call.page(request).rows.first.map(value)
+    }
+
+    private static func latestJob(of run: Key, _ call: Call) async throws -> JSONValue {
+        var request = search(.job, of: run)
+        request.sort = [SearchSort(field: View.job.position("jobKey"), isDescending: true)]
+        request.limit = 1
+        guard let job = try await call.page(request).rows.first else { return .null }
+        return JSONValue(members: [
+            "elementId": .string(job.text("elementId", of: .job)),
+            "hasRunner": .bool(!job.text("worker", of: .job).isEmpty),
+        ])
+    }
+
+    /// - Returns: whether there are more than a report takes.
+    private static func addPreviews(of run: Key, to report: inout DryRunReport, _ call: Call) async throws -> Bool {
+        let elements = View.elementInstance
+        var request = search(.variable, of: run, View.variable.equals("name", .text(DryRunReport.variable)))
+        for _ in 0..<previewLimit / pageSize {
+            let rows = try await call.page(request).rows
+            guard let last = rows.last else { return false }
+            let scopes = rows.map { $0.values[View.variable.position("scopeKey")] }
+            let owners = search(elements, of: run, .compare(field: 0, .in, values: scopes))
+            let ids = try await call.page(owners).rows.map { ($0.values[0], $0.text("elementId", of: elements)) }
+            let idsByKey = Dictionary(ids) { first, _ in first }
+            for (row, scope) in zip(rows, scopes) { report.add(value(of: row), at: idsByKey[scope] ?? "") }
+            guard rows.count == pageSize else { return false }
+            request.position = .after([last.values[0]])
+        }
+        return try await !call.page(request).rows.isEmpty
+    }
+
+    private static func addFaults(of run: Key, to report: inout DryRunReport, _ call: Call) async throws {
+        let view = View.failedExpression
+        for row in try await call.page(search(view, of: run)).rows {
+            let parts = ["place", "expression", "reason"].map { row.text($0, of: view) }.filter { !$0.isEmpty }
+            let text = "An expression has failed, and gave null: " + parts.joined(separator: ": ")
+            report.warn(text, at: row.text("elementId", of: view))
+        }
+        for row in try await call.page(search(.incident, of: run)).rows {
+            report.end(at: row.text("elementId", of: .incident), with: row.text("errorMessage", of: .incident))
+        }
+        if let failure = try await variable("_failure", of: run, call)?.objectValue {
+            let parts = ["code", "message"].compactMap { failure[$0]?.stringValue }.filter { !$0.isEmpty }
+            report.end(at: failure["step"]?.stringValue ?? "", with: parts.joined(separator: ": "))
+        }
+    }
+}

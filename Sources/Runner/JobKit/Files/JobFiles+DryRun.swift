@@ -1,0 +1,77 @@
+import Hashing
+
+/// In a dry run, a file of the run stands in for each file or object that a job writes, and later jobs read that one.
+extension JobFiles {
+    /// The collection of the objects that loops keep for themselves.
+    package static let loopCollection = "thalweg-loops"
+
+    /// One spelling for each file or object, without a version. It touches no disk.
+    package func plain(_ path: String) throws -> String {
+        if let object = try ObjectPath(path) { return object.plain }
+        let (root, names) = try folders.split(path)
+        return AllowedFolders.plain(([root] + names).joined(separator: "/"))
+    }
+
+    /// What an earlier job of this dry run has written in place of a file or object; nil if there is nothing.
+    package func standIn(for path: String, isReadAgain: Bool = false) throws -> FileSource? {
+        guard attempt.dryRun != nil else { return nil }
+        let object = try ObjectPath(path)
+        guard object?.isOfRun != true, let found = try objects.find(Self.standIn(of: plain(path))) else { return nil }
+        // A version that existed before the run.
+        if let object, object.version != nil, object.key != found.path.key { return nil }
+        let copy = try source(found.path.text, isReadAgain: isReadAgain)
+        return try FileSource(copy.file, path: plain(path), object: object?.pinned(like: found.path))
+    }
+
+    /// Refuses to list a folder that lacks the files which this dry run has not really written.
+    package func checkIsListable(_ folder: String) throws {
+        guard attempt.dryRun != nil, try objects.find(Self.standIn(of: plain(folder) + "/")) != nil else { return }
+        throw DryRunSkip("it would find files in \(quoted(folder)) that the dry run has not written there")
+    }
+
+    func draftOfStandIn(for path: String, _ dryRun: DryRun) throws -> FileDraft {
+        let wanted = try plain(path)
+        return try FileDraft(named: Self.name(of: wanted), path: wanted, attempt) { content, overwrite in
+            let free = try overwrite.candidates(for: wanted).first { try overwrite == .replace || !exists($0) }
+            guard let free else { throw overwrite.refusal(of: wanted) }
+            let stored = try store(content, as: free)
+            let object = try ObjectPath(free)
+            if object == nil { try markFolder(of: free) }
+            if object?.collection != Self.loopCollection {
+                dryRun.mention(wanted, note: free == wanted ? nil : "It would be named \(free).", bytes: content.size)
+            }
+            return (Self.name(of: free), object?.pinned(like: stored).text ?? free)
+        }
+    }
+
+    private func exists(_ path: String) throws -> Bool {
+        if try objects.find(Self.standIn(of: path)) != nil { return true }
+        if let object = try ObjectPath(path) { return try objects.find(object) != nil }
+        return (try? folders.locate(path))?.facts != nil
+    }
+
+    private func markFolder(of path: String) throws {
+        let folder = AllowedFolders.plain(AllowedFolders.names(in: path).dropLast().joined(separator: "/")) + "/"
+        guard try objects.find(Self.standIn(of: folder)) == nil else { return }
+        let mark = try ScratchFile()
+        try mark.write(Array(folder.utf8))
+        _ = try store(mark.source(), as: folder)
+    }
+
+    private func store(_ content: FileSource, as path: String) throws -> ObjectPath {
+        try objects.upload(content, as: Self.standIn(of: path), contentType: nil, timeToLive: nil, .replace)
+    }
+
+    private static func name(of path: String) -> String { AllowedFolders.names(in: path).last ?? path }
+
+    private static func standIn(of path: String) -> ObjectPath {
+        let name = "dry-run/" + Digest.hexadecimal(Digest.of(Array(path.utf8)))
+        return ObjectPath(collection: ObjectPath.workCollection, name: name)
+    }
+}
+
+extension ObjectPath {
+    fileprivate func pinned(like other: ObjectPath) -> ObjectPath {
+        ObjectPath(collection: collection, name: name, version: other.version, key: other.key)
+    }
+}
