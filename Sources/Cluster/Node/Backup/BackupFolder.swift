@@ -1,6 +1,7 @@
 import BackupCore
 import ClusterCertificates
 import Identifiers
+import StateMachine
 
 /// A complete backup, in a folder or a bucket. All calls block.
 ///
@@ -10,6 +11,7 @@ import Identifiers
 /// <group>/            the group's snapshot: state.db and history-*.db
 /// log/00000001 ...    the archived log
 /// log-added/ ...      its continuation once groups were added
+/// log-level-5/ ...    its continuation once the feature level has risen, which earlier releases must not replay
 /// objects/ ...        the files of features: see `BackupContent`
 /// ```
 struct BackupFolder: Sendable {
@@ -22,6 +24,7 @@ struct BackupFolder: Sendable {
     /// Separate from `log`, because earlier releases reject a chunk with more groups than the manifest. They cannot
     /// read a backup in pieces at all, so that has only `log`.
     private static let addedLogName = "log-added"
+    private static let levelLogPrefix = "log-level-"
 
     let files: BackupFiles
     let manifest: BackupManifest
@@ -65,29 +68,45 @@ struct BackupFolder: Sendable {
         String(repeating: "0", count: max(0, 8 - String(number).count)) + String(number)
     }
 
-    static func chunkFile(_ number: Int64, isAdded: Bool = false) -> String {
-        "\(isAdded ? addedLogName : "log")/\(chunkName(number))"
+    static func chunkFile(_ number: Int64, isAdded: Bool = false, level: FeatureLevel? = nil) -> String {
+        "\(level.map(logName) ?? (isAdded ? addedLogName : "log"))/\(chunkName(number))"
     }
 
-    func lastChunkNumber() throws -> Int64 {
-        let folders = files.isInPieces ? ["log"] : ["log", Self.addedLogName]
+    private static func logName(at level: FeatureLevel) -> String { "\(levelLogPrefix)\(level)" }
+
+    /// The feature levels that the cluster has risen to while its log was archived here.
+    func laterLevels() throws -> [FeatureLevel] {
+        try files.storage.folders(in: name).filter { $0.hasPrefix(Self.levelLogPrefix) }
+            .compactMap { UInt32($0.dropFirst(Self.levelLogPrefix.count)) }.map { FeatureLevel($0) }
+    }
+
+    /// - Parameter supported: leaves out the log of higher feature levels.
+    func lastChunkNumber(upTo supported: FeatureLevel = FeatureLevel(.max)) throws -> Int64 {
+        var folders = files.isInPieces ? ["log"] : ["log", Self.addedLogName]
+        folders += try laterLevels().filter { $0 <= supported }.map(Self.logName)
         let names = try folders.flatMap { try files.storage.list("\(name)/\($0)") }
         return max(1, manifest.chunkCount, names.compactMap { Int64($0) }.max() ?? 0)
     }
 
     func chunk(_ number: Int64) throws -> LogChunk {
         for isAdded in files.isInPieces ? [false] : [true, false] {
-            let file = Self.chunkFile(number, isAdded: isAdded)
-            guard let bytes = try files.read(file, limit: LogChunk.byteLimit) else { continue }
-            return try Self.decode("\(path)/\(file)") {
-                let chunk = try LogChunk(decoding: bytes)
-                guard chunk.backup == manifest.id, chunk.number == number else {
-                    throw NodeFailure("The file is not part \(number) of this backup's log")
-                }
-                return chunk
-            }
+            if let chunk = try chunk(number, in: Self.chunkFile(number, isAdded: isAdded)) { return chunk }
+        }
+        for level in try laterLevels() {
+            if let chunk = try chunk(number, in: Self.chunkFile(number, level: level)) { return chunk }
         }
         throw files.missing(Self.chunkFile(number))
+    }
+
+    private func chunk(_ number: Int64, in file: String) throws -> LogChunk? {
+        guard let bytes = try files.read(file, limit: LogChunk.byteLimit) else { return nil }
+        return try Self.decode("\(path)/\(file)") {
+            let chunk = try LogChunk(decoding: bytes)
+            guard chunk.backup == manifest.id, chunk.number == number else {
+                throw NodeFailure("The file is not part \(number) of this backup's log")
+            }
+            return chunk
+        }
     }
 
     /// The chunks from the first to `last`.

@@ -116,6 +116,34 @@ struct BackupRepository: Sendable {
         return backup
     }
 
+    /// What else at this location is newer than the chosen backup, or may be, oldest first. For the location of one
+    /// backup, that is in the folder around it.
+    func passedOver(for chosen: BackupFolder) -> [(path: String, time: WallTime?, reason: String)] {
+        let names = ((try? storage.names()) ?? []).filter { $0 != chosen.name && !$0.hasSuffix(".partial") }
+        let earliest = BackupFolder.name(at: chosen.manifest.time, node: NodeID(0))
+        var found: [(path: String, time: WallTime?, reason: String)] = []
+        for name in names.sorted() {
+            do {
+                let other = try open(name).manifest
+                guard other.time > chosen.manifest.time else { continue }
+                if other.clusterID != chosen.manifest.clusterID {
+                    found.append((storage.root + name, other.time, "it belongs to cluster \(other.clusterID)"))
+                } else if other.epoch < chosen.manifest.epoch {
+                    found.append((storage.root + name, other.time, "it was taken at the old site after a takeover"))
+                } else {
+                    found.append((storage.root + name, other.time, "it was taken at \(other.time.text)"))
+                }
+            } catch {
+                // Only the name tells the time of one that cannot be read, and a renamed one may have any.
+                let isRenamed = access("\(storage.root)\(name)/\(BackupFolder.manifestName)", F_OK) == 0
+                guard BackupFolder.isName(name) ? name > earliest : isRenamed && only == nil
+                else { continue }
+                found.append((storage.root + name, nil, "it cannot be read: \(error)"))
+            }
+        }
+        return found.sorted { $0.time ?? .max < $1.time ?? .max }
+    }
+
     /// Several nodes may write here. Of the newest backup of each, takes the one whose log reaches furthest.
     private static func furthest(of backups: [BackupFolder], limit: WallTime) throws -> BackupFolder? {
         var nodes: Set<UInt64> = []

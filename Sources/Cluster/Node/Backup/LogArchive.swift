@@ -2,6 +2,7 @@ import BackupCore
 import Identifiers
 import RaftCore
 import ReplicaCore
+import StateMachine
 
 /// Copies the logs of all groups into a backup, one round at a time.
 struct LogArchive: Sendable {
@@ -21,6 +22,11 @@ struct LogArchive: Sendable {
     var content: ContentBackup?
     /// How many groups have a snapshot in the backup. While this is nil, an added group breaks the archive.
     var snapshotCount: Int?
+
+    /// The feature level that the cluster has risen to since the backup; nil if it has not.
+    var laterLevel: FeatureLevel?
+    /// Whether the entries are searched for such a rise.
+    var expectsRise = false
 
     /// False to take what this node has applied, without waiting for a quorum.
     var confirms = true
@@ -125,8 +131,25 @@ struct LogArchive: Sendable {
     }
 
     private mutating func write(_ chunk: LogChunk) async throws {
-        let file = BackupFolder.chunkFile(chunk.number, isAdded: hasAddedGroups && !files.isInPieces)
+        try await noteRise(in: chunk)
+        let file = BackupFolder.chunkFile(chunk.number, isAdded: hasAddedGroups && !files.isInPieces, level: laterLevel)
         try await offload { [files] in try files.write(chunk.encoded(), to: file) }
         next = chunk.successor
+    }
+
+    private mutating func noteRise(in chunk: LogChunk) async throws {
+        let catalogue = access.base.configuration.catalogue
+        guard expectsRise, laterLevel ?? .first < catalogue.featureLevel else { return }
+        laterLevel = try await offload { [laterLevel] in
+            let replay = EntryReplay(catalogue: catalogue)
+            var highest = laterLevel
+            for entry in chunk.runs.flatMap(\.entries) {
+                // An entry that cannot be decoded is void, or is reported by the backup's verification.
+                try? replay.visitEvents(of: entry) { event in
+                    if case .featureLevel(let level)? = event.content.notice { highest = max(highest ?? level, level) }
+                }
+            }
+            return highest
+        }
     }
 }

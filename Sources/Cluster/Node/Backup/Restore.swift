@@ -53,7 +53,8 @@ package enum Restore {
     ) throws -> [UInt8] {
         let data = "\(scratch)/thalweg-verify-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
         defer { try? FileManager.default.removeItem(atPath: data) }
-        let backup = try BackupRepository(path, keys: keys).choose(until: nil)
+        let repository = try BackupRepository(path, keys: keys)
+        let backup = try repository.choose(until: nil)
         let target = try RestoreTarget(path: data, installation)
         let restored = try RollForward(
             backup,
@@ -65,6 +66,7 @@ package enum Restore {
         )
         var report = restored.report
         report.set("backup", .string(backup.path))
+        report.set("passedOver", passedOver(in: repository, by: restored))
         progress("saving")
         try target.finish(restored.groups, as: nil, noting: &report)
         _ = try backup.options()
@@ -127,6 +129,7 @@ package enum Restore {
         }
         var report = restored.report
         report.set("backup", .string(backup.path))
+        report.set("passedOver", passedOver(in: repository, by: restored))
         progress("reading the log of the lost period")
         let lost = LostPeriod(after: restored, effects)
         progress("saving")
@@ -143,6 +146,14 @@ package enum Restore {
             noting: &report
         )
         return JSONValue.object(report).serialized()
+    }
+
+    private static func passedOver(in repository: BackupRepository, by restored: RollForward) -> JSONValue {
+        .array(
+            repository.passedOver(for: restored.backup).map {
+                JSONValue(members: ["backup": .string($0.path), "reason": .string($0.reason)])
+            }
+        )
     }
 
     /// Requires a new cluster id, so that returning nodes of the old cluster cannot connect.

@@ -32,6 +32,8 @@ struct RollForward {
     private(set) var lostObjects: [MissingItem] = []
     /// Everything acknowledged before this time is restored.
     private(set) var time: WallTime
+    /// The feature level at which the rest of the archived log was written, if this version cannot replay that.
+    private var unsupportedLevel: FeatureLevel?
     private var chunkCount: Int64 = 0
 
     /// - Parameters:
@@ -89,7 +91,7 @@ struct RollForward {
     private mutating func survey(until: WallTime?, data: String) throws -> [GroupID: ClosedRange<LogIndex>] {
         var ends = groups.map(\.position.appliedIndex)
         let limit = until ?? .max
-        let last = try backup.lastChunkNumber()
+        let last = try backup.lastChunkNumber(upTo: installation.catalogue.featureLevel)
         let chunks = backup.chunks(through: last)
         for number in 1...last {
             let isExtension = number > backup.manifest.chunkCount
@@ -125,6 +127,14 @@ struct RollForward {
                 }
             }
             (chunkCount, time) = (number, max(time, chunk.time))
+        }
+        let levels = try backup.laterLevels()
+        if time < limit { unsupportedLevel = levels.filter { $0 > installation.catalogue.featureLevel }.min() }
+        if until != nil, let unsupportedLevel {
+            throw NodeFailure(
+                "After \(time.text) the cluster rose to feature level \(unsupportedLevel), which this version does not "
+                    + "support. Leave out --until, or restore with the newer version"
+            )
         }
         if let until, time < until {
             throw NodeFailure(
@@ -229,6 +239,7 @@ struct RollForward {
         var report = JSONObject()
         report.set("oldClusterId", .string(backup.manifest.clusterID))
         report.set("until", .time(time))
+        if let unsupportedLevel { report.set("endsBeforeFeatureLevel", .whole(unsupportedLevel.rawValue)) }
         report.set("groups", .array(rows))
         report.set("lostObjects", .array(lostObjects.map { .string($0.name) }))
         return report

@@ -1,3 +1,4 @@
+import ClusterAdminCommands
 import CommandLineClient
 import CommandParsing
 import FileStores
@@ -67,13 +68,13 @@ final class RecoveryOutput: Sendable {
 
     /// Prints the result of a trial restore.
     func verified(_ report: [UInt8]) throws {
-        try show(report) { ["\($0.text("backup")) is intact.", Self.reach($0), ""] + groupLines($0) }
+        try show(report) { ["\($0.text("backup")) is intact."] + Self.reach($0) + [""] + groupLines($0) }
     }
 
     /// Prints the result of a restore, and what to do next.
     func restored(_ report: [UInt8], authority: String?) throws {
         try show(report) { report in
-            let head = ["Restored \(report.text("backup")).", Self.reach(report)] + Self.holdLines(report) + [""]
+            let head = ["Restored \(report.text("backup"))."] + Self.reach(report) + Self.holdLines(report) + [""]
             return head + groupLines(report) + Self.lostLines(report["lostPeriod"])
                 + NextSteps(report: report, authority: authority).lines
         }
@@ -179,8 +180,18 @@ final class RecoveryOutput: Sendable {
         return table.lines(fitting: terminal.width) + (lost.isEmpty ? [] : warning + lost.prefix(20).map { "  " + $0 })
     }
 
-    private static func reach(_ report: JSONValue) -> String {
-        "It has everything acknowledged before \(report.text("until"))."
+    private static func reach(_ report: JSONValue) -> [String] {
+        var lines = ["It has everything acknowledged before \(report.text("until"))."]
+        if let level = report["endsBeforeFeatureLevel"].int64Value {
+            lines.append(
+                "Then the cluster rose to feature level \(level). Only a newer version restores what followed."
+            )
+        }
+        let newer = report["passedOver"].arrayValue ?? []
+        lines += newer.suffix(5).reversed().map {
+            TerminalText.sanitized("Passed over the newer backup \($0.text("backup")): \($0.text("reason")).")
+        }
+        return lines + (newer.count > 5 ? ["Passed over \(newer.count - 5) more; --json lists them."] : [])
     }
 
     private static func holdLines(_ report: JSONValue) -> [String] {

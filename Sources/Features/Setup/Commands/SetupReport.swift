@@ -66,6 +66,13 @@ struct SetupReport {
             "Restored \(text(restore["backup"])), with everything acknowledged before \(text(restore["until"])).",
             "What happened outside the cluster since is not undone: see 'After a restore' in docs/guides/backup.md.",
         ]
+        if let newer = restore["passedOver"].arrayValue, let newest = newer.last {
+            let others = newer.count > 1 ? " and \(newer.count - 1) more" : ""
+            lines.append("Passed over the newer backup \(text(newest["backup"]))\(others): \(text(newest["reason"])).")
+        }
+        if let level = restore["endsBeforeFeatureLevel"].int64Value {
+            lines.append("Only a newer version restores what followed the rise to feature level \(level).")
+        }
         if restore["hold"].stringValue == "TRIAL" {
             lines.append("This is a trial: the cluster does nothing outside until 'thalweg hold lift'.")
         }

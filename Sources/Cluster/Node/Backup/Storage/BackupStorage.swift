@@ -14,6 +14,8 @@ protocol BackupStorage: Sendable {
     func read(_ path: String, limit: Int) throws -> [UInt8]?
     /// The files of a folder; none if it is missing.
     func list(_ folder: String) throws -> [String]
+    /// The names of a backup's subfolders, and perhaps of its files.
+    func folders(in backup: String) throws -> [String]
 
     /// Starts a backup.
     ///

@@ -58,6 +58,7 @@ final class BucketStorage: BackupStorage {
     }
 
     func list(_ folder: String) throws -> [String] { try store.list(folder) }
+    func folders(in backup: String) throws -> [String] { try store.folders(backup) }
 
     // MARK: Writing
 

@@ -38,6 +38,8 @@ final class FolderStorage: BackupStorage {
         access(root + folder, F_OK) != 0 && errno == ENOENT ? [] : try DataFolder.names(in: root + folder)
     }
 
+    func folders(in backup: String) throws -> [String] { try list(backup) }
+
     func begin(_ name: String) throws -> String {
         try make(root + partial)
         return partial
