@@ -324,6 +324,7 @@ let targets: [Target] = [
             "PEM", "ProcessKit", "StorageFiles", "Suggestions",
         ]
     ),
+    .library("Client/SelfRestart", .cold, uses: ["Hashing", "ProcessKit"]),
     .library("Client/ResourceFiles", uses: ["CommandLineClient", "TextFiles"]),
     .tests(
         "Client/CommandLineClientTests",
@@ -398,7 +399,7 @@ let targets: [Target] = [
         uses: [
             "BuiltInJobs", "CommandLineClient", "CommandParsing", "ConnectorKit", "FEEL", "Hashing", "JobKit",
             "JobSchema", "JSON", "OutboundHTTP", "PEM", "PluginHost", "PluginManifest", "ProcessKit", "Rows",
-            "StorageFiles", "TimeZones",
+            "SelfRestart", "StorageFiles", "TimeZones",
         ]
     ),
     .library("Runner/Templates", uses: ["FEEL", "JobKit", "JobSchema", "JSON"]),
@@ -543,7 +544,7 @@ let targets: [Target] = [
         .cold,
         uses: [
             "ClusterCertificates", "CommandLineClient", "CommandParsing", "Gateway", "HTTPAPI", "JSON", "Logs", "Node",
-            "ProcessKit", "SettingLayers", "StateMachine", "StateStore", "StorageFiles",
+            "ProcessKit", "RestartCommands", "SettingLayers", "StateMachine", "StateStore", "StorageFiles",
         ]
     ),
     .clang("Features/ClusterAdmin/Console", named: "CClusterAdminConsole", exclude: ["assets"]),
@@ -613,10 +614,17 @@ let targets: [Target] = [
         named: "DrillsFeature",
         .cold,
         uses: [
-            "Alarms", "AlarmsFeature", "CDrillsConsole", "ClusterTransport", "CommandParsing", "Console", "DrillsModel",
-            "FeatureKit", "Gateway", "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Lifecycle", "Logs",
-            "Node", "Outcomes", "Records", "StateMachine",
+            "Alarms", "AlarmsFeature", "CDrillsConsole", "ClusterTransport", "CommandLineClient", "CommandParsing",
+            "Console", "DrillsModel", "FeatureKit", "Gateway", "Health", "HTTPAPI", "HTTPMessages", "Identifiers",
+            "JSON", "Lifecycle", "Logs", "Node", "Outcomes", "ProcessKit", "Records", "Runners", "RunnersFeature",
+            "SelfRestart", "StateMachine",
         ]
+    ),
+    .library(
+        "Features/Drills/Commands",
+        named: "RestartCommands",
+        .cold,
+        uses: ["CommandLineClient", "CommandParsing", "JSON", "ProcessKit"]
     ),
     .clang("Features/Drills/Console", named: "CDrillsConsole", exclude: ["assets"]),
     .library("Features/Drills/Model", named: "DrillsModel", uses: ["Identifiers", "Records", "StateMachine"]),
@@ -1017,7 +1025,7 @@ let targets: [Target] = [
         "Features/Settings/Commands",
         named: "SettingsCommands",
         .cold,
-        uses: ["CommandLineClient", "CommandParsing", "JSON", "ProcessKit"]
+        uses: ["CommandLineClient", "CommandParsing", "JSON", "ProcessKit", "RestartCommands"]
     ),
     .library("Features/Settings/Model", named: "SettingsModel", uses: ["Identifiers", "Records", "StateMachine"]),
     .library(
@@ -1185,13 +1193,13 @@ let targets: [Target] = [
             "EventsFeature", "FeatureKit", "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI",
             "IdentityFeature", "InstalledFeatures", "LakeFeature", "LegacyImport", "Lifecycle", "Logs", "Networking",
             "Node", "ObjectsFeature", "OutboundHTTP", "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature",
-            "SchedulesFeature", "SettingLayers", "SettingsFeature", "SetupFeature", "StateMachine",
+            "SchedulesFeature", "SelfRestart", "SettingLayers", "SettingsFeature", "SetupFeature", "StateMachine",
             "SubscriptionsFeature", "TestMode", "TracingFeature",
         ]
     ),
     .program("Tools/thalweg-bench", uses: ["CommandParsing", "DMN", "FEEL", "JSON", "ProcessKit", "Randomness"]),
     .program("Tools/thalweg-simulate", uses: ["CommandParsing", "NodeSimulation", "Simulation"]),
-    .tests("Tools/DrillsTests", uses: ["Drills", "JSON", "ProcessKit", "Randomness"]),
+    .tests("Tools/DrillsTests", uses: ["Drills", "DrillsModel", "JSON", "ProcessKit", "Randomness"]),
     .tests(
         "Tools/LegacyImportTests",
         uses: ["Identifiers", "LegacyImport", "SQLite", "StateMachine", "StateStore", "TestCatalogue"]

@@ -146,10 +146,15 @@ def silence(site, _):
     return Sample(body={"match": name})
 
 
-@recipe(r"/drills/\{drillKey}(/\w+)?|POST /thalweg/v1/drills")
+@recipe(r"/drills/\{drillKey}(/\w+)?|POST /thalweg/v1/drills|/cluster/restarts(/\{drillKey}/step)?")
 def drill(site, _):
     for running in site.admin.search(f"{OWN}/drills", state="RUNNING"):
         site.post(f"{OWN}/drills/{running['drillKey']}/report", state="PASSED", report={})
+    # No other program is installed, so an upgrade restarts nothing.
+    if site.operation.endswith("/restarts"):
+        return Sample(body={"isUpgrade": True, "dryRun": True})
+    if site.operation.endswith("/step"):
+        return Sample([site.post(f"{OWN}/cluster/restarts", isUpgrade=True)["drillKey"]], {})
     body = {"scenario": "sample", "runId": site.fresh(), "leaseSeconds": 600}
     if site.operation.endswith("/drills"):
         return Sample(body=body)

@@ -1,4 +1,4 @@
-"""The list of runners, and pausing one."""
+"""The list of runners, pausing one, and restarting it with its server."""
 
 import json
 import subprocess
@@ -32,7 +32,22 @@ class RunnerList(unittest.TestCase):
         [job] = self.api.search("/v2/jobs", processInstanceKey=key)
         return key if (job["state"], job["deadline"]) == ("CREATED", None) else None
 
-    def test_paused_runner_takes_no_job_and_an_ended_one_leaves_the_list(self):
+    def restart_everything(self, runner, log):
+        change = ["settings", "set", "console-name", "Harbour", "--restart"]
+        self.assertIn("--accept-pause", self.thalweg.cli(*change, check=False).stderr)
+        self.assertNotIn("Harbour", self.thalweg.cli("settings").stdout)
+        [before] = self.runners()
+
+        output = self.thalweg.cli(*change, "--accept-pause").stdout
+
+        self.assertRegex(output, f"restarting node 1 .1 of 2.\nrestarting {before['name']} .2 of 2.\n")
+        self.assertRegex(self.thalweg.cli("settings").stdout, r"console-name +Harbour +1 +Harbour +cluster *\n")
+        [after] = self.runners()
+        self.assertGreater(after["startedAt"], before["startedAt"])
+        self.assertEqual((runner.poll(), log.read_text().count("working on")), (None, 2))
+        self.assertEqual(after["settings"]["release"], self.api.call("GET", f"{OWN}/about")["version"])
+
+    def test_paused_runner_takes_no_job_even_after_a_restart_and_an_ended_one_leaves_the_list(self):
         log = self.thalweg.root / "runner.log"
         command = [self.thalweg.binary, "runner", "--url", self.api.url, "--lease", "20s", "--label", "plant"]
         with log.open("w") as output:
@@ -46,8 +61,8 @@ class RunnerList(unittest.TestCase):
         self.thalweg.cli("runners", "pause", listed["name"])
         wait_for("the pause", lambda: "paused by an operator" in log.read_text())
         self.assertTrue(json.loads(self.thalweg.cli("runners", "--json").stdout)["isPaused"])
-        # A poll that was open before the pause may still take one job.
-        key = self.offer_job() or self.offer_job()
+        self.restart_everything(runner, log)
+        key = self.offer_job()
         self.assertIsNotNone(key, "The paused runner has taken both jobs")
 
         self.thalweg.cli("runners", "resume", listed["name"])
@@ -55,6 +70,22 @@ class RunnerList(unittest.TestCase):
         self.assertEqual(job["worker"], listed["name"])
         runner.terminate()
         wait_for("an empty list", lambda: not self.runners())
+
+    def test_a_restart_does_not_trust_what_runners_report(self):
+        def check():
+            status, answer = self.api.send("POST", f"{OWN}/cluster/restarts", {"dryRun": True})
+            return status == 200 and answer
+
+        wait_for("the check", check)
+        for name, process in {"edited": {"changedUnit": "a; reboot"}, "ahead": {"installedRelease": "99.0.0"}}.items():
+            report = {"token": name, "name": name, "settings": {"address": name, "process": process}}
+            self.api.call("POST", f"{OWN}/runners/heartbeat", report)
+            self.addCleanup(self.api.call, "POST", f"{OWN}/runners/heartbeat", report | {"isEnding": True})
+
+        edited, ahead = check()["notes"]
+
+        self.assertRegex(edited, "of edited has changed.* systemctl restart thalweg-runner$")
+        self.assertIn("ahead was not restarted", ahead)
 
     def test_bad_requests(self):
         # A new cluster takes a moment to reach the feature level of the list.

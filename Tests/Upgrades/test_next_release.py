@@ -2,13 +2,14 @@
 
 import json
 import random
+import shutil
 import subprocess
 import time
 from itertools import product
 
 import workload
 from archives import FixtureCase, start, unpacked
-from servers import PRINTED_VERSIONS, RELEASES, TIMEOUT_SECONDS
+from servers import PRINTED_VERSIONS, RELEASES, TIMEOUT_SECONDS, wait_for
 
 NEXT = "--act-as-next-release"
 
@@ -53,11 +54,23 @@ class NextReleaseTests(FixtureCase):
             (api,) = start(site, expected, NEXT)
             self.check_answers(api, expected)
 
-    def test_a_release_refuses_a_folder_of_the_next_level_and_changes_nothing(self):
+    def test_a_release_refuses_a_folder_of_the_next_level_but_restores_its_own_backup(self):
         with unpacked(f"{RELEASES[-1]}/single-stopped") as (site, expected):
-            (api,) = start(site, expected, NEXT)
+            (site.root / "own").mkdir()
+            backups = ["--backup-dir", "own", "--backup-every", "never"]
+            (api,) = start(site, expected, *backups)
+            workload.wait_for_level(api)
+            site.environment["THALWEG_TOKEN"] = api.token
+            backup = json.loads(site.run("backup", "--url", api.url, "--json"))["path"]
+            site.stop()
+            (site.root / "node1/keep-level").touch()
+            (api,) = start(site, expected, NEXT, *backups)
+            wait_for("the reminder", lambda: "level-kept" in str(api.call("GET", "/thalweg/v1/alarms")))
+            self.assertFalse(api.has_newest_level())
+            site.run("cluster", "upgrade", "--finish", "--url", api.url)
             workload.wait_for_level(api)
             site.stop()
+            self.check_the_way_back(site, backup)
             before = contents(site)
             for command in (["serve", "--port", "0"], ["upgrade", "check"]):
                 result = attempt(site, *command)
@@ -66,6 +79,14 @@ class NextReleaseTests(FixtureCase):
             self.assertTrue(contents(site) == before)
             # The only thing that 098963cf looks at before it changes the folder.
             self.assertEqual((site.root / "node1/format").read_text(), "4\n")
+
+    def check_the_way_back(self, site, backup):
+        # A newer backup that cannot be read must be named too.
+        newer = str(site.root / "own/29990101T000000.000Z-node1")
+        shutil.copytree(backup, newer, ignore=shutil.ignore_patterns("manifest"))
+        report = json.loads(site.run("restore", "--from", backup, "--data", "restored", "--json"))
+        self.assertEqual(report["endsBeforeFeatureLevel"], check(site, NEXT)["featureLevel"])
+        self.assertEqual([item["backup"] for item in report["passedOver"]], [newer])
 
     def test_a_damaged_state_is_named_and_left_as_it_is(self):
         with unpacked(f"{RELEASES[-1]}/single-stopped") as (site, _):

@@ -156,6 +156,8 @@ package struct ClusterStatus: Hashable, Sendable {
     package var supportedFeatureLevel: UInt32 = 1
     /// If this node supports a higher level than the cluster's, the members that have not reported the same.
     package var heldBackBy: [UInt64] = []
+    /// Whether an operator has told this node to keep the level from rising.
+    package var isLevelKept = false
 
     package init(clusterID: String, nodeID: UInt64, host: String, port: Int, version: String, groups: [GroupStatus]) {
         self.clusterID = clusterID

@@ -14,6 +14,7 @@ package struct DataFolderError: Error, Sendable, CustomStringConvertible {
 /// ```
 /// format           version of the layout
 /// feature-level    once it has risen: see `FolderLevel`
+/// keep-level       while an upgrade can be rolled back: see `KeptLevel`
 /// identity         cluster, node and folder
 /// cluster          only in a cluster: see `ClusterSettings`
 /// peers            only in a cluster: see `PeerDirectories`

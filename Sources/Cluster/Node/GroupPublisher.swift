@@ -125,6 +125,7 @@ struct GroupPublisher {
             snapshot.repairs = repairs
             snapshot.featureLevel = replica.featureLevel
             snapshot.supportedLevel = replica.supportedLevel
+            snapshot.keepsLevel = replica.keepsLevel
             snapshot.levelHolders = replica.levelHolders
         }
         if runner.group == .cluster { publishPlacement() }

@@ -136,6 +136,7 @@ struct GroupStarter {
                 var limits = ReplicaLimits()
                 limits.set(configuration.instanceBudget)
                 limits.agreedLevel = agreedLevel
+                limits.keepsLevel = opened.group == .cluster && KeptLevel.isSet(in: configuration.dataFolder)
                 if let openBatches = configuration.openBatches { limits.openBatches = openBatches }
                 if snapshots != nil { limits.leaseGraceMilliseconds = 2_000 }
                 limits.commitNoticeMilliseconds = GroupTiming.commitNoticeMilliseconds

@@ -56,6 +56,7 @@ package struct GroupView: Sendable {
     /// The cluster's feature level in this group, the level that this binary supports, and the members holding it back.
     var featureLevel = FeatureLevel.first
     package var supportedLevel = FeatureLevel.first
+    package var keepsLevel = false
     var levelHolders: [NodeID] = []
     /// 1 while it copies slots to another group, 2 while it clears them away, else 0.
     var slotMovePhase: UInt64 = 0

@@ -67,6 +67,7 @@ extension Replica {
     /// The feature level stored in the state, and the highest that this binary supports.
     package var featureLevel: FeatureLevel { levels.current }
     package var supportedLevel: FeatureLevel { levels.supported }
+    package var keepsLevel: Bool { levels.isKept }
     package var levelHolders: [NodeID] { levels.holders(among: raft.members.allMembers) }
     /// Why this replica serves nothing until its state is replaced; nil for a healthy one.
     package var damage: StateDamage? { integrity.damage }

@@ -78,6 +78,7 @@ package final class Replica {
         let level = try machine.featureLevel(of: state)
         levels = LevelAgreement(current: level, supported: machine.catalogue.featureLevel, group: group, outbox: outbox)
         if group == GroupMachine.clusterGroup { levels.agreed = limits.agreedLevel }
+        levels.isKept = limits.keepsLevel
         try machine.reload(from: state)
     }
 
@@ -180,6 +181,7 @@ package final class Replica {
         case .showState: integrity.checks.isShowWanted = true
         case .checkStates: if isLeader { integrity.checks.request() }
         case .clusterLevel(let level): levels.wanted = level
+        case .keepLevel(let isKept): levels.isKept = isKept
         case .briefed(let term, let isUpToDate): if isLeader, term == raft.term { commands.queue.isHeld = !isUpToDate }
         case .savedWasRead: saver.schedule.hurryForReaders()
         case .saved: try endSave()

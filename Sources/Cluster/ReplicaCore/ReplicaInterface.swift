@@ -68,6 +68,8 @@ package enum ReplicaInput: Sendable {
     case checkStates
     /// The cluster's feature level according to group 0, which the other groups follow.
     case clusterLevel(FeatureLevel)
+    /// Changes `ReplicaLimits.keepsLevel`.
+    case keepLevel(Bool)
     /// Whether the leader of this term has everything that group 0 has acknowledged to clients (`ClusterBacklog`).
     case briefed(Term, isUpToDate: Bool)
     /// A stale read has used the saved state.
@@ -215,6 +217,8 @@ package struct ReplicaLimits: Hashable, Sendable {
     package var waitingChanges = 64
     /// The feature level below which this node admits no member. Group 0 rises to it without waiting for reports.
     package var agreedLevel = FeatureLevel.first
+    /// Whether this member of group 0 keeps the cluster's feature level from rising.
+    package var keepsLevel = false
     /// Deliberate bugs, which only the simulator sets.
     package var plantedDefects: PlantedReplicaDefects = []
 

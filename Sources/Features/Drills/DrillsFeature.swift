@@ -2,16 +2,18 @@ import CDrillsConsole
 package import Console
 import DrillsModel
 import FeatureKit
+import Gateway
 package import HTTPAPI
 package import Node
 package import StateMachine
 
 /// The cluster's side of a drill: its record and report, and the faults that nodes do to themselves.
+/// A restart in turn is recorded as a drill, so that only one of them runs at a time.
 package struct DrillsFeature: Feature {
     package init() {}
 
     package var module: Module? { .drills }
-    package var routes: [Route] { DrillRoutes.routes + FaultRoutes.routes }
+    package var routes: [Route] { DrillRoutes.routes + FaultRoutes.routes + RestartRoutes.routes }
     package var console: ConsoleFiles? { ConsoleFiles(drillsConsoleFiles) }
 
     package var viewRules: [ViewRule] {
@@ -20,5 +22,12 @@ package struct DrillsFeature: Feature {
         }
     }
 
-    package func nodeService(on node: NodeContext) -> (any NodeService)? { FaultNotices(node) }
+    package func nodeService(on node: NodeContext) -> (any NodeService)? { RestartAgent(node) }
+
+    /// Call it once the server listens.
+    ///
+    /// - Parameter restart: shuts the server down, and executes the installed program for the restart with this key.
+    package static func allowRestarts(of node: ThalwegNode, by restart: @escaping @Sendable (String) async -> Void) {
+        node.services[RestartAgent.self]?.allow(restart)
+    }
 }

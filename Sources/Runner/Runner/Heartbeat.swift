@@ -1,8 +1,10 @@
 import CommandLineClient
 import JSON
+import ProcessKit
+import SelfRestart
 import Synchronization
 
-/// Sends this runner's heartbeats to the cluster, and learns whether an operator has paused it.
+/// Sends this runner's heartbeats to the cluster, and learns whether an operator has paused it or restarts it.
 final class Heartbeat: Sendable {
     /// For a server that refuses it: each refusal is an entry in the audit log.
     private static let refusedInterval = Duration.seconds(300)
@@ -13,11 +15,21 @@ final class Heartbeat: Sendable {
     private let connection: ServerConnection
     private let name: String
     private let profile: ProfileReporter
-    private let token = Heartbeat.newToken()
+    /// Nil for a node's own runner, which restarts with its node.
+    private let restart: RunnerRestart?
+    private let token: String
     private let pause = Atomic(false)
 
-    init(_ settings: RunnerSettings, _ profile: ProfileReporter, connection: ServerConnection, name: String) {
+    init(
+        _ settings: RunnerSettings,
+        _ profile: ProfileReporter,
+        connection: ServerConnection,
+        name: String,
+        restart: RunnerRestart?
+    ) {
         self.profile = profile
+        self.restart = restart
+        self.token = restart?.token ?? Self.newToken()
         (self.settings, self.connection, self.name) = (settings, connection, name)
     }
 
@@ -27,6 +39,11 @@ final class Heartbeat: Sendable {
     }
 
     var isPaused: Bool { self.pause.load(ordering: .relaxed) }
+
+    /// After a restart, learns whether the runner was paused, before it takes a job.
+    func resume() async {
+        if OwnProgram.current.runnerToken != nil { _ = await self.send(isEnding: false) }
+    }
 
     /// Until its task is cancelled.
     func run() async {
@@ -43,7 +60,8 @@ final class Heartbeat: Sendable {
             // A runner that may not be listed may still have jobs.
             if .now >= next || self.profile.reportedAddress != nil { try? await self.profile.report() }
         } while (try? await Task.sleep(for: interval)) != nil
-        guard status == 200 else { return }
+        // One that restarts stays listed, so that it is missed if it does not return.
+        guard status == 200, self.restart?.key == nil else { return }
         await Task {
             if await self.send(isEnding: true) == 200 { try? await self.profile.report(isEnding: true) }
         }.value
@@ -51,8 +69,12 @@ final class Heartbeat: Sendable {
 
     /// - Returns: the status of the response; 0 if there was none.
     private func send(isEnding: Bool) async -> Int {
+        var process = JSONValue.null
+        if let restart {
+            process = (try? await onOwnThread { Self.process(isRestarting: restart.key != nil) }) ?? .null
+        }
         let body = JSONValue(members: [
-            "token": .string(self.token), "name": .string(self.name), "settings": self.description,
+            "token": .string(self.token), "name": .string(self.name), "settings": self.description(process: process),
             "isEnding": .bool(isEnding),
         ])
         let request = APIRequest(
@@ -65,15 +87,32 @@ final class Heartbeat: Sendable {
             subject: "the list of runners"
         )
         guard let response = try? await self.connection.exchange(request) else { return 0 }
-        if !isEnding, response.status == 200, let isPaused = (try? response.document())?.member("isPaused")?.boolValue,
+        guard !isEnding, response.status == 200, let answer = try? response.document() else { return response.status }
+        if let isPaused = answer.member("isPaused")?.boolValue,
             self.pause.exchange(isPaused, ordering: .relaxed) != isPaused
         {
             Console.note(isPaused ? "paused by an operator: takes no further jobs" : "resumed by an operator")
         }
+        // The cluster learns at once that this runner is alive and will be away.
+        if self.restart?.order(answer.text("restartKey")) == true {
+            return await self.send(isEnding: false)
+        }
         return response.status
     }
 
-    private var description: JSONValue {
+    /// What a restart of the cluster needs to know of this process. Blocks.
+    private static func process(isRestarting: Bool) -> JSONValue {
+        let program = OwnProgram.current
+        var fields = JSONFields(texts: [
+            "host": SystemInfo.hostName(), "restartKey": program.restartKey, "changedUnit": program.changedUnit,
+        ])
+        fields["launchedAt"] = .int(program.launchedAt)
+        fields["installedRelease"] = program.installedVersion.map { .string($0) }
+        fields["isRestarting"] = .bool(isRestarting)
+        return fields.value
+    }
+
+    private func description(process: JSONValue) -> JSONValue {
         func list(_ texts: [String]) -> JSONValue {
             var room = Self.listBytes
             let kept = texts.prefix {
@@ -87,6 +126,7 @@ final class Heartbeat: Sendable {
             "labels": list(own.labels), "kinds": list(own.kinds), "commands": list(own.commands),
             "hosts": list(own.hosts), "folders": list(own.folders), "parallel": .int(Int64(own.parallel)),
             "lease": .string(own.lease), "address": .string(self.profile.address),
+            "release": .string(OwnProgram.current.version), "process": process,
         ])
     }
 }

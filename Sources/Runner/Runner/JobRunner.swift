@@ -19,6 +19,8 @@ struct JobRunner: Sendable {
     let onReport: @Sendable (JobReport) throws -> Void
     /// Gets the runner's metrics every two seconds.
     let onMetrics: @Sendable (String) -> Void
+    /// Nil if the cluster cannot restart it.
+    var restart: RunnerRestart?
 
     /// - Throws: why no job could be had, if the server refuses every type.
     func run(zones: any TimeZoneRules, interrupts: AsyncStream<Int32>) async throws {
@@ -31,7 +33,8 @@ struct JobRunner: Sendable {
         let profile = try await onOwnThread { ProfileReporter(self.settings, connection: self.connection) }
         // First, so that the first polls have the address.
         try? await profile.report()
-        let heartbeat = Heartbeat(self.settings, profile, connection: self.connection, name: self.name)
+        let heartbeat = Heartbeat(settings, profile, connection: connection, name: name, restart: restart)
+        await heartbeat.resume()
         let pluginStop = AsyncStream.makeStream(of: Int32.self)
         @Sendable func serve(_ type: String, _ work: LeasedWork.Work, _ stop: AsyncStream<Int32>)
             async throws -> ClientFailure?

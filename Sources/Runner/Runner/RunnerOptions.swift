@@ -120,15 +120,19 @@ package struct RunnerOptions: ParsableArguments {
         if let metricsFile, (try? Files.write([], to: metricsFile)) == nil {
             throw ValidationError("Cannot write '\(metricsFile)'. Give another path to --metrics-file.")
         }
+        let restart = RunnerRestart()
+        async let _: Void = restart.forward(interrupts)
         try await self.common.perform { session in
             let (isJSON, kinds) = (session.isJSON, self.settings.kinds.joined(separator: ", "))
             if !isJSON { Console.note("working on \(kinds) at \(session.connection.address.base); end with Ctrl-C") }
             if let proxies = ProxySettings.current.summary { Console.note("HTTP jobs use a proxy: \(proxies)") }
-            let runner = self.runner(session.connection) { report in
+            var runner = self.runner(session.connection) { report in
                 if !report.isWait { try Console.line(isJSON ? report.document.compactText : report.line) }
             }
-            try await runner.run(zones: zones, interrupts: interrupts)
+            runner.restart = restart
+            try await runner.run(zones: zones, interrupts: restart.interrupts)
         }
+        try restart.perform()
     }
 
     private func runForNode(zones: any TimeZoneRules, interrupts: AsyncStream<Int32>) async throws {

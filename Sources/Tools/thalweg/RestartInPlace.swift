@@ -1,5 +1,5 @@
-import Foundation
 import Glibc
+import SelfRestart
 
 /// Restarts the server in the same process, without closing its port: clients wait instead of being refused, and a
 /// service manager notices nothing.
@@ -10,6 +10,8 @@ struct RestartInPlace: Sendable {
     /// A second handle of the listening socket, which keeps it open when the server closes its own.
     private var socket: Int32?
     private var outageSeconds: Int64?
+    /// Of the cluster's restart, which executes the installed program.
+    var restartKey: String?
 
     /// Keeps no port open.
     ///
@@ -18,7 +20,7 @@ struct RestartInPlace: Sendable {
 
     /// Duplicates the socket that listens on this port; nil if there is none.
     init?(port: Int) {
-        let listener = Self.descriptors.first { Self.listeningPort(of: $0) == port }
+        let listener = OwnProgram.descriptors.first { Self.listeningPort(of: $0) == port }
         guard let copy = listener.map({ dup($0) }), copy >= 0 else { return nil }
         socket = copy
     }
@@ -42,21 +44,9 @@ struct RestartInPlace: Sendable {
 
     /// Returns only by throwing.
     func perform() throws {
-        for descriptor in Self.descriptors where descriptor > STDERR_FILENO && descriptor != socket {
-            _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
-        }
         if let socket { setenv(Self.variable, String(socket), 1) }
         if let outageSeconds { setenv(Self.outageVariable, String(outageSeconds), 1) }
-        // The new program would inherit this thread's blocked signals.
-        var none = sigset_t()
-        sigemptyset(&none)
-        pthread_sigmask(SIG_SETMASK, &none, nil)
-        // By its path, which names the process. If a package has replaced that file, the link still leads to this one.
-        let link = "/proc/self/exe"
-        for path in [try? FileManager.default.destinationOfSymbolicLink(atPath: link), link].compactMap({ $0 }) {
-            execv(path, CommandLine.unsafeArgv)
-        }
-        throw ServeFailure("thalweg cannot start anew by itself: \(String(cString: strerror(errno))); start it again")
+        try OwnProgram.current.execute(forRestart: restartKey, keeping: socket)
     }
 
     private static func listeningPort(of descriptor: Int32) -> Int? {
@@ -69,9 +59,5 @@ struct RestartInPlace: Sendable {
         guard getsockname(descriptor, &address, &length) == 0 else { return nil }
         return Int(UInt8(truncatingIfNeeded: address.sa_data.0)) << 8
             | Int(UInt8(truncatingIfNeeded: address.sa_data.1))
-    }
-
-    private static var descriptors: [Int32] {
-        ((try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? []).compactMap { Int32($0) }
     }
 }

@@ -7,7 +7,7 @@ import SettingsFeature
 import Synchronization
 
 /// Shuts the server down gracefully when its data folder has to be converted: by `cluster open`, or after a takeover.
-/// Also when the cluster's settings have changed while it was down, and for a drill.
+/// Also when the cluster's settings have changed while it was down, for a drill, and for `cluster restart`.
 final class RestartMonitor: Service {
     private let node: ThalwegNode
     private let data: String
@@ -50,10 +50,13 @@ final class RestartMonitor: Service {
         }
     }
 
-    private func shutDown(_ purpose: String) async {
+    func restartInTurn(key: String) async { await shutDown("restarting in turn with the other nodes", key: key) }
+
+    private func shutDown(_ purpose: String, key: String? = nil) async {
         guard state.withLock({ $0 == nil }),
-            let restart = RestartInPlace(port: await node.status.clusterStatus().port)
+            var restart = RestartInPlace(port: await node.status.clusterStatus().port)
         else { return }
+        restart.restartKey = key
         logger.notice("\(purpose); requests are delayed briefly")
         state.withLock { $0 = restart }
         stop.endServing()

@@ -72,6 +72,7 @@ struct ServerRun {
             onServerRunning: { [api] port in
                 announce(port, to: node, of: api)
                 printAddress(port, isSecure: api.tls != nil)
+                DrillsFeature.allowRestarts(of: node) { await restartMonitor.restartInTurn(key: $0) }
                 stop.serverListens()
             }
         )

@@ -7,6 +7,7 @@ import InstalledFeatures
 import Logs
 import Networking
 import Node
+import SelfRestart
 
 /// The one binary: server and client.
 struct Thalweg: AsyncParsableCommand {
@@ -36,6 +37,7 @@ struct Thalweg: AsyncParsableCommand {
     }
 }
 
+OwnProgram.register(version: ThalwegVersion.current)
 prepareProcessForNetworking()
 if !Thalweg.isServing {
     let logger = Logger { LineLogHandler().log($0) }

@@ -83,6 +83,22 @@ private struct WriteNote: CommandKind, FieldCoded {
         )
     }
 
+    @Test func `one member keeps the level down until it is released`() throws {
+        let trio = try trio(upgraded: [1, 2])
+        _ = try trio.elect(among: [1, 2])
+        try pass(trio)
+        try restart(3, of: trio, with: Self.next)
+        try trio[3].step([.keepLevel(true)])
+        try pass(trio)
+        let kept = trio.members.map(\.replica.featureLevel)
+
+        try trio[3].step([.keepLevel(false)])
+        try pass(trio)
+
+        let levels = [kept, trio.members.map(\.replica.featureLevel)]
+        #expect(levels == [installedLevel, nextLevel].map { Array(repeating: $0, count: 3) })
+    }
+
     @Test func `what is new is refused until every member supports it`() throws {
         let trio = try trio(upgraded: [1, 2])
         let leader = try trio.elect(among: [1, 2])

@@ -1,5 +1,6 @@
 """The reference installation: three systems that are set up by the guides, and the servers that their jobs use."""
 
+import re
 import ssl
 import subprocess
 import urllib.request
@@ -41,6 +42,8 @@ class Reference(Machines):
         self.follow("from-package", GUIDES / "cluster.md", HERE / "three-of-each.md")
         self.follow("before-backups", HERE / "reference.md")
         self.follow("backups", GUIDES / "backup.md")
+        self.is_earlier = "--restart" not in self.shell(1, "thalweg settings set --help")
+        self.follow("backups-on", HERE / "reference.md" if self.is_earlier else GUIDES / "backup.md")
         self.follow("after-backups", HERE / "reference.md")
         self.token = self.shell(1, "thalweg tokens create").strip()
         self.authority = self.shell(1, "cat /etc/thalweg-ca.pem")
@@ -55,9 +58,9 @@ class Reference(Machines):
             publish(port, target)
         self.tenants = [Tenant(self, *tenant) for tenant in TENANTS]
 
-    def client(self, token):
-        """Of a machine that has power."""
-        api = PatientApi(f"https://10.77.0.{min(self.powered)}:8080", self.opener)
+    def client(self, token, machine=None):
+        """By default, of a machine that has power."""
+        api = PatientApi(f"https://10.77.0.{machine or min(self.powered)}:8080", self.opener)
         api.authorization = f"Bearer {token}"
         return api
 
@@ -73,10 +76,27 @@ class Reference(Machines):
         super().restore_power(number)
         self.powered.add(number)
 
-    def upgrade(self, package):
-        self.hand_out(package)
+    def upgrade_by_hand(self):
+        """From 0.4.0: does what the command asks for, and returns the machines that it has named."""
+        for number in self.numbers:
+            self.shell(number, "apt-get install --yes --no-install-recommends ./thalweg_*.deb")
+        upgrade = ["thalweg", "cluster", "upgrade", "--keep-level", "--timeout", "2m"]
+        command, named, lines = [HERE / "machine", self.folder, "run", "1", *upgrade], [], []
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
+            for line in process.stdout:
+                lines.append(line)
+                if found := re.match(r"node (\d) runs release 0.4.0", line):
+                    named.append(int(found[1]))
+                elif line.startswith("  systemctl"):
+                    self.shell(named[-1], line)
+        assert process.returncode == 0, "".join(lines)
+        return named
+
+    def upgrade(self):
+        """By the guide. The package may be installed already, so its program is replaced by a copy."""
+        for number in self.numbers:
+            self.shell(number, 'file=$(realpath /usr/bin/thalweg); cp "$file" "$file.new"; mv "$file.new" "$file"')
         self.follow("from-package", PROJECT / "docs/upgrade.md")
-        wait_for("the feature level", self.api.as_user(self.token).has_newest_level)
 
     def wait_until_healthy(self):
         wait_for("health", lambda: self.shell(1, "thalweg cluster status --strict >&2 && echo healthy || true"))

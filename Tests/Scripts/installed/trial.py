@@ -3,6 +3,7 @@
 scripts/package.d/check runs this. Results are judged by what databases, mailboxes, shops, disks and the API show.
 """
 
+import json
 import os
 import unittest
 from itertools import count
@@ -10,6 +11,7 @@ from pathlib import Path
 
 import examples
 from harness import LONG, wait_for
+from load import Load
 from network import HERE, Machines, enter_network
 from reference import GUIDES, Reference, previous_package
 
@@ -73,8 +75,21 @@ class Trial(unittest.TestCase):
             site.wait_for_runner(machine)
 
     def upgrade(self):
-        waiting = [Export(tenant, OBJECT) for tenant in self.site.tenants]
-        self.site.upgrade(PACKAGE)
+        site = self.site
+        waiting = [Export(tenant, OBJECT) for tenant in site.tenants]
+        site.hand_out(PACKAGE)
+        with Load(site.tenants[0]) as load:
+            if site.is_earlier:
+                self.assertEqual(site.upgrade_by_hand(), [1, 2, 3])
+            site.upgrade()
+            self.assertEqual(site.api.as_user(site.token).has_newest_level(), not site.is_earlier)
+            site.shell(1, "thalweg cluster upgrade --finish")
+            wait_for("the feature level", site.api.as_user(site.token).has_newest_level)
+            site.shell(2, "echo '# changed' | tee --append /etc/thalweg/{thalweg,runner}.env")
+            restart = json.loads(site.shell(1, "thalweg cluster restart --json"))
+        load.check(self)
+        self.assertEqual(len(restart["restarted"]), 6)
+        self.assertRegex("\n".join(note for note in restart["notes"] if "daemon-reload" in note), r"^.* node 2 .* thalweg\n.*machine2.* thalweg-runner$")
         for machine in self.site.numbers:
             for unit in ("thalweg", "thalweg-runner"):
                 with self.subTest("runs the installed program", unit=unit, machine=machine):

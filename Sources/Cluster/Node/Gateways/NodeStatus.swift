@@ -47,6 +47,7 @@ package struct NodeStatus: StatusGateway {
         status.epoch = link?.epoch ?? 0
         status.featureLevel = cluster.featureLevel.rawValue
         status.supportedFeatureLevel = cluster.supportedLevel.rawValue
+        status.isLevelKept = cluster.keepsLevel
         status.heldBackBy = cluster.levelHolders.map(\.rawValue)
         return status
     }

@@ -16,6 +16,8 @@ struct LevelAgreement {
     var agreed = FeatureLevel.first
     /// The highest level that this binary supports.
     let supported: FeatureLevel
+    /// Whether this member reports only the current level, which keeps the cluster from rising.
+    var isKept = false
     private var reports = LevelReports()
     private let isClusterGroup: Bool
     private let outbox: ReplicaOutbox
@@ -45,8 +47,9 @@ struct LevelAgreement {
         guard isClusterGroup else { return true }
         // A single server has nobody to wait for, and refuses new features until the level is raised.
         guard reports.tick % Self.reportInterval == 0 || raft.members.allMembers.count == 1 else { return false }
-        reports.note(supported, of: raft.id)
-        outbox.add(.announce(StateReport(index: applied, finding: .supports(supported))))
+        let offered = isKept ? current : supported
+        reports.note(offered, of: raft.id)
+        outbox.add(.announce(StateReport(index: applied, finding: .supports(offered))))
         wanted = reports.common(to: raft.members.allMembers)
         return true
     }

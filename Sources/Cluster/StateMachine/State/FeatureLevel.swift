@@ -37,8 +37,8 @@ extension Rejection {
     init(needs needed: FeatureLevel, has level: FeatureLevel) {
         self.init(
             .invalidState,
-            "\(Self.levelPrefix) \(needed), but the cluster is at level \(level). Upgrade all nodes, then "
-                + "try again. 'thalweg cluster status' shows which nodes still run the older version."
+            "\(Self.levelPrefix) \(needed), but the cluster is at level \(level). Finish the upgrade, then "
+                + "try again. 'thalweg cluster status' shows what holds the level back."
         )
     }
 }

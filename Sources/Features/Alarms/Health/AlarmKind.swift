@@ -21,6 +21,8 @@ package enum AlarmKind: String, CaseIterable, Sendable {
     case oldCopy = "old-copy"
     case fileDamage = "file-damage"
     case featureLevel = "feature-level"
+    case levelKept = "level-kept"
+    case runnerOutdated = "runner-outdated"
     case backupOld = "backup-old"
     case backupLogOld = "backup-log-old"
     case backupUnrestorable = "backup-unrestorable"
@@ -76,6 +78,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .recoveryKitStale: 5_000
         case .nodeAway: 900_000
         case .featureLevel: 3_600_000
+        case .levelKept, .runnerOutdated: 2_000
         }
     }
 
@@ -102,6 +105,8 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .oldCopy: "Keep clients away, and copy every node's data folder. Then follow the runbook."
         case .fileDamage: "Check the disk with 'smartctl -a', and the node's log for whether it repaired itself."
         case .featureLevel: "Finish the upgrade, so that all nodes run the same version."
+        case .levelKept: "Run 'thalweg cluster upgrade --finish' once you will not go back to the old release."
+        case .runnerOutdated: "Install the new package on its machine, and restart the runner."
         case .backupOld: "Look for the reason in the log, check the backup folder, and take a backup now."
         case .backupLogOld: "Check that node's backup location. Until it works, a restore from there loses recent work."
         case .backupUnrestorable: "Fix the cause, then run 'thalweg backup'. The new backup is verified at once."

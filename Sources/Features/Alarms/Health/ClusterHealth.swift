@@ -37,6 +37,11 @@ package struct ClusterHealth: Hashable, Sendable {
     /// Whether every node that may be running has recently reported which groups it leads.
     var isComplete: Bool { nodes.allSatisfy { $0.heartbeat != nil || $0.liveness.isDown || $0.liveness == .stopped } }
 
+    /// Whether some group stops while one of its voters does.
+    package var lacksSpareVoter: Bool {
+        voters.count < 3 || groups.values.contains { members in (1...2).contains(members.count { $0.isVoter }) }
+    }
+
     /// Whether every group in which the observer votes can do without it.
     package var isObserverDispensable: Bool {
         let sound = nodes.filter { $0.node != observer && $0.heartbeat?.hasStorageTrouble == false }.map { $0.node }

@@ -15,7 +15,7 @@ enum AdministrationRoutes {
 
     private static let statusShape: Shape = [
         "clusterId version state": .text, "nodeId epoch featureLevel supportedFeatureLevel": .integer,
-        "notReadyReason lagReason stateReason": .text.orNull, "heldBackBy": [.integer],
+        "notReadyReason lagReason stateReason": .text.orNull, "heldBackBy": [.integer], "isLevelKept?": .boolean,
         "hold?": ["cause reason": .text], "findings?": [["nodeId?": .integer, "text": .text]],
         "groups": [
             [
@@ -120,6 +120,7 @@ enum AdministrationRoutes {
         }
         writer.member("featureLevel", status.featureLevel)
         writer.member("supportedFeatureLevel", status.supportedFeatureLevel)
+        if status.isLevelKept { writer.member("isLevelKept", true) }
         writer.array("heldBackBy", status.heldBackBy) { writer, node in writer.int(node) }
         writer.objects("groups", status.groups) { writer, group in
             writer.member("group", group.group.rawValue)

@@ -35,7 +35,8 @@ private func clusterConfiguration(adding added: [any ParsableCommand.Type]) -> C
             ClusterInitCommand.self, ClusterOpenCommand.self, ClusterJoinCommand.self, ClusterReplaceCommand.self,
             ClusterLocalCommand.self, ClusterResetStateCommand.self, ClusterSwitchOverCommand.self,
             ClusterConfirmTimeCommand.self,
-            ClusterSetAddressCommand.self, ClusterCanStopCommand.self,
+            ClusterSetAddressCommand.self, ClusterCanStopCommand.self, ClusterRestartCommand.self,
+            ClusterUpgradeCommand.self,
         ]
     )
 }

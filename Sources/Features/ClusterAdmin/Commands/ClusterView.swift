@@ -214,6 +214,9 @@ struct ClusterView: Equatable, Sendable {
     /// This is not a finding, since it is normal during an upgrade.
     private var levelLine: String? {
         guard let level = status.member("featureLevel")?.integerValue else { return nil }
+        if status.member("isLevelKept")?.boolValue == true {
+            return "  feature level \(level), kept until: thalweg cluster upgrade --finish"
+        }
         let supported = status.member("supportedFeatureLevel")?.integerValue ?? level
         let holders = (status.member("heldBackBy")?.arrayValue ?? []).compactMap(\.integerValue).map { "node \($0)" }
         guard supported > level, !holders.isEmpty else { return "  feature level \(level)" }

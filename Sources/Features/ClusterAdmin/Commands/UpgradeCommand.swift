@@ -9,6 +9,8 @@ struct UpgradeCommand: ParsableCommand {
         commandName: "upgrade",
         abstract: "Check a data folder before an upgrade.",
         discussion: """
+            To upgrade a running server or cluster, use "thalweg cluster upgrade".
+
             Example:
               thalweg upgrade check --data /var/lib/thalweg/data
             """,
@@ -63,6 +65,7 @@ struct UpgradeCheckCommand: ParsableCommand {
         let schema = (actAsNextRelease ? product.nextRelease() : product.installation()).schema
         var report =
             try product.importReport(data) ?? UpgradeReport(FolderSurvey(data, schema: schema), schema.catalogue)
+        report.version = product.version
         report.supportedLevel = schema.catalogue.featureLevel.rawValue
         report.freeBytes = FolderSurvey.freeBytes(at: data)
         report.certificate = try ServedCertificate.check(data: data, given: serveOptions)

@@ -12,6 +12,8 @@ package struct UpgradeReport {
     package var atStart: [String] = []
     package var whenLevelRises: [String] = []
     package var neededBytes: UInt64 = 0
+    /// Of the program that checks.
+    var version = ""
     var supportedLevel: UInt32 = 1
     var freeBytes: UInt64?
     /// The path of the server's certificate, which this version accepts.
@@ -67,6 +69,7 @@ package struct UpgradeReport {
         var writer = JSONWriter()
         writer.beginObject()
         writer.member("writtenBy", writtenBy)
+        writer.member("version", version)
         writer.member("format", format)
         writer.member("featureLevel", featureLevel)
         writer.member("supportedFeatureLevel", supportedLevel)

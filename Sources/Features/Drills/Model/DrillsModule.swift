@@ -94,7 +94,9 @@ package struct BeginDrill: DrillCommand {
         let rows = try transaction.state.rows(DrillRow.self).scan(limit: Self.reportLimit)
         if let same = rows.first(where: { $0.runID == runID }) { return .made(key: same.id, tenantID: tenantID) }
         if let other = rows.first(where: { $0.state == .running && $0.leaseEndsAt > transaction.now }) {
-            throw Rejection(.invalidState, "Drill \(other.id) (\(other.scenario)) is running. Wait until it has ended")
+            let what = RestartPlan.Purpose(rawValue: other.scenario).map { "A cluster \($0)" }
+            let name = what ?? "Drill \(other.id) (\(other.scenario))"
+            throw Rejection(.invalidState, "\(name) is running. Wait until it has ended")
         }
         if let other = rows.first(where: { $0.state == .running || $0.homeSites != nil }) {
             throw Rejection(.resourceExhausted, "The cluster is still undoing drill \(other.id). Try again later")

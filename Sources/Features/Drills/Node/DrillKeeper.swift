@@ -87,7 +87,9 @@ package struct DrillKeeper: Service {
     private func alarmChanges(_ drill: OpenDrill) -> [AlarmChange] {
         let what = drill.state == .abandoned ? "stopped without a report" : "has failed"
         let scenario = drill.text("scenario")
-        let text = "The drill '\(scenario)' \(what): see 'thalweg drill show \(drill.key)'."
+        let text =
+            RestartPlan.Purpose(rawValue: scenario).map { "'thalweg cluster \($0)' was interrupted. Run it again." }
+            ?? "The drill '\(scenario)' \(what): see 'thalweg drill show \(drill.key)'."
         let finding = AlarmKind.drillFailed.finding(.warning, "drill-\(scenario)", text)
         switch drill.state {
         case .failed, .abandoned: return [.seen(finding)]

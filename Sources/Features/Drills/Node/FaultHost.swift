@@ -19,8 +19,7 @@ enum NodeFault: String, CaseIterable {
     func obstacle(_ host: FaultHost?) -> String? {
         guard self != .outside else { return nil }
         guard host != nil else {
-            return "Faults of drills are not allowed. Run 'thalweg settings set allow-drill-faults true', and restart "
-                + "the nodes one at a time"
+            return "Faults of drills are not allowed. Run 'thalweg settings set allow-drill-faults true --restart'"
         }
         guard self == .silence, getpid() == 1 else { return nil }
         return "The first process of a container cannot be stopped. Use 'docker run --init', 'init: true' in Compose, "

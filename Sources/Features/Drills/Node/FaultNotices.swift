@@ -9,7 +9,7 @@ import Synchronization
 
 /// Before a node injects a fault, it tells all members. Their answers show that they work at this moment and have no
 /// fault of their own, and each marks the node's alarm as a drill, whichever of them leads afterwards.
-final class FaultNotices: NodeService {
+final class FaultNotices: Sendable {
     /// How long a node may take to start after its fault, before its absence is a real alarm.
     private static let graceSeconds: Int64 = 30
 
@@ -31,7 +31,6 @@ final class FaultNotices: NodeService {
     init(_ node: NodeContext) { self.node = node }
 
     func attach(health: any HealthGateway, status: NodeStatus) { neighbours.withLock { $0 = (health, status) } }
-    func register(in services: inout Services) { services[FaultNotices.self] = self }
     func stop() { neighbours.withLock { $0 = nil } }
 
     var peerHandlers: [PeerHandler] {
@@ -41,7 +40,7 @@ final class FaultNotices: NodeService {
                 neighbours.withLock { $0?.health }?.markAsDrill(incoming.peer, for: .seconds(seconds))
                 Task {
                     var writer = ByteWriter()
-                    writer.write(hasFault.load(ordering: .sequentiallyConsistent) ? "it has a fault" : await trouble)
+                    writer.write(await trouble)
                     incoming.reply(writer.bytes)
                 }
             }
@@ -49,8 +48,9 @@ final class FaultNotices: NodeService {
     }
 
     /// Why others cannot count on this node; empty if they can.
-    private var trouble: String {
+    var trouble: String {
         get async {
+            if hasFault.load(ordering: .sequentiallyConsistent) { return "it is about to stop" }
             guard let status = neighbours.withLock({ $0?.status }) else { return "it is starting or stopping" }
             if node.hold.isHeld { return "it is held" }
             if let reason = await status.notReadyReason() { return reason }
@@ -60,9 +60,10 @@ final class FaultNotices: NodeService {
 
     /// Makes this node the only one with a fault, until `release`.
     ///
+    /// - Parameter seconds: for how long its absence is a drill.
     /// - Returns: why the cluster cannot do without it now; nil if it can.
-    func reserve(seconds: Int64) async -> String? {
-        guard neighbours.withLock({ $0?.health })?.picture.isObserverDispensable == true else {
+    func reserve(seconds: Int64, acceptsPause: Bool = false) async -> String? {
+        guard acceptsPause || neighbours.withLock({ $0?.health })?.picture.isObserverDispensable == true else {
             return "Without node \(node.node), a group would have no majority"
         }
         guard !hasFault.exchange(true, ordering: .sequentiallyConsistent) else {
@@ -84,7 +85,7 @@ final class FaultNotices: NodeService {
         var objections: [String] = []
         for member in node.members.sorted() where member != node.node {
             let answer = try? await node.ask(member, request, timeout: .seconds(3)) { try $0.string() }
-            if answer != "" { objections.append("Node \(member) is not fit for a drill: \(answer ?? "no answer")") }
+            if answer != "" { objections.append("Node \(member) is not ready: \(answer ?? "no answer")") }
         }
         return objections.first
     }

@@ -20,7 +20,7 @@ enum RunnerListRoutes {
             needs: .oneOf([.work]),
             audit: .job.readOnly,
             takes: ["token name": .name, "settings?": .variables, "isEnding?": .boolean],
-            gives: ["isPaused": .boolean],
+            gives: ["isPaused": .boolean, "restartKey?": .text],
             note: "For runners. `token` is a random text that identifies the process",
             handler: heartbeat
         ),
@@ -53,6 +53,9 @@ enum RunnerListRoutes {
         let isEnding = try body.bool("isEnding") ?? false
         let command = ReportRunner(token: token, runner: name, settings: settings, isEnding: isEnding)
         let isPaused = if case .made = try await call.submitFurther(Command(command)) { true } else { false }
-        return .json(JSONValue(members: ["isPaused": .bool(isPaused)]))
+        return .object { writer in
+            writer.member("isPaused", isPaused)
+            if let key = call.services[RunnerRestarts.self]?.key(for: name) { writer.member("restartKey", key) }
+        }
     }
 }

@@ -51,7 +51,9 @@ struct RunnersCommand: AsyncParsableCommand, Noun {
             )
             let format = ListFormat(
                 emptyText: "no runners; start one with: thalweg runner",
-                columns: [.key("NAME"), .text("PAUSED"), .time("SEEN"), .text("LABELS"), .message("JOBS")],
+                columns: [
+                    .key("NAME"), .text("PAUSED"), .time("SEEN"), .text("RELEASE"), .text("LABELS"), .message("JOBS"),
+                ],
                 cells: { item in
                     func list(_ name: String) -> String {
                         let values = item.member("settings")?.member(name)?.arrayValue ?? []
@@ -59,7 +61,9 @@ struct RunnersCommand: AsyncParsableCommand, Noun {
                     }
                     return [
                         item.text("name"), item.member("isPaused")?.boolValue == true ? "yes" : "no",
-                        TerminalText.timestamp(item.text("seenAt")), list("labels"), list("kinds"),
+                        TerminalText.timestamp(item.text("seenAt")),
+                        item.member("settings")?.member("release")?.stringValue ?? "<0.5.0", list("labels"),
+                        list("kinds"),
                     ]
                 }
             )

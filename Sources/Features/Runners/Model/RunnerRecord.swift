@@ -120,7 +120,11 @@ package struct ReportRunner: CommandKind, FieldCoded {
         }
         var row = try known ?? newRow(in: transaction)
         if known == nil || row.settings != settings || row.seenAt.later(by: Self.seenResolution) <= transaction.now {
-            (row.settings, row.seenAt) = (settings, transaction.now)
+            if ListedRunner(row.settings).process?.restartKey != ListedRunner(settings).process?.restartKey {
+                row.startedAt = transaction.now
+            }
+            row.settings = settings
+            row.seenAt = transaction.now
             try transaction.emit(RunnerSaved(row))
             for old in try rows.scan(RunnerRecord.bySilence, limit: 10)
             where old.seenAt.later(by: Self.keptTime) <= transaction.now {

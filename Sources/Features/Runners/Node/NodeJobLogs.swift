@@ -15,7 +15,11 @@ struct NodeJobLogs: JobLogGateway, NodeService {
     let store: JobLogStore
     let files: RunFileKeeper
 
-    func register(in services: inout Services) { services[(any JobLogGateway).self] = self }
+    func register(in services: inout Services) {
+        services[(any JobLogGateway).self] = self
+        services[RunnerRestarts.self] = files.restarts
+    }
+
     func connect(to services: Services) { files.connect(to: services) }
     func run() async { await files.run() }
 

@@ -14,14 +14,15 @@ import Runners
 import StateMachine
 import Synchronization
 
-/// On the leader of group 1, deletes the files and bindings of runs that have ended, and raises the alarms about local
-/// folders. Those runs may be in other groups, so group 1 cannot do this by itself.
+/// On the leader of group 1, deletes the files and bindings of runs that have ended, and raises the alarms about
+/// runners. Those runs may be in other groups, so group 1 cannot do this by itself.
 final class RunFileKeeper: NodeService {
     private static let pageSize = 500
     private static let interval = Duration.seconds(10)
     /// It pauses for at least this multiple of a round's time, however many runs are open.
     private static let restFactor = 50
 
+    let restarts = RunnerRestarts()
     private let node: NodeContext
     private let health = Mutex<(any HealthGateway)?>(nil)
 
@@ -36,7 +37,7 @@ final class RunFileKeeper: NodeService {
             let start = ContinuousClock.now
             let isLeader = node.groups.views.contains { $0.group == ObjectUpkeep.home && $0.view.isLeader }
             do {
-                let found = isLeader ? try await movedHomes() + unroutedFolders() : []
+                let found = isLeader ? try await movedHomes() + runnerFindings() : []
                 let health = health.withLock { $0 }
                 for finding in reported where !found.contains(finding) { health?.report(nil, by: finding.id) }
                 for finding in found { health?.report(finding, by: finding.id) }
@@ -61,7 +62,7 @@ final class RunFileKeeper: NodeService {
         return [AlarmKind.homeMoved.finding(.warning, "runners", text)]
     }
 
-    private func unroutedFolders() async throws -> [Finding] {
+    private func runnerFindings() async throws -> [Finding] {
         let view = View.runner
         let isHeard = SearchFilter.compare(
             field: view.position("seenAt"),
@@ -71,13 +72,32 @@ final class RunFileKeeper: NodeService {
         let all = try await rows(of: view, isHeard).map { row in
             (name: row.text("name", of: view), runner: ListedRunner(Array(row.text("settings", of: view).utf8)))
         }
+        return unroutedFolders(all) + outdatedRunners(all)
+    }
+
+    private func outdatedRunners(_ all: [(name: String, runner: ListedRunner)]) -> [Finding] {
+        let version = node.configuration.version
+        let nodes = health.withLock { $0 }?.picture.nodes ?? []
+        // Runners are upgraded after the nodes.
+        guard !restarts.isInProgress, nodes.allSatisfy({ $0.heartbeat?.version ?? version == version }) else {
+            return []
+        }
+        let old = all.compactMap { item in
+            item.runner.release(before: version).map { "\(item.name) runs release \($0)" }
+        }
+        guard let first = old.first else { return [] }
+        let text = "\(first), but the nodes run \(version). Outdated runners: \(old.count)."
+        return [AlarmKind.runnerOutdated.finding(.warning, "runners", text)]
+    }
+
+    private func unroutedFolders(_ all: [(name: String, runner: ListedRunner)]) -> [Finding] {
         let risk = "so a run may read another machine's files in a local folder"
         let text: String
         if node.groups.clusterLevel < 5 {
             guard all.count(where: \.runner.hasFolders) > 1 else { return [] }
             text = "Jobs are not routed by disk below feature level 5, \(risk)."
         } else {
-            guard let old = all.first(where: { $0.runner.address == nil }) else { return [] }
+            guard let old = all.first(where: { $0.runner.address == nil && $0.runner.hasFolders }) else { return [] }
             text = "\(old.name) runs release 0.4.0 or earlier. It cannot use work://, and ignores homes, \(risk)."
         }
         return [AlarmKind.foldersUnrouted.finding(.warning, "runners", text)]

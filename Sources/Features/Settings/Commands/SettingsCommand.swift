@@ -2,6 +2,7 @@ import CommandLineClient
 package import CommandParsing
 import JSON
 import ProcessKit
+import RestartCommands
 
 /// `settings`: the options of `serve` that the cluster keeps.
 package struct SettingsCommand: AsyncParsableCommand {
@@ -52,7 +53,7 @@ package struct SettingsCommand: AsyncParsableCommand {
                 named once for each value.
 
                 Examples:
-                  thalweg settings set history-retention 400d
+                  thalweg settings set history-retention 400d --restart
                   thalweg settings set backup-dir /mnt/backup backup-every 6h --site north
                   thalweg settings set alarms alarms.json
                 """
@@ -64,6 +65,10 @@ package struct SettingsCommand: AsyncParsableCommand {
         @Option(help: ArgumentHelp("Only for the nodes of this site.", valueName: "name"))
         var site: String?
 
+        @Flag(help: "If the nodes need a restart for it, restart them in turn, as 'cluster restart' does.")
+        var restart = false
+
+        @OptionGroup var restartOptions: RestartOptions
         @OptionGroup var common: CommonOptions
 
         func validate() throws {
@@ -82,8 +87,17 @@ package struct SettingsCommand: AsyncParsableCommand {
                         return JSONFields(texts: ["name": name, "value": text]).value
                     }
                 )
-                let answer = try await session.settings(.patch, body.value)
-                try session.show(answer) { SettingsList(answer).outcome(of: "set", pairs.map(\.name), site: site) }
+                var turns = restart ? await RestartInTurn(session, restartOptions) : nil
+                try await turns?.requireCheck()
+                var answer = try await session.settings(.patch, body.value)
+                var lines = SettingsList(answer).outcome(of: "set", pairs.map(\.name), site: site)
+                if let turns, SettingsList(answer).needsRestart {
+                    for line in lines { try turns.say(line) }
+                    for line in RestartInTurn.summary(of: try await turns.run()) { try turns.say(line) }
+                    lines = []
+                    answer = try await session.settings(.get, nil)
+                }
+                try session.show(answer) { lines }
             }
         }
 

@@ -13,6 +13,8 @@ struct SettingsList {
 
     func takesFile(_ name: String) -> Bool { items.contains { $0.text("name") == name && $0.text("form") != "value" } }
 
+    var needsRestart: Bool { items.flatMap { $0.list("nodes") }.contains { $0.isSet("needsRestart") } }
+
     func lines(all: Bool, width: Int?) -> [String] {
         var table = Table([
             .key("NAME"), .text("SETTING"), .text("NODES"), .text("IN FORCE"), .text("FROM"), .text("RESTART"),

@@ -106,7 +106,7 @@ extension Call {
     private func checkLevel(of filter: SearchFilter) async throws(Problem) {
         let level = filter.neededLevel
         guard level > 1, await !self.backend.hasReached(level: level) else { return }
-        let detail = "This filter needs feature level \(level). Upgrade all nodes, or search without it"
+        let detail = "This filter needs feature level \(level). Finish the upgrade, or search without it"
         throw Problem(status: 409, title: "INVALID_STATE", detail: detail)
     }
 

@@ -427,6 +427,10 @@ def walk():
     KNOWN["drillKey"] = step("POST /thalweg/v1/drills", {"scenario": "a", "runId": "a"})["drillKey"]
     step("POST /thalweg/v1/drills/{drillKey}/faults", {"fault": "outside", "nodeId": 1})
     step("POST /thalweg/v1/drills/{drillKey}/report", {"state": "PASSED", "report": {}})
+    # No other program is installed, so nothing restarts.
+    upgrade = step("POST /thalweg/v1/cluster/restarts", {"isUpgrade": True})["drillKey"]
+    assert step("POST /thalweg/v1/cluster/restarts/{drillKey}/step", {}, drillKey=upgrade)["state"] == "DONE"
+    step("DELETE /thalweg/v1/cluster/kept-level")
     step("GET /thalweg/v1/object-store")
     step("POST /thalweg/v1/object-store/verification", {})
     for action in ["flush", "resume", "compaction"]:

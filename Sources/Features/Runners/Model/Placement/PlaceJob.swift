@@ -128,18 +128,3 @@ package struct JobPlacement: AnswerKind, FieldCoded {
         try visitor.text("json", &json)
     }
 }
-
-/// What placement needs of a runner's row in the list.
-package struct ListedRunner {
-    /// Nil for release 0.4.0 and earlier.
-    package let address: String?
-    package let hasFolders: Bool
-
-    package init(_ settings: [UInt8]) {
-        let object = (try? JSONParser.parse(settings))?.objectValue
-        address = object?["address"]?.stringValue
-        hasFolders = object?["folders"]?.arrayValue?.isEmpty == false
-    }
-
-    var ignoresHomes: Bool { address == nil && hasFolders }
-}

@@ -1,0 +1,235 @@
+package import CommandLineClient
+package import JSON
+import ProcessKit
+import Synchronization
+
+/// The client's side of a restart in turn. The nodes decide each step. This asks for it, shows it, and gives up when
+/// nothing advances.
+package struct RestartInTurn: Sendable {
+    private static let interval = Duration.milliseconds(500)
+    /// Where no terminal shows progress.
+    private static let reminderInterval = Duration.seconds(15)
+    /// For a cluster that is just recovering from something else.
+    private static let readinessPatience = Duration.seconds(20)
+
+    private let session: Session
+    private let options: RestartOptions
+    private let isUpgrade: Bool
+    private let keepsLevel: Bool
+    private var acceptsPause: Bool
+    /// Any of them can take the next step, also while the one that the user has named restarts.
+    private let addresses: [ServerAddress]
+
+    package init(_ session: Session, _ options: RestartOptions, isUpgrade: Bool = false, keepsLevel: Bool = false) async
+    {
+        self.session = session
+        self.options = options
+        self.isUpgrade = isUpgrade
+        self.keepsLevel = keepsLevel
+        acceptsPause = options.acceptsPause
+        let given = session.connection.givenAddresses
+        let members = (try? await session.connection.members()) ?? []
+        addresses = given + members.map(\.address).filter { !given.contains($0) }
+    }
+
+    /// One for each node that this client can reach.
+    package var connections: [ServerConnection] { addresses.map(session.connection.pinned) }
+
+    /// Prints progress. With `--json`, standard output is for the result.
+    package func say(_ text: String) throws {
+        let line = TerminalText.sanitized(text)
+        if session.terminal.showsProgress { Console.progress("\r\u{1B}[K") }
+        if session.isJSON { Console.note(line) } else { try Console.line(line) }
+    }
+
+    package func askForRestart(of node: String) throws {
+        try say("\(node) runs release 0.4.0, which cannot restart itself. Run on its machine now:")
+        // In one command, the runner stops first, and can still tell its node that it ends.
+        try say("  systemctl try-restart thalweg thalweg-runner")
+    }
+
+    package mutating func confirmPause() throws {
+        guard !acceptsPause else { return }
+        let warning = "With fewer than three voters, work pauses while a node restarts."
+        guard Console.answer(to: "\(warning) Continue? [y/N] ")?.lowercased().first == "y" else {
+            throw ClientFailure.refused("\(warning) Nothing was changed. To accept that, add --accept-pause")
+        }
+        acceptsPause = true
+    }
+
+    /// Checks every node, and asks to accept a pause if there will be one. Changes nothing.
+    ///
+    /// - Parameter awaitsUpgrade: whether to wait for a node that the operator is upgrading.
+    /// - Returns: nil if only nodes of release 0.4.0 respond.
+    package mutating func check(awaitsUpgrade: Bool = false) async throws -> JSONValue? {
+        let answer = try await begin(isDryRun: true, awaitsUpgrade: awaitsUpgrade)
+        if answer?.member("pauses")?.boolValue == true { try confirmPause() }
+        return answer
+    }
+
+    /// The same for a restart, which release 0.4.0 cannot do.
+    package mutating func requireCheck() async throws {
+        guard try await check() == nil else { return }
+        throw ClientFailure.refused("this release of the server cannot restart itself. Run 'thalweg cluster upgrade'")
+    }
+
+    /// - Returns: the last step, with the names of what was restarted.
+    package func run() async throws -> JSONValue {
+        guard let key = try await begin(isDryRun: false, awaitsUpgrade: false)?.member("drillKey")?.stringValue else {
+            throw ClientFailure.refused("no upgraded node responds. Name one with --url")
+        }
+        let interrupts = Interrupts.stream()
+        do {
+            return try await race {
+                try await steps(of: key)
+            } against: {
+                for await _ in interrupts {
+                    throw ClientFailure(code: .interrupted, message: "interrupted; no further node is restarted")
+                }
+            }
+        } catch {
+            var body = JSONFields(texts: ["state": "ABORTED"])
+            body["report"] = JSONFields(texts: ["failure": (error as? ClientFailure)?.message]).value
+            var request = APIRequest(.post, "drills", key, "report", root: APIRequest.ownRoot, body: body, about: "it")
+            request.timeout = .seconds(5)
+            // If no node takes this, the restart's lease ends it.
+            _ = try? await send(request)
+            throw error
+        }
+    }
+
+    /// What is left for the operator to do, as lines.
+    package static func warnings(in answer: JSONValue) -> [String] {
+        (answer.member("notes")?.arrayValue ?? []).compactMap(\.stringValue).map {
+            "Warning: " + TerminalText.sanitized($0)
+        }
+    }
+
+    package static func summary(of result: JSONValue) -> [String] {
+        let count = (result.member("restarted")?.arrayValue ?? []).count { $0.stringValue?.hasPrefix("node ") == false }
+        let runners = count == 0 ? "" : " and \(count) runner\(count == 1 ? "" : "s")"
+        return ["all nodes\(runners) have restarted"] + warnings(in: result)
+    }
+
+    private func request(_ path: String, _ more: KeyValuePairs<String, Bool> = [:]) -> APIRequest {
+        var body = JSONFields()
+        body["acceptPause"] = .bool(acceptsPause)
+        body["keepLevel"] = .bool(keepsLevel)
+        for (name, value) in more { body[name] = .bool(value) }
+        return APIRequest(
+            method: .post,
+            root: APIRequest.ownRoot,
+            path: "/cluster/restarts" + path,
+            body: .json(body.value),
+            // A check runs the installed program on every node.
+            timeout: .seconds(path.isEmpty ? 90 : 20),
+            subject: "the cluster"
+        )
+    }
+
+    /// Tries one node after the other. Those of release 0.4.0 respond with 404, which is returned if no other does.
+    private func send(_ request: APIRequest) async throws -> ServerResponse {
+        var request = request
+        request.isForAllTenants = true
+        var last: Result<ServerResponse, any Error> = .failure(CancellationError())
+        for connection in connections {
+            do {
+                let response = try await connection.exchange(request)
+                if response.status != 404, response.status < 502 { return response }
+                if (try? last.get())?.status ?? 404 == 404 { last = .success(response) }
+            } catch let failure as ClientFailure {
+                if (try? last.get()) == nil { last = .failure(failure) }
+            }
+        }
+        return try last.get()
+    }
+
+    private func begin(isDryRun: Bool, awaitsUpgrade: Bool) async throws -> JSONValue? {
+        let request = request("", ["isUpgrade": isUpgrade, "dryRun": isDryRun])
+        let patience = awaitsUpgrade ? options.timeout.duration : min(options.timeout.duration, Self.readinessPatience)
+        let deadline = ContinuousClock.now + patience
+        return try await session.withProgress({ awaitsUpgrade ? "waiting for the node" : "checking the nodes" }) {
+            var hasExplained = awaitsUpgrade
+            while true {
+                let isLast = ContinuousClock.now >= deadline
+                do {
+                    let response = try await send(request)
+                    let problem = Problem(response)
+                    switch problem.status {
+                    case 200: return try response.document()
+                    case 404: if isLast || !awaitsUpgrade { return nil }
+                    case 409 where problem.title != "NOT_READY": throw ClientFailure.refused(problem.detail)
+                    case 409:
+                        if isLast { throw ClientFailure.refused("\(problem.detail). Repair that, and try again") }
+                        if !hasExplained {
+                            try say("waiting up to \(patience.components.seconds) s: \(problem.detail)")
+                        }
+                        hasExplained = true
+                    default: if isLast || problem.status < 502 { throw problem.failure(for: request) }
+                    }
+                } catch let failure as ClientFailure where awaitsUpgrade && !isLast && failure.code != .refused {
+                    // The node is restarting.
+                }
+                try await Task.sleep(for: Self.interval)
+            }
+        }
+    }
+
+    /// A step that has got no response is a reason to wait, since the nodes are restarting.
+    private func step(_ request: APIRequest) async throws -> JSONValue {
+        func waiting(_ reason: String) -> JSONValue {
+            JSONFields(texts: ["state": "WAITING", "message": reason]).value
+        }
+        let response: ServerResponse
+        do { response = try await send(request) } catch let failure as ClientFailure { return waiting(failure.message) }
+        guard response.status != 200 else { return try response.document() }
+        let failure = Problem(response).failure(for: request)
+        guard [404, 429].contains(response.status) || response.status >= 502 else { throw failure }
+        return waiting(response.status == 404 ? "no upgraded node responds" : failure.message)
+    }
+
+    private func steps(of key: String) async throws -> JSONValue {
+        let request = request("/\(key.percentEncoded)/step")
+        let label = Mutex("restarting")
+        return try await session.withProgress({ label.withLock { $0 } }) {
+            var turns: [String] = []
+            var reminder = ContinuousClock.now + Self.reminderInterval
+            var deadline = ContinuousClock.now + options.timeout.duration
+            while true {
+                let step = try await step(request)
+                let (state, message) = (step.text("state"), TerminalText.sanitized(step.text("message")))
+                switch state {
+                case "DONE":
+                    var result = JSONFields()
+                    // A runner may have been left out after its turn had begun.
+                    let runners = step.member("restartedRunners")?.arrayValue ?? []
+                    result["restarted"] = .array(turns.filter { $0.hasPrefix("node ") }.map { .string($0) } + runners)
+                    for name in ["featureLevel", "isLevelKept", "notes"] { result[name] = step.member(name) }
+                    return result.value
+                case "FAILED": throw ClientFailure.refused("\(message). No further node was restarted")
+                case "RESTARTING" where !turns.contains(message), "BY_HAND" where !turns.contains(message):
+                    turns.append(message)
+                    reminder = .now + Self.reminderInterval
+                    deadline = .now + options.timeout.duration
+                    let place = "\((step.member("completed")?.integerValue ?? 0) + 1) of \(step.digits("total"))"
+                    try state == "BY_HAND" ? askForRestart(of: message) : say("restarting \(message) (\(place))")
+                default: break
+                }
+                let reason = state == "WAITING" ? message : "\(message) has not come back"
+                label.withLock { $0 = state == "WAITING" ? message : "waiting for \(message)" }
+                if ContinuousClock.now >= reminder, !session.terminal.showsProgress {
+                    try say("still waiting: \(reason)")
+                    reminder = .now + Self.reminderInterval * 4
+                }
+                guard ContinuousClock.now < deadline else {
+                    let last = turns.last.map { "Stopped \(options.timeout) after the turn of \($0)" }
+                    throw ClientFailure.refused(
+                        "\(last ?? "Nothing was restarted in \(options.timeout)"): \(reason). See its log, and run "
+                            + "this command again once it is back"
+                    )
+                }
+                try await Task.sleep(for: Self.interval)
+            }
+        }
+    }
+}

@@ -1,0 +1,53 @@
+"""Steady work for the reference installation. The database shows whether a step was lost or repeated."""
+
+import http.client
+import threading
+from contextlib import suppress
+from itertools import count
+
+from harness import wait_for
+
+STEP = '  - sql: {connection: erp, statement: "insert into load_step values (:run, %d)", parameters: {run: =run}}\n'
+BUNDLE = "name: load\ninputs: {run: number}\nsteps:\n" + STEP % 1 + STEP % 2
+
+
+class Load:
+    def __init__(self, tenant):
+        self.tenant, self.runs, self.is_stopped = tenant, {}, threading.Event()
+        self.thread = threading.Thread(target=self.work)
+        tenant.erp.sql("create table load_step (run integer, step integer)")
+        tenant.api.deploy({"load.bundle.yaml": BUNDLE}, tenant.name)
+
+    def __enter__(self):
+        self.thread.start()
+        return self
+
+    def __exit__(self, *_):
+        self.is_stopped.set()
+        self.thread.join()
+
+    def work(self):
+        for attempt in count():
+            if self.is_stopped.wait(0.5):
+                return
+            self.start(attempt % 3 + 1)
+
+    def start(self, machine):
+        """A start without a response is repeated with the same key, on the next machine."""
+        run = len(self.runs)
+        body = {"processDefinitionId": "load", "tenantId": self.tenant.name, "variables": {"run": run}}
+        api = self.tenant.site.client(self.tenant.token, machine)
+        with suppress(OSError, http.client.HTTPException):
+            status, started = api.send("POST", "/v2/process-instances", body, headers={"Idempotency-Key": f"load-{run}"})
+            if status == 200:
+                self.runs[run] = started["processInstanceKey"]
+
+    def check(self, test):
+        goal = len(self.runs) + 1
+        wait_for("a last run", lambda: self.start(1) or len(self.runs) == goal)
+        test.assertGreater(len(self.runs), 10)
+        api = self.tenant.api
+        wait_for("the load", lambda: not api.search("/v2/process-instances", processDefinitionId="load", state="ACTIVE"))
+        steps = self.tenant.erp.sql("select run, step from load_step")
+        found = sorted((int(run), int(step)) for run, step in steps)
+        test.assertEqual(found, [(run, step) for run in sorted(self.runs) for step in (1, 2)])
