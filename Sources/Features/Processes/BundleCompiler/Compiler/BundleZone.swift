@@ -21,6 +21,12 @@ struct BundleZone {
 
     private var now: String { "date and time(now(), \(self.literal))" }
 
+    /// With the zone's offset but not its name, so that other systems get RFC 3339. It uses only functions that the
+    /// nodes and runners of earlier releases have.
+    private var nowWithOffset: String {
+        "date and time(substring before(from json(to json(\(self.now))) + \"[\", \"[\"))"
+    }
+
     /// Fails unless the zone exists. The compiler cannot tell, because it reads no files.
     var check: Formula {
         let cause = Formula(text: "the time zone '\(self.name)' is unknown. Use one like Europe/Berlin").source
@@ -41,7 +47,7 @@ struct BundleZone {
                 rest.lazy.filter({ !$0.isWhitespace }).starts(with: "()")
             {
                 rest = rest.drop { $0 != ")" }.dropFirst()
-                token = token == "now" ? self.now[...] : "date(\(self.now))"
+                token = token == "now" ? self.nowWithOffset[...] : "date(\(self.now))"
             } else if ["(", "[", "{"].contains(token) {
                 let isFormat = words.suffix(2) == ["format", "date"] && words.dropLast(2).last != "."
                 brackets.append(Bracket(isFormat: token == "(" && isFormat))
