@@ -72,13 +72,34 @@ extension Compiler {
             }
         }
         for (path, finding) in review.findings { self.note(finding, at: place(path)) }
+        for (path, name) in review.columns where self.isMistakenForColumn(name, in: place(path), of: node) {
+            let message = "Expressions on rows do not see the bundle's \(excerpt(name))."
+            let advice = "Pass it as variables: {\(name): =\(name)}. If you mean a column, name it in 'schema'."
+            self.note(FEELFinding(.unknownName, message, advice: advice, name: name), at: place(path))
+        }
         self.rowExpressions.formUnion(review.expressions.map { place($0).position })
         self.reviewArguments(node)
     }
 
+    /// Whether a row's expression reads a value of the bundle, with no sign that a column has the same name.
+    private func isMistakenForColumn(_ name: String, in expression: YAMLNode, of job: YAMLNode) -> Bool {
+        func mentions(_ node: YAMLNode?) -> Bool {
+            guard let node else { return false }
+            let words = node.scalar?.split { !$0.isLetter && !$0.isNumber && $0 != "_" } ?? []
+            return words.contains(name[...]) || (node.items ?? []).contains(where: mentions)
+                || (node.entries ?? []).contains { $0.name == name || mentions($0.value) }
+        }
+        guard self.names.visible.contains(name) else { return false }
+        // A step is often called like a column of its rows.
+        let isResult = self.names.declared[name]?.kind == .result && self.names.types[name]?.kinds ?? .all == .all
+        guard !isResult || expression.scalar?.firstRange(of: name + ".") != nil else { return false }
+        let listed = ["query", "columns", "rows", "text"].map { job["from"]?[$0] }
+        return !(listed + [job["variables"]]).contains(where: mentions)
+    }
+
     private mutating func reviewArguments(_ node: YAMLNode) {
         // The texts in these are names of columns.
-        for entry in node.entries ?? [] where !["columns", "schema", "key"].contains(entry.name) {
+        for entry in node.entries ?? [] where !["columns", "schema", "key", "group", "replace"].contains(entry.name) {
             if ["parameters", "variables", "data", "body"].contains(entry.name) {
                 self.reviewValues(entry.value)
             } else if entry.value.scalar == entry.name {

@@ -19,6 +19,8 @@ package struct JobReview {
     package private(set) var findings: [(path: [String], finding: FEELFinding)] = []
     /// The paths of the expressions that the runner evaluates.
     private(set) var expressions: [[String]] = []
+    /// The names that expressions on rows read, and that must be columns because `variables` lacks them.
+    private(set) var columns: [(path: [String], name: String)] = []
     private let subject: String
 
     package init(_ job: JobDeclaration, arguments: JSONObject) {
@@ -30,6 +32,7 @@ package struct JobReview {
             scope.others = nil
         }
         self.check(arguments, against: job.arguments, at: [], scope)
+        if !job.arguments.contains(where: { $0.name == "variables" }) { self.columns = [] }
     }
 
     /// - Parameter options: the keys of a loop's source that say how its rows are read.
@@ -65,8 +68,8 @@ package struct JobReview {
                 self.findings.append((path + [member.key], FEELFinding(.unknownArgument, message, advice: advice)))
                 continue
             }
-            // A schema's checks see the rows that it is for. Those of a source, a target or paging see no rows.
-            let isEnd = ["from", "to", "paging"].contains(member.key)
+            // A schema's checks see the rows that it is for. Those of these arguments see others, or none.
+            let isEnd = ["from", "to", "paging", "group"].contains(member.key)
             let scope = member.key == "schema" ? Self.rowScope(of: object) : isEnd ? NameScope() : row
             self.check(member.value, as: argument.type, at: path + [member.key], scope)
         }
@@ -75,6 +78,10 @@ package struct JobReview {
     private mutating func check(_ value: JSONValue, as type: JobArgument.ValueType, at path: [String], _ row: NameScope)
     {
         switch type {
+        case .expression where value.stringValue == nil && !value.isNull:
+            let message = "\(excerpt(path.joined(separator: "."))) must be an expression in a text, or the job fails."
+            let advice = value.objectValue == nil ? "Put it in quotes." : #"Put it in quotes, like "{id: number}"."#
+            self.findings.append((path, FEELFinding(.typeMismatch, message, advice: advice)))
         case .expression:
             guard let source = Self.text(value) else { return }
             self.expressions.append(path)
@@ -87,6 +94,8 @@ package struct JobReview {
             }.filter { $0.count == 2 }.map { String($0[0]) }
             let own = report.findings.filter { $0.code != .unknownName || !plugins.contains($0.name ?? "") }
             self.findings += own.map { (path, $0) }
+            guard row.ignoresSpelling, row.others != nil else { return }
+            self.columns += report.names.filter { row.types[$0] == nil }.map { (path, $0) }
         case .list(let inner):
             for (index, item) in (value.arrayValue ?? []).enumerated() {
                 self.check(item, as: inner, at: path + ["\(index + 1)"], row)
