@@ -14,13 +14,18 @@ package struct Inspection {
     /// Types are inferred from so many rows.
     package static let sampleRows = 1_000
 
-    package let format: String
-    package let encoding: String?
-    package let hasByteOrderMark: Bool
-    package let delimiter: String?
-    package let sheet: String?
-    package let sheets: [String]
-    package let headerLine: Int?
+    /// Also `mt940`, `edifact` or `parquet`, which jobs cannot read.
+    package private(set) var format = ""
+    package private(set) var encoding: String?
+    package private(set) var hasByteOrderMark = false
+    package private(set) var delimiter: String?
+    package private(set) var sheet: String?
+    package private(set) var sheets: [String] = []
+    package private(set) var headerLine: Int?
+    /// For `fixed`: a guess at the argument `columns`.
+    package private(set) var widths: [JSONObject] = []
+    /// If not, `problems` says why.
+    package private(set) var isReadable = false
     package private(set) var columns: [Column] = []
     /// As they are in the file.
     package private(set) var rows: [JSONValue] = []
@@ -34,9 +39,31 @@ package struct Inspection {
     package init(_ file: FileSource, options: JSONObject, shownRows: Int) throws {
         let attempt = Attempt(jobKey: "0", number: 1, idempotencyKey: "", leaseEnd: .max)
         var options = options
-        if options["format"] == nil, RowFormat.Kind(path: file.path) == nil {
-            options.set("format", .string(options["items"] == nil ? try Self.guessFormat(file, attempt) : "json"))
+        let given = options["format"]?.stringValue
+        if given == nil, options["items"] != nil, RowFormat.Kind(path: file.path) == nil {
+            options.set("format", .string("json"))
+        } else if given == nil || given == "fixed" && options["columns"] == nil {
+            switch try FormatGuess(file, encoding: options["encoding"]?.stringValue, attempt) {
+            case .readable(let kind): options.set("format", .string(given ?? kind.rawValue))
+            case .fixed where given == nil && options["delimiter"] != nil: options.set("format", .string("csv"))
+            case .fixed(let found):
+                format = "fixed"
+                guard !found.isEmpty else {
+                    problems = ["The records have no line ends. Give a job their 'recordLength' and 'columns'"]
+                    return
+                }
+                widths = found.compactMap {
+                    JSONValue(members: ["name": .string($0.name), "width": .count($0.width)]).objectValue
+                }
+                options.set("format", .string(format))
+                options.set("columns", .array(widths.map { .object($0) }))
+            case .unreadable(let name, let advice):
+                format = name
+                problems = [advice]
+                return
+            }
         }
+        isReadable = true
         let with = try JobArguments(.object(options), declared: RowFormat.readingArguments, path: "from")
         let source = try RowSource(file, RowFormat(with, path: file.path), RowSchema(), attempt, isGuessing: true)
         (format, encoding) = (source.format.kind.rawValue, source.input?.encoding.name)
@@ -45,12 +72,6 @@ package struct Inspection {
         (sheet, sheets) = (source.workbook?.sheetName, source.workbook?.sheetNames ?? [])
         headerLine = source.table?.headerLine
         try sample(source, shownRows: shownRows)
-    }
-
-    private static func guessFormat(_ file: FileSource, _ attempt: Attempt) throws -> String {
-        if try Workbook.isOne(file, attempt) { return "xlsx" }
-        let first = try TextInput(file, encoding: nil, attempt).prefix(256).first { $0 > .space }
-        return ["[": "json", "{": "jsonl", "<": "xml"][Unicode.Scalar(first ?? 0)] ?? "csv"
     }
 
     private mutating func sample(_ source: RowSource, shownRows: Int) throws {

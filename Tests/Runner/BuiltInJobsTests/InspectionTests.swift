@@ -36,6 +36,25 @@ import Testing
         }
     }
 
+    @Test(arguments: [
+        ("a.sta", ":20:START\r\n:25:DE02120300000000202051\r\n:28C:1/1\r\n:60F:C261230EUR1,00\r\n", "mt940 []"),
+        ("a.csv", "UNA:+.? 'UNB+UNOC:3+A+B+261230:0900+1'UNH+1+ORDERS:D:96A:UN'", "edifact []"),
+        ("a.parquet", "PAR1\u{15}\0\0PAR1", "parquet []"),
+        ("a.txt", "0001 tea       12,50\n0002 coffee     7,00\n", "fixed [5, 10, 5]"),
+        ("a.txt", "0001tea     0002coffee  ", "fixed []"),
+        ("a.txt", "no;name  \n1 ;tea   \n", "csv []"), ("a.txt", "name\nAda Lovelace\nAlan Turing\n", "csv []"),
+    ])
+    func `formats are recognised by their content`(name: String, text: String, expected: String) async throws {
+        try await Workbench.with { bench async throws in
+            try bench.write(name, text)
+            let file = try FileSource(AllowedFolders([bench.folder]).locate(name))
+
+            let found = try Inspection(file, options: JSONObject(), shownRows: 1)
+
+            #expect("\(found.format) \(found.widths.compactMap { $0["width"]?.int64Value })" == expected)
+        }
+    }
+
     @Test func `random tables survive CSV, whatever the delimiter and wherever the text is cut`() throws {
         var random = SplitMix64(seed: 22)
         let parts = ["a", "é", ",", ";", "\t", "|", "\"", "\n", "\r\n", " ", "1", "sep="]

@@ -22,8 +22,9 @@ struct FilesInspectCommand: ParsableCommand {
         commandName: "inspect",
         abstract: "Show a file's format, encoding, header, types and first rows, and a schema to start from.",
         discussion: """
-            Reads CSV, xlsx, JSON, JSON Lines and XML without a server. Types are inferred from the first \
-            \(Inspection.sampleRows) rows. The options are those of a transform's "from".
+            Reads CSV, xlsx, JSON, JSON Lines, XML and fixed widths without a server, and recognises MT940, EDIFACT \
+            and Parquet. Types are inferred from the first \(Inspection.sampleRows) rows. The options are those of a \
+            transform's "from".
 
             Examples:
               thalweg files inspect prices.csv
@@ -34,7 +35,7 @@ struct FilesInspectCommand: ParsableCommand {
     @Argument(help: "The file.", completion: .file())
     var file: String
 
-    @Option(help: "csv, xlsx, json, jsonl or xml. Default: by the file's extension or content.")
+    @Option(help: "csv, xlsx, json, jsonl, xml or fixed. Default: by the file's extension or content.")
     var format: String?
 
     @Option(help: "The text's encoding. Default: detected.")
@@ -117,6 +118,7 @@ struct FilesInspectCommand: ParsableCommand {
             "columns": .array(found.columns.map { text($0.name) }), "schema": .object(schema),
             "doubts": .object(doubts), "problems": .array(found.problems.map(text)),
             "sampledRows": .count(found.rowCount), "isComplete": .bool(found.isComplete), "rows": .array(found.rows),
+            "isReadable": .bool(found.isReadable), "widths": .array(found.widths.map { .object($0) }),
         ])
     }
 
@@ -127,7 +129,8 @@ struct FilesInspectCommand: ParsableCommand {
             "delimiter": found.delimiter.map { $0 == "\t" ? "tab" : $0 },
             "sheet": found.sheet.map { "\($0) (of \(found.sheets.joined(separator: ", ")))" },
             "header": found.headerLine.map { "line \($0)" },
-            "rows": (found.isComplete ? "" : "at least ") + TerminalText.grouped(found.rowCount),
+            "rows": found.isReadable
+                ? (found.isComplete ? "" : "at least ") + TerminalText.grouped(found.rowCount) : nil,
         ]
         var lines = facts.compactMap { name, value in value.map { TerminalText.padded(name, to: 11) + $0 } }
         lines += found.problems.map { TerminalText.padded("problem", to: 11) + $0 }
@@ -153,13 +156,21 @@ struct FilesInspectCommand: ParsableCommand {
         let fields = found.columns.filter { !$0.field.isEmpty }.map { column in
             "      \(Self.yaml(column.name)): \(Self.yaml(column.field))" + (column.doubt.map { "  # \($0)" } ?? "")
         }
-        return ["- transform:", "    from: \(Self.yaml(from))"] + (fields.isEmpty ? [] : ["    schema:"] + fields)
+        var source = ["    from: \(Self.yaml(from))"]
+        if !found.widths.isEmpty {
+            source = ["    from:"] + from.members.map { "      \($0.key): \(Self.yaml(value: $0.value))" }
+            source.append("      columns:  # guessed from the blanks; compare them with the record layout")
+            source += found.widths.map { "        - " + Self.yaml($0) }
+        }
+        return ["- transform:"] + source + (fields.isEmpty ? [] : ["    schema:"] + fields)
     }
 
     private static func yaml(_ object: JSONObject) -> String {
-        let members = object.members.map { "\($0.key): \($0.value.stringValue.map(yaml) ?? $0.value.compactText)" }
+        let members = object.members.map { "\($0.key): \(yaml(value: $0.value))" }
         return "{" + members.joined(separator: ", ") + "}"
     }
+
+    private static func yaml(value: JSONValue) -> String { value.stringValue.map(yaml) ?? value.compactText }
 
     private static func yaml(_ text: String) -> String {
         let isPlain =
