@@ -94,13 +94,15 @@ let linkerFlags: [String] = {
         _ folder: String,
         named name: String? = nil,
         uses dependencies: [Dependency] = [],
-        exclude: [String] = []
+        exclude: [String] = [],
+        headers: String? = nil
     ) -> Target {
         .target(
             name: name ?? Self.name(of: folder),
             dependencies: dependencies,
             path: "Sources/\(folder)",
-            exclude: exclude
+            exclude: exclude,
+            cSettings: headers.map { [.unsafeFlags(["-I", $0])] }
         )
     }
 
@@ -337,7 +339,7 @@ let targets: [Target] = [
 
     // MARK: Runner
 
-    .clang("Runner/CJobs"),
+    .clang("Runner/CJobs", headers: "/usr/include/libxml2"),
     .clang("Runner/CMIME"),
     .clang("Runner/CPDFRenderer", exclude: ["renderer.py"]),
     .clang("Runner/CSSH"),

@@ -108,11 +108,15 @@ class Formats(FileCase):
             else:
                 self.assertEqual(found, rows)
 
-    def test_workbook_round_trips(self):
+    def openpyxl(self):
         try:
             import openpyxl
         except ImportError:
             self.skipTest("openpyxl is not installed; run scripts/setup --tests")
+        return openpyxl
+
+    def test_workbook_round_trips(self):
+        openpyxl = self.openpyxl()
         for number, table in self.tables():
             with self.subTest(number):
                 # openpyxl neither writes nor reads the escapes of ECMA-376, and XML has no bare carriage return.
@@ -139,6 +143,60 @@ class Formats(FileCase):
                     self.assertEqual((list(header), found), (table.names, wanted))
                 _, *rows = openpyxl.load_workbook(self.files / "plain.xlsx").active.values
                 self.assertEqual([dict(zip(header, map(text_of, row))) for row in rows], table.objects(text_of))
+
+    def test_a_report_has_groups_on_several_sheets(self):
+        openpyxl = self.openpyxl()
+        chance = random.Random(SEED)
+        sales = [
+            (chance.choice([-3, 2, 10, 11]), Decimal(chance.randrange(-999, 99_999)) / 100, datetime.date(2026, 1, day))
+            for day in chance.choices(range(1, 32), k=200)
+        ]
+        self.put("sales.csv", "shop,net,day\n" + "".join(f"{shop},{net},{day}\n" for shop, net, day in sales))
+        types = {"shop": {"type": "integer"}, "net": {"type": "number"}, "day": {"type": "date"}}
+        read = {"from": {"file": "sales.csv"}, "schema": types}
+        group = {"by": ["shop"], "count": "n", "sum": {"net": "net"}, "mean": {"avg": "net"}, "max": {"last": "day"}}
+        shown = {"net": "#,##0.00 €", "last": "dd.MM.yyyy"}
+        steps = [
+            read | {"to": {"file": "report.xlsx", "sheet": "All & more", "formats": {"net": "0.0%"}}},
+            read | {"group": group, "to": {"file": "report.xlsx", "sheet": "Shops", "formats": shown}},
+        ]
+        self.thalweg.run_bundle(json.dumps({"name": "report", "steps": [{"transform": step} for step in steps]}))
+        book = openpyxl.load_workbook(self.files / "report.xlsx")
+        self.assertEqual((book.sheetnames, book.worksheets[0].max_row), (["All & more", "Shops"], 201))
+        for (shop, count, net, mean, last), wanted in zip(list(book["Shops"].values)[1:], [-3, 2, 10, 11], strict=True):
+            _, amounts, days = zip(*(sale for sale in sales if sale[0] == wanted))
+            self.assertEqual((shop, count, net, last.date()), (wanted, len(days), float(sum(amounts)), max(days)))
+            self.assertAlmostEqual(mean, float(sum(amounts) / len(days)))
+        codes = [cell.number_format for cell in (book.worksheets[0]["B2"], book["Shops"]["C2"], book["Shops"]["E2"])]
+        self.assertEqual(codes, ["0.0%", r"#,##0.00\ \€", r"dd\.mm\.yyyy"])
+        # Another run starts the workbook anew, unless it asks for the sheets.
+        for sheet, keeps, names in [("More", True, ["All & more", "Shops", "More"]), ("Alone", None, ["Alone"])]:
+            self.transform("sales.csv", to={"file": "report.xlsx", "sheet": sheet, "keepSheets": keeps}).result()
+            self.assertEqual(openpyxl.load_workbook(self.files / "report.xlsx").sheetnames, names)
+        book.save(self.files / "report.xlsx")
+        target = {"file": "report.xlsx", "sheet": "Shops"}
+        self.assertIn("another program", self.transform("sales.csv", to=target | {"keepSheets": True}).failure())
+        self.assertIn("'All & more'", str(self.transform("sales.csv", to=target).result()["warnings"]))
+
+    def test_parallel_steps_lose_no_sheet(self):
+        names = ["a", "b", "c"]
+        for file in ("parallel.xlsx", "work://parallel.xlsx"):
+            target = {"file": file, "sheet": "=item", "keepSheets": True}
+            write = {"retry": {"attempts": 5, "delay": "10ms"}, "transform": {"from": {"rows": []}, "to": target}}
+            steps = [
+                {"each": names, "concurrency": 3, "steps": [write]},
+                {"file": {"action": "copy", "path": file, "to": "sheets.xlsx"}},
+            ]
+            self.thalweg.run_bundle(json.dumps({"name": "parallel", "steps": steps}))
+            self.assertCountEqual(self.openpyxl().load_workbook(self.files / "sheets.xlsx").sheetnames, names)
+
+    def test_a_called_bundle_adds_its_sheet(self):
+        def write(sheet):
+            return {"id": "write", "transform": {"from": {"rows": []}, "to": {"file": "called.xlsx", "sheet": sheet}}}
+
+        self.thalweg.api.deploy({"inner.bundle.yaml": json.dumps({"name": "inner", "steps": [write("Inner")]})})
+        self.thalweg.run_bundle(json.dumps({"name": "outer", "steps": [write("Outer"), {"call": "inner"}]}))
+        self.assertEqual(self.openpyxl().load_workbook(self.files / "called.xlsx").sheetnames, ["Outer", "Inner"])
 
     def test_xml_round_trips(self):
         for number, table in self.tables():

@@ -2,11 +2,12 @@
 
 import csv
 import json
+import random
 import zipfile
 from decimal import Decimal
 
 from database_jobs import DatabaseCase, Shop, query, table
-from harness import start_thalweg, wait_for
+from harness import SEED, start_thalweg, wait_for
 
 FORTY_DIGITS = "123456789012345678901234567890.0123456789"
 
@@ -30,6 +31,32 @@ class LoadTests(DatabaseCase):
             self.assert_numbers(database, "item", 451)
             found = database.sql("select name, stock from item where id in (2, 3, 450, 451) order by id")
             self.assertEqual(found, [("first", "7"), ("last", "1"), ("row 450", "7"), (None, "7")])
+
+    def test_the_children_of_each_parent_are_replaced(self):
+        chance = random.Random(SEED)
+        for database in self.all:
+            database.sql("create table line (head varchar(8), sku int check (sku >= 0))")
+            old = [(f"h{chance.randrange(12)}", n) for n in range(40)]
+            new = [(f"h{chance.randrange(6, 18)}", n) for n in range(100, 130)]
+            # MariaDB takes these for one parent, and neither may delete the other's row.
+            new = [("twin", 1), *new, ("TWIN", 2)]
+            database.sql("insert into line values " + ", ".join(map(str, [*old, ("none", 5)])))
+            rows = [{"head": head, "sku": sku} for head, sku in [*new, ("none", None)]]
+            target = table(database, "line", replace=["head"], batchSize=7)
+            self.assertRegex(self.transform({"rows": [*rows, {"head": "x", "sku": -1}]}, target).failure(), "^BAD_ROW")
+            self.assertEqual(database.count("line"), 41)
+            result = self.transform({"rows": rows}, target).result()
+            kept = [row for row in old if row[0] not in dict(new)]
+            self.assertCountEqual(database.sql("select * from line"), [(head, str(sku)) for head, sku in kept + new])
+            self.assertEqual((result["written"], result["deleted"]), (len(new), 41 - len(kept)))
+            self.assertEqual(result["childless"], 1)
+        self.assertIn("only the columns", self.transform({"rows": [{"head": "twin"}]}, target).failure())
+
+    def test_an_offset_that_mariadb_ignores_is_reported(self):
+        late = "2027-01-31T08:30:00+01:00"
+        for value, is_told in [(late, True), ({"timestamp": late}, False), ("2027-01-31T08:30:00Z", False)]:
+            job = self.sql(self.maria, query="select cast(:at as datetime) as at", parameters={"at": value})
+            self.assertEqual("{timestamp:" in str(job.result().get("warnings")), is_told, value)
 
     def test_some_columns_of_existing_rows_are_updated(self):
         for database in self.all:

@@ -127,10 +127,16 @@ class ReminderTests(unittest.TestCase):
         bundle = {
             "name": "zoned",
             "inputs": {"day": {"type": "date", "default": "=today()"}},
-            "steps": [{"id": "made", "transform": row | {"to": {"format": "jsonl", "formats": {"at": "dd. HH:mm"}}}}],
+            "steps": [
+                {"id": "made", "transform": row | {"to": {"format": "jsonl", "formats": {"at": "dd. HH:mm"}}}},
+                {"transform": row | {"map": f"{{at: date and time({late})}}", "to": {"file": "zoned.xlsx"}}},
+                {"id": "book", "transform": {"from": {"file": "zoned.xlsx"}}},
+            ],
             "outputs": {
                 "day": "=day",
+                "now": '=[now(), string(now() - duration("PT1H"))]',
                 "row": "=from json(made.text)",
+                "cell": '=format date(book.rows[1].at, "dd. HH:mm")',
                 "kept": '="today()" + {today: function() "!"}.today()',
                 "shown": f'${{{{ format date({late}, "dd. HH:mm") }}}}',
                 "named": f'=format date(pattern: "dd. HH:mm", date: {late})',
@@ -143,7 +149,9 @@ class ReminderTests(unittest.TestCase):
             outputs = self.thalweg.run_bundle(json.dumps(bundle | {"timeZone": zone}))["outputs"]
             days = {str(time.date()) for time in (before, datetime.datetime.now(ZoneInfo(zone)))}
             self.assertLessEqual({outputs["day"], outputs["row"]["day"]}, days)
-            self.assertEqual([outputs["shown"], outputs["named"], outputs["row"]["at"]], [shown] * 3)
+            self.assertEqual([outputs["shown"], outputs["named"], outputs["row"]["at"], outputs["cell"]], [shown] * 4)
+            offsets = [datetime.datetime.fromisoformat(text).utcoffset() for text in outputs["now"]]
+            self.assertEqual(offsets, [before.utcoffset()] * 2)
             self.assertEqual([outputs["kept"], outputs["own"]], ["today()!", "31. 23:30"])
         run = self.thalweg.run_bundle(json.dumps(bundle | {"timeZone": "Europe/Berln"}), check=False, day="2027-01-31")
         self.assertIn("'Europe/Berln' is unknown", run["incidents"][0]["errorMessage"])

@@ -65,6 +65,24 @@ package struct DateFormat: Sendable {
         return nil
     }
 
+    /// The same pattern as the format code of a cell (ECMA-376, part 1, 18.8.31), which has at most milliseconds.
+    package var spreadsheetCode: String {
+        var code = ""
+        for part in self.parts {
+            switch part {
+            case .text(let character): code += character == ":" ? ":" : "\\\(character)"
+            case .field("y", let width): code += width == 2 ? "yy" : "yyyy"
+            case .field("E", let width): code += width == 4 ? "dddd" : "ddd"
+            case .field("a", _): code += "AM/PM"
+            case .field("S", let width):
+                if code.hasSuffix("\\.") || code.hasSuffix("\\,") { code.removeLast(2) }
+                code += "." + String(repeating: "0", count: min(width, 3))
+            case .field(let letter, let width): code += String(repeating: letter.lowercased(), count: width)
+            }
+        }
+        return code
+    }
+
     /// Nil unless the value is a date, a time or both, or their string in ISO 8601.
     ///
     /// - Throws: if it lacks a field of the pattern.

@@ -65,6 +65,20 @@ package struct NumberFormat: Sendable {
         (try? PatternSymbol.all(in: pattern))?.contains { $0.isOne(of: "#0") } ?? false
     }
 
+    /// The same pattern as the format code of a cell (ECMA-376, part 1, 18.8.31).
+    package var spreadsheetCode: String {
+        let form = self.positive
+        let zeros = String(repeating: "0", count: form.wholeDigits)
+        let whole = form.isGrouped ? "#," + String(repeating: "#", count: max(0, 3 - form.wholeDigits)) + zeros : zeros
+        let fraction = (0..<form.decimals.upperBound).map { $0 < form.decimals.lowerBound ? "0" : "#" }.joined()
+        func literal(_ text: String) -> String { text.map { $0 == "%" && form.isPercent ? "%" : "\\\($0)" }.joined() }
+        func code(_ sign: Form) -> String {
+            literal(sign.prefix) + whole + (fraction.isEmpty ? "" : "." + fraction) + literal(sign.suffix)
+        }
+        let isUsual = self.negative.prefix == "-" + form.prefix && self.negative.suffix == form.suffix
+        return isUsual ? code(form) : code(form) + ";" + code(self.negative)
+    }
+
     /// Nil unless the value is a number, or a string like `"1234.5"`.
     package func text(of value: FEELValue) -> String? {
         switch value {

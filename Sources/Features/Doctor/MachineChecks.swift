@@ -11,6 +11,7 @@ enum MachineChecks {
         ("libodbc.so.2", "ODBC and MariaDB connections", "libodbc2 odbc-mariadb"),
         ("libodbcinst.so.2", "ODBC and MariaDB connections", "libodbcinst2"),
         ("libarchive.so.13", "archives, workbooks and plug-ins", "libarchive13"),
+        ("libxml2.so.2", "checks of XML against an XSD", "libxml2"),
         ("libgmime-3.0.so.0", "mailboxes", "libgmime-3.0-0"),
         ("libcurl.so.4", "FTPS and WebDAV connections", "libcurl4"),
         ("libssh.so.4", "SFTP connections", "libssh-4"),

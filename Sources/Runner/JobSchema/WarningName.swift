@@ -11,6 +11,9 @@ package enum WarningName: String, CaseIterable, Sendable {
     case missingField = "missing-field"
     case droppedAttributes = "dropped-attributes"
     case totalsRow = "totals-row"
+    case droppedSheets = "dropped-sheets"
+    case textCell = "text-cell"
+    case ignoredOffset = "ignored-offset"
     case paging
     case multiStatus = "multi-status"
     case folderMoved = "folder-moved"

@@ -16,6 +16,8 @@ package struct RowFormat {
     /// Whether it has no numbers and booleans of its own.
     package var isAllText: Bool { [.csv, .xml, .fixed].contains(kind) }
 
+    package var isXML: Bool { kind == .xml }
+
     struct Column {
         let name: String
         var width = 0
@@ -55,7 +57,16 @@ package struct RowFormat {
                 .text,
                 "For `json`: the dotted path of the list, like `data`. With `.`, the one object is the only row."
             ),
-            JobArgument("skipRows", .integer(0...10_000), "For `csv` and `xlsx`: how many rows to ignore at the top."),
+            JobArgument(
+                "skipRows",
+                .integer(0...10_000),
+                "For `csv`, `xlsx` and `fixed`: how many rows to ignore at the top."
+            ),
+            JobArgument(
+                "recordLength",
+                .integer(1...100_000),
+                "For `fixed` without line ends: how many characters each record has."
+            ),
             JobArgument(
                 "allowEmpty",
                 .boolean,
@@ -95,6 +106,12 @@ package struct RowFormat {
             JobArgument("namespace", .text, "For `xml`: the namespace of the elements without a prefix."),
             JobArgument("namespaces", .map(.text), "For `xml`: the namespace of each prefix that names may have."),
             JobArgument("head", .map(.any), "For `xml`: the root's attributes, and its children before the rows."),
+            JobArgument(
+                "omitNullGroups",
+                .boolean,
+                "For `xml`: leaves out an element whose members are all null.",
+                default: .bool(false)
+            ),
         ] + ColumnFormats.arguments
 
     private static let columnMembers = [
@@ -112,6 +129,7 @@ package struct RowFormat {
     var element = "row"
     var sheet: JSONValue?
     var skippedRows: Int?
+    var recordLength: Int?
     var trims = false
     var allowsEmpty = false
     /// For a file that is named `.tsv`.
@@ -122,6 +140,7 @@ package struct RowFormat {
     /// By prefix; the default namespace has none.
     var namespaces: [(name: String, value: String)] = []
     var head = JSONObject()
+    var omitsNullGroups = false
     var hasDecimalComma = false
     var escapesFormulas = true
     var hasByteOrderMark = false
@@ -154,6 +173,8 @@ package struct RowFormat {
         (lineEnd, hasDecimalComma) = (try with.text("lineEnd") ?? lineEnd, try with.text("decimal") == ",")
         (escapesFormulas, hasByteOrderMark) = (try with.flag("escapeFormulas"), try with.flag("byteOrderMark"))
         items = try with.text("items")
+        recordLength = try with.integer("recordLength")
+        omitsNullGroups = try with.flag("omitNullGroups")
         namespaces = try (with.text("namespace").map { [("", $0)] } ?? []) + with.pairs("namespaces")
         head = with["head"]?.objectValue ?? head
         columns = kind == .fixed ? try Self.fixedColumns(with) : try with.texts("columns")?.map { Column(name: $0) }

@@ -59,6 +59,11 @@ struct LeasedWork: JobWork {
             idempotencyKey: "\(job.processInstanceKey)/\(job.elementInstanceKey)",
             environment: job.environment,
             warningPolicy: WarningPolicy { job.customHeaders.member($0)?.stringValue },
+            origin: JobOrigin(
+                run: job.rootProcessInstanceKey,
+                step: "\(job.processID)/\(job.elementID)",
+                zone: job.customHeaders.member("timeZone")?.stringValue
+            ),
             leaseEnd: self.leaseEnd(askedAt: job.askedAt)
         )
         let outcome: JobOutcome

@@ -49,6 +49,8 @@ package struct ActivatedJob: Equatable, Sendable {
     /// When the activation ends, in milliseconds since 1970 by the server's clock.
     package let deadline: Int
     package let processInstanceKey: String
+    /// The outermost of the instances that have called this one, or else this one.
+    package let rootProcessInstanceKey: String
     package let processID: String
     package let elementID: String
     package let elementInstanceKey: String
@@ -67,6 +69,7 @@ package struct ActivatedJob: Equatable, Sendable {
         self.retries = value.member("retries")?.integerValue ?? 0
         self.deadline = value.member("deadline")?.integerValue ?? 0
         self.processInstanceKey = value.member("processInstanceKey")?.stringValue ?? ""
+        self.rootProcessInstanceKey = value.member("rootProcessInstanceKey")?.stringValue ?? self.processInstanceKey
         self.processID = value.member("processDefinitionId")?.stringValue ?? ""
         self.elementID = value.member("elementId")?.stringValue ?? ""
         self.elementInstanceKey = value.text("elementInstanceKey")

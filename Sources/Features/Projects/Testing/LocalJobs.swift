@@ -41,6 +41,11 @@ final class LocalJobs {
             number: Int(job.activation),
             idempotencyKey: "test",
             warningPolicy: WarningPolicy { headers?[$0]?.stringValue },
+            origin: JobOrigin(
+                run: "\(job.rootProcessInstanceKey)",
+                step: "\(job.processID)/\(job.elementID)",
+                zone: headers?["timeZone"]?.stringValue
+            ),
             leaseEnd: .max
         )
         do {

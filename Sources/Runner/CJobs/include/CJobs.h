@@ -100,4 +100,24 @@ ssize_t cjobs_archive_read(struct cjobs_archive *archive, void *bytes, size_t co
 
 void cjobs_archive_free(struct cjobs_archive *archive);
 
+/* Checks of XML against an XSD, by libxml2. */
+
+struct cjobs_schema;
+
+struct cjobs_schema_host {
+    void *context;
+    /* Gives a file of the schema, or null. The bytes must stay until the next call. */
+    const void *(*read)(void *context, const char *url, size_t *count);
+    /* Gets each error. The URL is null for one in the document. */
+    void (*report)(void *context, const char *url, int line, const char *text);
+};
+
+/* Whether libxml2 is there. Nothing below may be called before it has said so. */
+bool cjobs_schema_load(void);
+/* Null if the schema cannot be read, or is not valid. The result checks one document. */
+struct cjobs_schema *cjobs_schema_open(const char *url, struct cjobs_schema_host host);
+/* Takes the next piece of the document, in UTF-8. False once it does not fit. */
+bool cjobs_schema_check(struct cjobs_schema *check, const void *bytes, size_t count, bool is_last);
+void cjobs_schema_free(struct cjobs_schema *check);
+
 #endif

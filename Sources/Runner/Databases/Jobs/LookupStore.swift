@@ -2,8 +2,8 @@ import CSQLite
 import JobKit
 import Rows
 
-/// The rows of a lookup, in a temporary SQLite database. SQLite gives it a file only when it outgrows the cache, and
-/// that file has no name, so not even a crash leaves it behind.
+/// The rows of a lookup or of groups, in a temporary SQLite database. SQLite gives it a file only when it outgrows the
+/// cache, and that file has no name, so not even a crash leaves it behind.
 package final class LookupStore: KeyedStore {
     /// One transaction for all, which is never committed: each further one would lock the file and check the cache.
     private static let setUp = """
@@ -15,6 +15,7 @@ package final class LookupStore: KeyedStore {
     private var handle: OpaquePointer?
     private var insert: OpaquePointer?
     private var select: OpaquePointer?
+    private var scan: OpaquePointer?
     private var count: Int64 = 0
 
     package init() throws {
@@ -22,11 +23,13 @@ package final class LookupStore: KeyedStore {
         try check(sqlite3_exec(handle, Self.setUp, nil, nil, nil))
         try check(sqlite3_prepare_v2(handle, "insert into rows values (?, ?, ?)", -1, &insert, nil))
         try check(sqlite3_prepare_v2(handle, "select record from rows where key = ? order by number", -1, &select, nil))
+        try check(sqlite3_prepare_v2(handle, "select key, record from rows order by key, number", -1, &scan, nil))
     }
 
     deinit {
         sqlite3_finalize(insert)
         sqlite3_finalize(select)
+        sqlite3_finalize(scan)
         sqlite3_close_v2(handle)
     }
 
@@ -53,11 +56,25 @@ package final class LookupStore: KeyedStore {
         }
     }
 
+    package func rewind() { sqlite3_reset(scan) }
+
+    package func next(_ take: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Void) throws -> Bool {
+        let code = sqlite3_step(scan)
+        guard code != SQLITE_DONE else { return false }
+        try check(code, is: SQLITE_ROW)
+        func column(_ index: Int32) -> UnsafeRawBufferPointer {
+            let start = sqlite3_column_blob(scan, index)
+            return UnsafeRawBufferPointer(start: start, count: Int(sqlite3_column_bytes(scan, index)))
+        }
+        take(column(0), column(1))
+        return true
+    }
+
     private func check(_ code: Int32, is expected: Int32 = SQLITE_OK) throws {
         guard code != expected else { return }
         throw JobFailure(
             code & 0xFF == SQLITE_FULL ? "DISK_FULL" : "FILE",
-            "The rows of a lookup cannot be stored: \(String(cString: sqlite3_errstr(code))). "
+            "The rows of a lookup or group cannot be stored: \(String(cString: sqlite3_errstr(code))). "
                 + "Check the runner's TMPDIR, which is /var/tmp by default"
         )
     }

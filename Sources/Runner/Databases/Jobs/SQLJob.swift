@@ -37,7 +37,7 @@ package enum SQLJob: JobRules {
     package static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
         let database = try Database(in: with, context)
         let name = try with.flag("once") ? try await context.cluster.checkpoint().jobName : nil
-        return try await onDatabaseThread(context.attempt) {
+        let result: JSONValue = try await onDatabaseThread(context.attempt) {
             guard let name else {
                 let session = try database.open()
                 // Some statements, such as VACUUM, cannot run in a transaction.
@@ -50,6 +50,7 @@ package enum SQLJob: JobRules {
             if target.progress.isNull { try target.commit(isLast: true) { try perform(with, in: $0) } }
             return target.progress
         }
+        return context.attempt.withWarnings(result)
     }
 
     static func perform(_ with: JobArguments, in session: any DatabaseSession) throws -> JSONValue {

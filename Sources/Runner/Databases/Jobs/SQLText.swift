@@ -1,5 +1,6 @@
 import JSON
 import JobKit
+import JobSchema
 
 /// Finds the parameters like `:day` and `<days>` in a user's statement, and binds their values. A list of values goes
 /// to the `?`s.
@@ -7,9 +8,11 @@ struct SQLText {
     private let bytes: [UInt8]
     private let dialect: Dialect
     private let zone: ConnectionZone
+    private let attempt: Attempt
 
     init(_ text: String, in session: any DatabaseSession) {
         (bytes, dialect, zone) = (Array(text.utf8), session.dialect, session.zone)
+        attempt = session.attempt
     }
 
     func bound(to parameters: JSONValue?) throws -> SQL {
@@ -43,6 +46,8 @@ struct SQLText {
             result += "\(raw: text(copied..<range.lowerBound))\(replacement)"
             (copied, place) = (range.upperBound, range.upperBound)
         }
+        // Before the statement runs.
+        try attempt.checkWarnings(hasMoreRows: true)
         return "\(result)\(raw: text(copied..<bytes.count))"
     }
 
@@ -87,12 +92,13 @@ struct SQLText {
         return (range, "cast(\(bound) as text)")
     }
 
-    /// `{"timestamp": "…"}` is bound in the connection's zone. In a string, MySQL refuses an offset, and PostgreSQL
-    /// may ignore it.
+    /// `{"timestamp": "…"}` is bound in the connection's zone. In a string, MySQL refuses or ignores an offset, and
+    /// PostgreSQL may ignore it.
     private func parameter(_ value: JSONValue) throws -> SQLValue {
         if dialect == .sqlServer, let day = value.stringValue, day.utf8.count == 10, Timestamp(day + "T00:00") != nil {
             return .date(day)
         }
+        if dialect == .mysql, let text = value.stringValue { warnOfOffset(in: text) }
         guard value.objectValue?.count == 1, let given = value.objectValue?["timestamp"] else { return SQLValue(value) }
         guard let text = given.stringValue else { return given.isNull ? .null : SQLValue(value) }
         guard let moment = Timestamp(text) else {
@@ -100,6 +106,16 @@ struct SQLText {
         }
         let isLocal = dialect == .mysql || dialect == .sqlite && !zone.isUTC
         return .timestamp(isLocal ? zone.reading(moment) : zone.readingWithOffset(moment))
+    }
+
+    /// An offset that the connection's zone has too may be ignored.
+    private func warnOfOffset(in text: String) {
+        guard text.utf8.count < 100, let moment = Timestamp(text), let offset = moment.offset,
+            offset != zone.offset(at: moment.localSeconds - offset)
+        else { return }
+        let problem = "MariaDB ignores the offset of a text, and takes it for a time in \(zone.name)"
+        let advice = "Pass it as {timestamp: …}"
+        attempt.count(RowWarning(.ignoredOffset, problem, row: nil, example: quoted(text), advice: advice))
     }
 
     /// Where a token begins, if it is the last one before a position.

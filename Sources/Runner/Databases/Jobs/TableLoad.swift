@@ -12,6 +12,9 @@ package final class TableLoad {
         var prepared: TableWriter.Prepared?
         /// Where each row is in the source, and for a rejects file the row as it was read.
         var origins: [(number: Int, line: Int, input: Row?)] = []
+        /// With `replace`: those of the rows, and of the rows that only name a parent.
+        var parents: Set<[SQLValue]> = []
+        var childless = 0
     }
 
     private struct Batch {
@@ -46,9 +49,19 @@ package final class TableLoad {
     /// How many rows have no row of their own in the table, because another has the same key.
     private var merged = 0
     private var readsXML = false
+    /// As it is before the first row. The reading thread uses this one.
+    private let replacement: ChildReplacement?
+    private var replacing: ChildReplacement?
+    private var childless = 0
 
     /// After `run`.
     package var mergedCount: Int { Int(target.progress.objectValue?["merged"]?.int64Value ?? 0) }
+
+    /// After `run`: how many rows `replace` has deleted; nil without it.
+    package var deletedCount: Int? { target.progress.objectValue?["deleted"]?.int64Value.map { Int($0) } }
+
+    /// After `run`: how many rows have only named a parent.
+    package var childlessCount: Int { Int(target.progress.objectValue?["childless"]?.int64Value ?? 0) }
 
     /// Blocks.
     ///
@@ -63,7 +76,11 @@ package final class TableLoad {
         (dialect, zone) = (target.session.dialect, target.session.zone)
         batchSize = try to.integer("batchSize") ?? Self.defaultBatchSize
         // Without a key, rows that have been committed cannot be written again if the source changes.
-        isAtomic = to["atomic"]?.boolValue ?? key.isEmpty
+        isAtomic = to["atomic"]?.boolValue ?? (key.isEmpty || to["replace"] != nil)
+        replacement = try to.texts("replace").map { try ChildReplacement($0, of: table) }
+        guard isAtomic || replacement == nil else {
+            throw JobFailure.invalid("'with.to.replace' needs one transaction for all rows. Remove 'atomic'")
+        }
     }
 
     static func key(_ names: [String], of table: TableDescription, named tableName: TableName) throws -> [String] {
@@ -89,6 +106,8 @@ package final class TableLoad {
         } else if isAtomic, target.progress.isNull {
             try target.commit(isLast: true) { session in
                 (flow, recorded, merged) = (nil, [], 0)
+                replacing = replacement
+                childless = 0
                 let current = try open()
                 _ = try current.resume(at: RowFlow.Position(.null))
                 flow = current
@@ -171,7 +190,8 @@ package final class TableLoad {
         var batch = Batch(end: flow.position)
         var (count, bytes, layout): (Int, Int, Layout?) = (0, 0, nil)
         // Times from another database are meant in its zone.
-        let origin = (flow.source.reader as? QueryReader)?.zone ?? zone
+        let source = (flow.source.reader as? GroupReader)?.origin ?? flow.source
+        let origin = (source.reader as? QueryReader)?.zone ?? zone
         while count < batchSize, bytes < Self.batchBytes, !batch.isLast {
             batch.isLast = try !flow.next { row in
                 var (values, writer) = try self.values(of: row)
@@ -180,9 +200,10 @@ package final class TableLoad {
                 }
                 if row.layout !== layout { batch.runs.append(Run(writer: writer)) }
                 let (last, input) = (batch.runs.count - 1, flow.rejects == nil ? nil : flow.input.duplicate())
+                (count, bytes, layout) = (count + 1, bytes + row.size + (input?.size ?? 0), row.layout)
+                guard try isChild(values, in: &batch.runs[last]) else { return }
                 batch.runs[last].rows.append(values)
                 batch.runs[last].origins.append((flow.source.position, flow.input.line, input))
-                (count, bytes, layout) = (count + 1, bytes + row.size + (input?.size ?? 0), row.layout)
             }
         }
         for (index, run) in batch.runs.enumerated() {
@@ -190,6 +211,20 @@ package final class TableLoad {
         }
         batch.end = flow.position
         return batch
+    }
+
+    /// Notes a row's parent. False if all its other values are empty, which says that the parent has no children.
+    private func isChild(_ values: [SQLValue], in run: inout Run) throws -> Bool {
+        guard let replacement else { return true }
+        let places = try replacement.places(in: run.writer)
+        do {
+            run.parents.insert(try replacement.parent(places.map { values[$0] }, in: dialect))
+        } catch let error as DatabaseError {
+            throw RowFault(attempt.secrets.masked(error.description))
+        }
+        if values.indices.contains(where: { !places.contains($0) && !values[$0].isEmpty }) { return true }
+        run.childless += 1
+        return false
     }
 
     private func values(of row: Row) throws -> (values: [SQLValue], writer: TableWriter) {
@@ -230,12 +265,15 @@ package final class TableLoad {
     {
         var (refusals, merged) = ([Refusal](), 0)
         for run in batch.runs {
+            childless += run.childless
+            let fresh = try replacing?.deleteChildren(of: run.parents, in: session) ?? []
             merged += try run.writer.write(run.rows, prepared: run.prepared, in: session) { index, error in
                 let (number, line, input) = run.origins[index]
                 let reason = RowFault(attempt.secrets.masked(error.description)).describe(row: number, line: line)
                 guard refusals.count < limit else { throw JobFailure("BAD_ROW", reason, isFinal: true) }
                 refusals.append((number, reason, input))
             }
+            try replacing?.spareChildren(of: fresh, in: session)
         }
         return (refusals, merged)
     }
@@ -247,7 +285,10 @@ package final class TableLoad {
     private func progress(after batch: Batch, _ refusals: [Refusal], merged: Int, records: Bool) throws -> JSONValue {
         var end = batch.end
         (end.written, end.skipped) = (end.written - refusals.count, end.skipped + refusals.count)
+        end.written -= childless
         var progress = end.json
+        if let deleted = replacing?.deleted { progress.set("deleted", .count(deleted)) }
+        if childless > 0 { progress.set("childless", .count(childless)) }
         progress.set("done", .bool(batch.isLast))
         if merged > 0 { progress.set("merged", .count(merged)) }
         guard records else { return .object(progress) }

@@ -46,6 +46,7 @@ package final class Attempt: Sendable {
     package let environment: [(name: String, value: String)]
     let warningPolicy: WarningPolicy
     let warnings = Mutex(AttemptWarnings())
+    package let origin: JobOrigin
     private let state: Mutex<State>
     private let log = Mutex(LogBuffer(start: Attempt.now))
     private let whole = Mutex(WholeLog())
@@ -56,8 +57,10 @@ package final class Attempt: Sendable {
         idempotencyKey: String,
         environment: [(name: String, value: String)] = [],
         warningPolicy: WarningPolicy = WarningPolicy(),
+        origin: JobOrigin = JobOrigin(),
         leaseEnd: Int64
     ) {
+        self.origin = origin
         self.jobKey = jobKey
         self.number = number
         self.idempotencyKey = idempotencyKey

@@ -1,4 +1,5 @@
 import Glibc
+import ProcessKit
 
 /// A file that is being written: under a hidden name beside its target, or without a name if the target is an object.
 /// It takes the target's place whole when it is committed, and is removed otherwise.
@@ -7,7 +8,15 @@ import Glibc
 /// appears meanwhile cannot lead a job out of its allowed folders.
 package final class FileDraft: Sendable {
     /// Uploads the file, and returns the name and the path of the version that it has become.
-    typealias Upload = @Sendable (FileSource, Overwrite) throws -> (name: String, path: String)
+    typealias Upload = @Sendable (FileSource, Overwrite, _ ifMatch: String?) throws -> (name: String, path: String)
+
+    /// A version of a target, as `JobFiles.version` gives it.
+    package struct Version: Equatable {
+        /// Nil if the target does not exist.
+        let tag: String?
+
+        package var exists: Bool { tag != nil }
+    }
 
     /// How many earlier attempts are cleaned up after.
     private static let sweptAttempts = 16
@@ -58,10 +67,39 @@ package final class FileDraft: Sendable {
     /// - Returns: where the file is now, and its size. Of an object's place only `name` and `path` mean anything, and
     ///   `path` names the new version.
     package func commit(_ overwrite: Overwrite) throws -> (place: FilePlace, size: Int) {
+        try commit(overwrite, ifMatch: nil)
+    }
+
+    /// For a file that builds on its target. Of several jobs that began with the same version, only one succeeds.
+    package func commit(replacing version: Version) throws -> (place: FilePlace, size: Int) {
+        let text = "\(quoted(target.path)) was replaced while this step added to it. Run such steps one after another"
+        guard upload == nil else {
+            do {
+                return try commit(version.exists ? .replace : .refuse, ifMatch: version.tag)
+            } catch let failure as JobFailure where failure.code == "EXISTS" {
+                throw JobFailure("CHANGED", text)
+            }
+        }
+        // A file system without locks leaves a short race.
+        _ = try waitFor(seconds: 60) { () -> Bool? in
+            try attempt.check()
+            return flock(target.folder.number, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK ? true : nil
+        }
+        defer { flock(target.folder.number, LOCK_UN) }
+        guard localVersion == version else { throw JobFailure("CHANGED", text) }
+        return try commit(.replace)
+    }
+
+    var localVersion: Version {
+        let facts = target.facts.flatMap { $0.kind == S_IFREG ? $0 : nil }
+        return Version(tag: facts.map { "\($0.st_ino) \($0.st_size) \($0.st_mtim.tv_sec) \($0.st_mtim.tv_nsec)" })
+    }
+
+    private func commit(_ overwrite: Overwrite, ifMatch tag: String?) throws -> (place: FilePlace, size: Int) {
         try attempt.checkWarnings()
         if let upload {
             let content = try FileSource(file, path: target.path, object: nil)
-            let stored = try upload(content, overwrite)
+            let stored = try upload(content, overwrite, tag)
             return (FilePlace(folder: target.folder, name: stored.name, path: stored.path), content.size)
         }
         // What replaces a private file, or is kept beside one, stays private.

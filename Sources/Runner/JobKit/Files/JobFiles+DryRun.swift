@@ -31,7 +31,7 @@ extension JobFiles {
 
     func draftOfStandIn(for path: String, _ dryRun: DryRun) throws -> FileDraft {
         let wanted = try plain(path)
-        return try FileDraft(named: Self.name(of: wanted), path: wanted, attempt) { content, overwrite in
+        return try FileDraft(named: Self.name(of: wanted), path: wanted, attempt) { content, overwrite, _ in
             let free = try overwrite.candidates(for: wanted).first { try overwrite == .replace || !exists($0) }
             guard let free else { throw overwrite.refusal(of: wanted) }
             let stored = try store(content, as: free)

@@ -51,17 +51,24 @@ package struct JobFiles: Sendable {
         }
         if let dryRun = attempt.dryRun, !object.isOfRun { return try draftOfStandIn(for: object.plain, dryRun) }
         let objects = try objects
-        return try FileDraft(named: object.fileName, path: object.plain, attempt) { content, overwrite in
+        return try FileDraft(named: object.fileName, path: object.plain, attempt) { content, overwrite, tag in
             let stored = try objects.upload(
                 content,
                 as: object,
                 contentType: contentType,
                 timeToLive: timeToLive,
-                overwrite
+                overwrite,
+                ifMatch: tag
             )
             attempt.dryRun?.mention(object.plain, bytes: content.size)
             return (stored.fileName, stored.text)
         }
+    }
+
+    /// What a draft would replace now. Not for a dry run.
+    package func version(under draft: FileDraft) throws -> FileDraft.Version {
+        guard let object = try ObjectPath(draft.target.path) else { return draft.localVersion }
+        return FileDraft.Version(tag: try objects.find(object)?.path.key.map { String($0) })
     }
 
     /// - Parameter body: gets a descriptor that is open until it returns.

@@ -84,7 +84,8 @@ package struct ObjectFiles: Sendable {
         as wanted: ObjectPath,
         contentType: String?,
         timeToLive: Duration?,
-        _ overwrite: Overwrite
+        _ overwrite: Overwrite,
+        ifMatch tag: String? = nil
     ) throws
         -> ObjectPath
     {
@@ -111,6 +112,7 @@ package struct ObjectFiles: Sendable {
                     let terms = ObjectTransfer.Terms(
                         contentType: type,
                         metadata: metadata,
+                        ifMatch: tag,
                         overwrites: overwrite == .replace
                     )
                     return try await ObjectTransfer(access.connection).put(request, terms, from: content.file.number)

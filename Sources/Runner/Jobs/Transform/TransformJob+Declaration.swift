@@ -8,7 +8,7 @@ import Rows
 extension TransformJob: BuiltInJob {
     static let declaration = JobDeclaration(
         "transform",
-        "Converts, checks, joins, filters and maps rows.",
+        "Converts, checks, joins, filters, maps and groups rows.",
         arguments: [
             JobArgument("from", .object(sourceMembers), "Where the rows come from.").oneOf("work"),
             RowSchema.argument,
@@ -32,6 +32,7 @@ extension TransformJob: BuiltInJob {
             ),
             JobArgument("map", .expression, "The row to write."),
             JobArgument("flatMap", .expression, "Instead of `map`: a list of rows to write."),
+            Grouping.argument,
             JobArgument("type", .text, "A data type that each written row must fit, like `customer` or `customer@3`."),
             JobArgument("variables", .map(.any), "Additional variables for the expressions."),
             JobArgument("to", .object(targetMembers), "Where the rows go. Without it, they are a list in the result."),
@@ -63,6 +64,8 @@ extension TransformJob: BuiltInJob {
             JobArgument("query", .sql, "A query for the database of `connection`.").oneOf("source"),
             JobArgument("connection", .connection, "With `query`: the database."),
             SQLJob.parameters,
+            JobArgument("xsd", .text, "For `xml`: the path of a schema that it must fit before any row is read.")
+                .written(as: .path),
         ] + RowFormat.readingArguments + RowFormat.layoutArguments
 
     private static let targetMembers =
@@ -70,9 +73,17 @@ extension TransformJob: BuiltInJob {
             JobArgument("file", .text, "The path of a file or object. Without it, the result has a string.")
                 .written(as: .path),
             Overwrite.argument,
+            SheetPlan.argument,
+            JobArgument("xsd", .text, "For `xml`: the path of a schema that it must fit, or else it is not written.")
+                .written(as: .path),
             JobArgument("connection", .connection, "A database, with `table`, or an HTTP server."),
             JobArgument("table", .text, "The table to load, like `booking` or `sales.booking`."),
             JobArgument("key", .list(.text), "With `table`: a row with the same values in these columns is updated."),
+            JobArgument(
+                "replace",
+                .list(.text),
+                "With `table`: the columns that name a row's parent. Each parent's earlier rows are deleted."
+            ),
             JobArgument(
                 "atomic",
                 .boolean,

@@ -13,8 +13,8 @@ struct TransformJob {
         case table, http
 
         private static let names: [Destination: [String]] = [
-            .file: ["file", "overwrite"] + RowFormat.writingArguments.map(\.name),
-            .table: ["connection", "table", "key", "atomic", "batchSize"],
+            .file: ["file", "overwrite", "keepSheets", "xsd"] + RowFormat.writingArguments.map(\.name),
+            .table: ["connection", "table", "key", "replace", "atomic", "batchSize"],
             .http: ["connection", "url", "method", "headers", "items", "batchSize", "refused"],
         ]
 
@@ -53,15 +53,23 @@ struct TransformJob {
         guard with["expression"] == nil else { return try evaluate() }
         let to = try with.object("to")
         let overwrite = try to.map(Overwrite.init) ?? .replace
+        guard try to?["replace"] == nil || with.word("onError") == "fail" else {
+            throw JobFailure.invalid("With 'with.to.replace', a skipped row would be deleted. Remove onError: skip")
+        }
+        let grouped = try with.object("group").map(loadGroups)
+        func openFlow() throws -> RowFlow { try grouped?.openFlow() ?? self.openFlow() }
         var result = JSONObject()
-        let (end, flow): (RowFlow.Position, RowFlow?)
+        var end: RowFlow.Position
+        let flow: RowFlow?
         if let dryRun = attempt.dryRun, let to, try Destination(to, attempt) != .file {
             let read = try openFlow()
             try Self.preview(read, to: to, in: dryRun, context)
             (end, flow) = (read.position, read)
         } else if let to, let checkpoint, try Destination(to, attempt) == .table {
             let load = try TableLoad(to, context, name: checkpoint.jobName)
-            (end, flow) = try load.run(hasRejects: with["rejects"] != nil, openFlow)
+            (end, flow) = try load.run(hasRejects: with["rejects"] != nil && grouped == nil, openFlow)
+            if let deleted = load.deletedCount { result.set("deleted", .count(deleted)) }
+            if load.childlessCount > 0 { result.set("childless", .count(load.childlessCount)) }
             if load.mergedCount > 0 { result.set("merged", .count(load.mergedCount)) }
         } else if let to, let checkpoint {
             let sender = try BatchSender(to, variables: with["variables"], context)
@@ -74,18 +82,19 @@ struct TransformJob {
             let add = try Self.previewing(target.add, to: to, context)
             while try written.next(add) {}
             let query = written.source.reader as? QueryReader
-            result = try target.finish(overwrite) { written.columns(ofSource: query?.columns) }
+            result = try target.finish(overwrite) { written.columns(ofSource: grouped?.columns ?? query?.columns) }
             if query != nil, let rows = result["rows"] {
                 result.set("rows", rows.keepingDigits)
             }
             (end, flow) = (written.position, written)
         }
+        if let grouped { end = grouped.position(after: end) }
         for count in end.counts.members { result.set(count.key, count.value) }
         if !rules.lookups.isEmpty { result.set("unmatched", .count(end.unmatched)) }
         if let decisionVersion { result.set("decisionVersion", .count(decisionVersion)) }
         if let version = type?.name?.version { result.set("typeVersion", .count(Int(version))) }
         // Last, because it may replace the source, which a retry would need.
-        if let rejects = flow?.rejects {
+        if let rejects = (grouped?.input ?? flow)?.rejects {
             result.set("rejects", try rejects.finish(overwrite == .keepBoth ? .keepBoth : .replace))
         }
         return attempt.withWarnings(.object(result))
@@ -100,9 +109,16 @@ struct TransformJob {
         for name in source.missingColumns(of: rules.schema) {
             attempt.warn("There is no column for \(quoted(name)).", as: .missingField)
         }
-        rules.type = try type.map { RowType($0, readsText: try readsText()) }
-        let version = (decisionVersion ?? 0) + Int(type?.name?.version ?? 0) * 1_000_000
+        if with["group"] == nil { rules.type = try rowType() }
         return RowFlow(source, rules, version: version, rejects: rejects, errorLimit: errorLimit, attempt)
+    }
+
+    private var version: Int { (decisionVersion ?? 0) + Int(type?.name?.version ?? 0) * 1_000_000 }
+
+    private func rowType() throws -> RowType? { try type.map { RowType($0, readsText: try readsText()) } }
+
+    private func loadGroups(_ group: JobArguments) throws -> GroupedRows {
+        try GroupedRows(group, variables: with["variables"], type: rowType(), version: version, context, openFlow)
     }
 
     /// Reads all rows of a lookup. One that is bad fails the job, since skipping it would change other rows.
@@ -152,23 +168,41 @@ struct TransformJob {
         guard let from = try owner.object("from"), kinds.count(where: { from[$0] != nil }) == 1 else {
             throw JobFailure.invalid("'\(path).from' must have exactly one of 'file', 'text', 'rows' and 'query'")
         }
+        guard from["xsd"] == nil || from["query"] == nil && from["rows"] == nil else { throw Self.xsdWithoutXML }
         if from["query"] != nil { return RowSource(try QueryReader(from, context), trims: try from.flag("trim")) }
         guard from["connection"] == nil, from["parameters"] == nil else {
             throw JobFailure.invalid("'connection' and 'parameters' in '\(path).from' need a 'query'")
         }
         if let rows = try from.list("rows") { return RowSource(rows: rows, trims: try from.flag("trim")) }
         let format = try RowFormat(from, path: from.text("file").map { try ObjectPath($0)?.plain ?? $0 })
-        if let text = try from.text("text") { return try RowSource(text: text, format, schema) }
-        return try RowSource(files.source(from.required("file")), format, schema, attempt)
+        let xsd = try schemaCheck(of: from, format)
+        if let text = try from.text("text") {
+            try xsd?.check(text: text)
+            return try RowSource(text: text, format, schema)
+        }
+        let file = try files.source(from.required("file"))
+        try xsd?.check(TextInput(file, encoding: from.text("encoding"), attempt), named: file.name)
+        return try RowSource(file, format, schema, attempt)
     }
+
+    private func schemaCheck(of side: JobArguments, _ format: RowFormat) throws -> XMLSchemaCheck? {
+        guard let path = try side.text("xsd") else { return nil }
+        guard format.isXML else { throw Self.xsdWithoutXML }
+        return try XMLSchemaCheck(path, files)
+    }
+
+    private static let xsdWithoutXML = JobFailure.invalid("'xsd' is for the format xml. Remove it")
 
     private func openTarget(_ to: JobArguments?) throws -> RowTarget {
         guard let to else { return RowTarget() }
         let path = try to.text("file")
         let format = try RowFormat(to, path: path)
         let formats = try ColumnFormats(to, for: format, context)
-        let target = try RowTarget(format, to: path.map { try files.target($0) })
-        target.formats = formats
+        let xsd = try schemaCheck(of: to, format)
+        let draft = try path.map { try files.target($0) }
+        let sheets = try SheetPlan(to, format, replacing: draft, context)
+        let target = try RowTarget(format, to: draft, formats: formats, sheets: sheets)
+        target.xsd = xsd
         return target
     }
 

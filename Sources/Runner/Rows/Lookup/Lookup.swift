@@ -9,6 +9,10 @@ package protocol KeyedStore: AnyObject {
     func add(_ record: UnsafeRawBufferPointer, key: UnsafeRawBufferPointer) throws
     /// Passes the records of a key in the order in which they were added, as long as `take` returns true.
     func find(_ key: UnsafeRawBufferPointer, _ take: (UnsafeRawBufferPointer) -> Bool) throws
+    /// Makes `next` begin again.
+    func rewind()
+    /// Passes the next record in the order of the keys. False after the last.
+    func next(_ take: (_ key: UnsafeRawBufferPointer, _ record: UnsafeRawBufferPointer) -> Void) throws -> Bool
 }
 
 /// The rows of another source, by key, which `transform` joins to its own. A row is stored as the bytes of its cells,
@@ -252,7 +256,7 @@ package final class Lookup {
 
 extension ByteStore {
     /// As its kind, four bytes of length, and its content.
-    fileprivate func append(cell: (kind: Row.Kind, content: ByteSpan)?) {
+    func append(cell: (kind: Row.Kind, content: ByteSpan)?) {
         append((cell?.kind ?? .null).rawValue)
         withUnsafeBytes(of: UInt32(cell?.content.count ?? 0)) { length in
             length.withMemoryRebound(to: UInt8.self) { append($0) }
@@ -263,7 +267,7 @@ extension ByteStore {
 
 extension Row {
     /// Reads what `ByteStore.append(cell:)` has written, and fills it up with nulls.
-    fileprivate func set(record: UnsafeRawBufferPointer, width: Int) {
+    func set(record: UnsafeRawBufferPointer, width: Int) {
         reset()
         var offset = 0
         while offset < record.count {

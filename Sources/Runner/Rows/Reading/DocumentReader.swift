@@ -38,24 +38,6 @@ struct LineParser: DocumentParser {
 
     init(_ row: @escaping (ArraySlice<UInt8>) throws -> JSONValue) { self.row = row }
 
-    /// For columns of fixed widths.
-    init(fixed columns: [RowFormat.Column]) {
-        self.init { line in
-            // All lines but the first would pass for text after the last column.
-            guard !line.dropLast().contains(.carriageReturn) else {
-                throw JobFailure.badContent("A line ends in a carriage return alone. Save the file with LF or CRLF")
-            }
-            var (rest, object) = (String(decoding: line, as: UTF8.self).unicodeScalars[...], JSONObject())
-            for column in columns {
-                var field = rest.prefix(column.width).drop { $0 == " " }
-                while field.last == " " { field.removeLast() }
-                rest = rest.dropFirst(column.width)
-                object.set(column.name, .string(String(field)))
-            }
-            return .object(object)
-        }
-    }
-
     mutating func read(_ piece: [UInt8], isLast: Bool) throws -> [JSONValue] {
         var lines = (held + piece).split(separator: 10, omittingEmptySubsequences: false)
         guard lines.allSatisfy({ $0.count <= RowLimits.rowBytes }) else { throw RowLimits.tooLarge }

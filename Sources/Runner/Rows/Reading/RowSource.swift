@@ -18,6 +18,7 @@ package final class RowSource: @unchecked Sendable {
     private var path: String?
     private var scanner: CSVScanner?
     private var xmlFields: XMLFields?
+    private var fixed: FixedParser?
     /// Nil for a table with a header.
     private var census: FieldCensus?
     /// Rows that were read for the census, and are yet to be passed on.
@@ -88,7 +89,10 @@ package final class RowSource: @unchecked Sendable {
             let fields = XMLFields(schema)
             reader = DocumentReader(try XMLRowParser(format, schema, fields, selection), input)
             xmlFields = fields
-        case .fixed: reader = DocumentReader(LineParser(fixed: format.columns ?? []), input)
+        case .fixed:
+            let parser = try FixedParser(format, input)
+            reader = DocumentReader(parser, input)
+            fixed = parser
         case .xlsx: throw JobFailure.invalid("The format xlsx needs a 'file'")
         }
         (self.format, self.input) = (format, input)
@@ -126,6 +130,9 @@ package final class RowSource: @unchecked Sendable {
         }
         guard format.items == nil || format.kind == .json else {
             throw JobFailure.invalid("'items' is for the format json. Remove it")
+        }
+        guard format.recordLength == nil || format.kind == .fixed else {
+            throw JobFailure.invalid("'recordLength' is for the format fixed. Remove it")
         }
         guard let table else { return try expect(schema, isStrict: true) }
         guard let layout = table.layout else { return }
@@ -214,6 +221,7 @@ package final class RowSource: @unchecked Sendable {
         } else if let line = table?.totalsLine {
             attempt.warn("Line \(line) looks like a row of totals, but was read like any other row.", as: .totalsRow)
         }
+        if let text = fixed?.warning { attempt.warn(text, as: .cutOffFile) }
         if table != nil, table?.layout == nil, format.hasHeader { warnIfEmpty(attempt) }
         if let path, position > 0, let line = scanner?.unendedLine {
             let text =

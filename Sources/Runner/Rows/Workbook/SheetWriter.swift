@@ -1,88 +1,71 @@
 import Encodings
 import FEEL
 import JobKit
+import JobSchema
 
-/// Writes an xlsx file with one sheet. Texts are stored in their cells, so nothing accumulates in memory, and no cell
-/// is ever a formula.
+/// Writes one sheet of an xlsx file. Texts are stored in their cells, so nothing accumulates in memory, and no cell is
+/// ever a formula.
 final class SheetWriter {
+    private typealias Style = WorkbookParts.Style
+
     private static let rowLimit = 1_048_576
     private static let textLimit = 32_767
-    private static let head = #"<?xml version="1.0" encoding="UTF-8" standalone="yes"?>"# + "\n"
-    private static let schemas = "http://schemas.openxmlformats.org"
-    private static let main = #"xmlns="\#(schemas)/spreadsheetml/2006/main""#
-    private static let relations = "\(schemas)/officeDocument/2006/relationships"
-
-    /// Positions in `cellXfs`.
-    private enum Style: Int {
-        case date = 1
-        case dateTime, time, header
-    }
+    /// Up to here, 15 digits still hold an amount's cents.
+    private static let fractionLimit = 1e13
 
     private let archive: Archive
+    private let plan: SheetPlan
+    private let zone: (name: String, rules: any TimeZoneRules)?
+    /// The position in `cellXfs` for each field with a format.
+    private let fieldStyles: [String: Int]
+    private var columns: [(name: String, style: Int?)] = []
     private let out = ByteStore()
     private var rowNumber = ""
     private var rowCount = 0
     /// `<c r="A` and so on.
     private var cellStarts: [String] = []
+    /// The numbers and times that had to be written as text.
+    private var asText: (count: Int, example: String)?
 
-    init(_ draft: FileDraft, sheet: String) throws {
-        let isValid =
-            sheet.allSatisfy { !"[]:*?/\\".contains($0) && $0 >= " " } && sheet.first != "'" && sheet.last != "'"
-        guard isValid, (1...31).contains(sheet.utf16.count) else {
-            throw JobFailure.invalid("A sheet's name must have 1 to 31 characters, and none of [ ] : * ? / \\")
-        }
-        archive = try Archive(writing: draft, as: .workbook)
-        var sheet = sheet
-        sheet.withUTF8(appendEscaped)
-        for (name, content) in Self.fixedParts(sheet: out.all.text) {
-            try archive.begin(name)
-            try archive.write(Array((Self.head + content).utf8))
-        }
-        try archive.begin("xl/worksheets/sheet1.xml")
-        out.count = 0
-        // In a column of the default width, a date shows as ####.
-        out.append(Self.head + #"<worksheet \#(Self.main)><sheetFormatPr defaultColWidth="19" defaultRowHeight="15"/>"#)
-        out.append("<sheetData>")
-    }
-
-    private static func fixedParts(sheet: String) -> KeyValuePairs<String, String> {
-        func related(_ parts: KeyValuePairs<String, String>) -> String {
-            let all = parts.map {
-                #"<Relationship Id="\#($0.key)" Type="\#(relations)/\#($0.key)" Target="\#($0.value)"/>"#
+    init(_ draft: FileDraft, _ given: SheetPlan, _ formats: ColumnFormats?) throws {
+        var plan = given
+        for name in plan.sheets.map(\.name) {
+            let isValid =
+                name.allSatisfy { !"[]:*?/\\".contains($0) && $0 >= " " } && name.first != "'" && name.last != "'"
+            guard isValid, (1...31).contains(name.utf16.count) else {
+                throw JobFailure.invalid("A sheet's name must have 1 to 31 characters, and none of [ ] : * ? / \\")
             }
-            return #"<Relationships xmlns="\#(schemas)/package/2006/relationships">\#(all.joined())</Relationships>"#
         }
-        let type = "application/vnd.openxmlformats"
-        let types = [("workbook", "sheet.main"), ("worksheets/sheet1", "worksheet"), ("styles", "styles")].map {
-            #"<Override PartName="/xl/\#($0.0).xml" ContentType="\#(type)-officedocument.spreadsheetml.\#($0.1)+xml"/>"#
-        }
-        let font = #"<sz val="11"/><name val="Calibri"/></font>"#
-        let cellStyles = [(0, 0), (164, 0), (165, 0), (21, 0), (0, 1)].map {
-            #"<xf numFmtId="\#($0.0)" fontId="\#($0.1)" fillId="0" borderId="0" xfId="0" applyNumberFormat="1"/>"#
-        }
-        return [
-            "[Content_Types].xml": """
-            <Types xmlns="\(schemas)/package/2006/content-types">\
-            <Default Extension="rels" ContentType="\(type)-package.relationships+xml"/>\
-            <Default Extension="xml" ContentType="application/xml"/>\(types.joined())</Types>
-            """,
-            "_rels/.rels": related(["officeDocument": "xl/workbook.xml"]),
-            "xl/workbook.xml": """
-            <workbook \(main) xmlns:r="\(relations)"><sheets><sheet name="\(sheet)" sheetId="1" r:id="worksheet"/>\
-            </sheets></workbook>
-            """,
-            "xl/_rels/workbook.xml.rels": related(["worksheet": "worksheets/sheet1.xml", "styles": "styles.xml"]),
-            "xl/styles.xml": """
-            <styleSheet \(main)><numFmts count="2"><numFmt numFmtId="164" formatCode="yyyy\\-mm\\-dd"/>\
-            <numFmt numFmtId="165" formatCode="yyyy\\-mm\\-dd\\ hh:mm:ss"/></numFmts>\
-            <fonts count="2"><font>\(font)<font><b/>\(font)</fonts><fills count="2">\
-            <fill><patternFill patternType="none"/></fill><fill><patternFill patternType="gray125"/></fill></fills>\
-            <borders count="1"><border/></borders><cellStyleXfs count="1"><xf/></cellStyleXfs>\
-            <cellXfs count="5">\(cellStyles.joined())</cellXfs>\
-            <cellStyles count="1"><cellStyle name="Normal" xfId="0" builtinId="0"/></cellStyles></styleSheet>
-            """,
-        ]
+        let codes = formats?.spreadsheetCodes ?? [:]
+        plan.formats += Set(codes.values).subtracting(plan.formats).sorted()
+        fieldStyles = codes.mapValues { Style.allCases.count + (plan.formats.firstIndex(of: $0) ?? 0) }
+        zone = formats?.zone
+        self.plan = plan
+        archive = try Archive(writing: draft, as: .workbook)
+        try begin()
     }
+
+    private func begin() throws {
+        let names = plan.sheets.map { sheet -> String in
+            var name = sheet.name
+            defer { out.count = 0 }
+            name.withUTF8(appendEscaped)
+            return out.all.text
+        }
+        for (name, content) in WorkbookParts(sheets: names, formats: plan.formats).all {
+            try archive.begin(name)
+            try archive.write(Array((WorkbookParts.head + content).utf8))
+        }
+        try archive.begin(SheetPlan.recordPath)
+        try archive.write(plan.record)
+        try plan.copySheets(to: archive)
+        try archive.begin("xl/" + WorkbookParts.path(ofSheet: plan.sheets.firstIndex { $0.earlier == nil } ?? 0))
+        out.append(WorkbookParts.head + "<worksheet \(WorkbookParts.main)>")
+        // In a column of the default width, a date shows as ####.
+        out.append(#"<sheetFormatPr defaultColWidth="19" defaultRowHeight="15"/><sheetData>"#)
+    }
+
+    func name(columns names: [String]) { columns = names.map { ($0, fieldStyles[$0]) } }
 
     /// - Parameter cells: the row's cell for each column, if it has one.
     func write(_ row: Row, cells: [Int?], isHeader: Bool) throws {
@@ -106,14 +89,17 @@ final class SheetWriter {
         while cellStarts.count <= column { cellStarts.append("<c r=\"" + Self.letters(cellStarts.count)) }
         out.append(cellStarts[column])
         out.append(rowNumber)
+        let style = column < columns.count ? columns[column].style : nil
         if kind == .boolean {
             out.append(text.count == 4 ? "\" t=\"b\"><v>1" : "\" t=\"b\"><v>0")
-        } else if kind == .number, Self.isExact(text) {
+        } else if kind == .number, case let isExact = Self.isExact(text), isExact || Self.isRoundable(text) {
+            if let style { out.append("\" s=\"\(style)") }
             out.append("\"><v>")
-            out.append(text)
-        } else if let (serial, style) = Self.serial(text, kind) {
-            out.append("\" s=\"\(style.rawValue)\"><v>\(serial)")
+            if isExact { out.append(text) } else { out.append(String(Double(text.text) ?? 0)) }
+        } else if let (serial, usual) = serial(text, kind) {
+            out.append("\" s=\"\(style ?? usual.rawValue)\"><v>\(serial)")
         } else {
+            if kind != .text { noteText(text, kind, column: column) }
             guard text.count <= Self.textLimit || text.text.utf16.count <= Self.textLimit else {
                 throw JobFailure.badContent("row \(rowCount) of the target: A cell holds at most 32,767 characters")
             }
@@ -129,23 +115,41 @@ final class SheetWriter {
         (column < 26 ? "" : letters(column / 26 - 1)) + String(Unicode.Scalar(UInt8(65 + column % 26)))
     }
 
-    /// A spreadsheet would silently round a longer number, so such a number is written as text.
+    /// Whether a spreadsheet keeps all digits.
     private static func isExact(_ number: ByteSpan) -> Bool {
         let mantissa = number.prefix { $0 | 0x20 != UInt8(ascii: "e") }
         if mantissa.count == number.count, number.count <= SheetReader.shownDigits { return true }
         let digits = mantissa.filter(\.isDigit).drop { $0 == .zeroDigit }.reversed().drop { $0 == .zeroDigit }
-        return digits.count <= SheetReader.shownDigits && Double(number.text)?.isNormal == true
+        return digits.isEmpty || digits.count <= SheetReader.shownDigits && Double(number.text)?.isNormal == true
     }
 
-    /// Nil for what a sheet cannot hold as a date or time: zones, and days before March 1900.
-    private static func serial(_ text: ByteSpan, _ kind: Row.Kind) -> (Double, Style)? {
-        guard kind == .date || kind == .time || kind == .dateTime, let moment = try? Moment(text),
-            moment.time?.zone == nil, (moment.time?.nanosecond ?? 0) % 1_000_000 == 0
-        else { return nil }
-        let fraction = moment.time.map { (Double($0.secondOfDay) + Double($0.nanosecond) / 1e9) / 86_400 } ?? 0
-        guard let date = moment.date else { return (fraction, .time) }
+    /// Whether it is a quotient or the like, which loses nothing that matters. A long whole number is an identifier.
+    private static func isRoundable(_ number: ByteSpan) -> Bool {
+        Double(number.text).map { $0.isNormal && abs($0) < fractionLimit } == true
+    }
+
+    /// Nil for what a sheet cannot hold as a date or time: days before March 1900, and a time of day with a zone.
+    private func serial(_ text: ByteSpan, _ kind: Row.Kind) -> (Double, Style)? {
+        guard kind == .date || kind == .time || kind == .dateTime, var moment = try? Moment(text) else { return nil }
+        if kind == .dateTime, let zone, let date = moment.date, let time = moment.time, time.zone != nil {
+            guard let moved = FEELDateTime(date: date, time: time).atOffset(of: zone.name, zone.rules) else {
+                return nil
+            }
+            moment = Moment(date: moved.date, time: moved.time)
+        }
+        // Cut to milliseconds, since rounding could show the next day.
+        let seconds = moment.time.map { Double($0.secondOfDay) + Double($0.nanosecond / 1_000_000) / 1e3 } ?? 0
+        guard let date = moment.date else { return moment.time?.zone == nil ? (seconds / 86_400, .time) : nil }
         let days = date.daysSinceEpoch + 25_569
-        return days > 60 && date.year <= 9_999 ? (Double(days) + fraction, kind == .date ? .date : .dateTime) : nil
+        guard days > 60, date.year <= 9_999 else { return nil }
+        return (Double(days) + seconds / 86_400, kind == .date ? .date : .dateTime)
+    }
+
+    private func noteText(_ text: ByteSpan, _ kind: Row.Kind, column: Int) {
+        let isFraction = kind == .number && Decimal(bytes: text)?.isInteger != true
+        guard isFraction || kind == .date || kind == .time || kind == .dateTime, column < columns.count else { return }
+        let example = asText?.example ?? "\(quoted(text.text)) in \(quoted(columns[column].name))"
+        asText = ((asText?.count ?? 0) + 1, example)
     }
 
     private func appendEscaped(_ text: ByteSpan) {
@@ -175,5 +179,11 @@ final class SheetWriter {
         out.append("</sheetData></worksheet>")
         try flush()
         try archive.finish()
+        guard let asText else { return }
+        plan.attempt?.warn(
+            "A sheet cannot hold \(asText.count) of the numbers and times, such as \(asText.example), so they are "
+                + "text, which formulas leave out. Round them, or convert them with 'string' in 'map'.",
+            as: .textCell
+        )
     }
 }

@@ -10,11 +10,14 @@ package final class ColumnFormats {
     }
 
     static let arguments = [
-        JobArgument("formats", .map(.text), "For a field, a pattern like `#,##0.00` or `dd.MM.yyyy`. Not for `xlsx`."),
-        JobArgument("locale", .text, "With `formats`: a locale like `de-DE`. Unless given, `en-US`."),
-        JobArgument("timeZone", .text, "With `formats`: the zone to show times in. Without it: as written."),
+        JobArgument("formats", .map(.text), "For a field, a pattern like `#,##0.00` or `dd.MM.yyyy`."),
+        JobArgument("locale", .text, "With `formats`: a locale like `de-DE`. Unless given, `en-US`. Not for `xlsx`."),
+        JobArgument("timeZone", .text, "With `formats` or `xlsx`: the zone to show times in. Without it: as written."),
     ]
 
+    private let isForWorkbook: Bool
+    /// For a workbook, whose times have no zone.
+    private(set) var zone: (name: String, rules: any TimeZoneRules)?
     private var formats: [String: Format] = [:]
     private var unseen: [String] = []
     /// The last layout, and the format of each of its cells.
@@ -24,15 +27,20 @@ package final class ColumnFormats {
     /// Nil if there are none.
     package init?(_ to: JobArguments, for file: RowFormat, _ context: JobContext) throws {
         let patterns = try to.pairs("formats")
-        guard !patterns.isEmpty else {
+        isForWorkbook = file.kind == .xlsx
+        guard !patterns.isEmpty || isForWorkbook else {
             guard let name = ["locale", "timeZone"].first(where: { to[$0] != nil }) else { return nil }
             throw JobFailure.invalid("'with.to.\(name)' has no effect alone. Give the fields' patterns in 'formats'")
         }
-        guard file.kind != .xlsx else {
-            throw JobFailure.invalid("A workbook keeps numbers and dates, which Excel formats. Remove 'formats'")
+        guard !isForWorkbook || to["locale"] == nil else {
+            throw JobFailure.invalid("A workbook is shown in the locale of its reader. Remove 'with.to.locale'")
         }
         let localeName = try to.text("locale") ?? FormatLocale.defaultName
-        let zone = try to.text("timeZone")
+        let zone = try to.text("timeZone") ?? (isForWorkbook ? context.attempt.origin.timeZone : nil)
+        if let zone, context.zones.offsetSeconds(zone: zone, utcEpochSeconds: 0) == nil {
+            throw JobFailure.invalid("The time zone \(quoted(zone)) is unknown. Use one like Europe/Berlin")
+        }
+        self.zone = zone.map { ($0, context.zones) }
         do throws(FormatMistake) {
             let locale = try FormatLocale(localeName)
             for (name, pattern) in patterns {
@@ -47,8 +55,19 @@ package final class ColumnFormats {
         unseen = patterns.map(\.name)
     }
 
-    /// - Returns: a row that is valid until the next call.
+    /// The patterns in the notation of spreadsheets, by field.
+    var spreadsheetCodes: [String: String] {
+        formats.mapValues { format in
+            switch format {
+            case .number(let format): format.spreadsheetCode
+            case .date(let format): format.spreadsheetCode
+            }
+        }
+    }
+
+    /// - Returns: a row that is valid until the next call. For a workbook, its numbers and dates stay such.
     func apply(to row: Row) throws -> Row {
+        guard !formats.isEmpty else { return row }
         guard row.layout.isObject else { throw RowFault("A row must be an object to have 'formats'") }
         if binding?.layout !== row.layout {
             binding = (row.layout, row.layout.names.map { formats[$0] })
@@ -58,12 +77,19 @@ package final class ColumnFormats {
         formatted.layout = row.layout
         for (cell, format) in zip(row.cells.indices, binding?.formats ?? []) {
             if let format, !row.isBlank(cell) {
-                formatted.add(.text, try text(of: cell, in: row, as: format))
+                let shown = try text(of: cell, in: row, as: format)
+                if isForWorkbook { addTyped(row[cell], row.cells[cell].kind) } else { formatted.add(.text, shown) }
             } else {
                 formatted.add(row.cells[cell].kind, row[cell])
             }
         }
         return formatted
+    }
+
+    /// A text that fits a pattern is a date or time in ISO 8601, as SQLite stores them.
+    private func addTyped(_ value: ByteSpan, _ kind: Row.Kind) {
+        guard kind == .text, let moment = try? Moment(value) else { return formatted.add(kind, value) }
+        formatted.add(moment.time == nil ? .date : moment.date == nil ? .time : .dateTime, value)
     }
 
     /// After the last row.

@@ -26,6 +26,7 @@ package final class Rejects {
         format.hasByteOrderMark = format.kind == .csv || given.encoding != nil
         if format.kind == .fixed {
             format.columns = (given.columns ?? []) + [RowFormat.Column(name: Self.column)]
+            format.skippedRows = given.skippedRows
         } else if let layout = source.table?.layout {
             format.columns = ([Self.column] + layout.names).map { RowFormat.Column(name: $0) }
         }

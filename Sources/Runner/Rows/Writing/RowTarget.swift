@@ -3,7 +3,9 @@ package import JobKit
 
 /// Where rows go: into a file, a text or a list.
 package final class RowTarget {
-    package var formats: ColumnFormats?
+    /// Sees an XML target's text before it is written.
+    package var xsd: XMLSchemaCheck?
+    private let formats: ColumnFormats?
     private let writer: RowWriter?
     private let draft: FileDraft?
     private let content: ContentWriter?
@@ -11,25 +13,42 @@ package final class RowTarget {
     private let converter: TextConverter?
     private var rows: [JSONValue] = []
     private var size = 0
+    /// The version that a workbook keeps sheets from.
+    private var base: FileDraft.Version?
+    /// How much of the writer's text `xsd` has seen.
+    private var checked = 0
 
     /// Collects a list.
-    package init() { (writer, draft, content, converter) = (nil, nil, nil, nil) }
+    package init() { (writer, draft, content, converter, formats) = (nil, nil, nil, nil, nil) }
 
     /// - Parameter draft: nil collects a text.
-    package convenience init(_ format: RowFormat, to draft: FileDraft?) throws {
+    package convenience init(
+        _ format: RowFormat,
+        to draft: FileDraft?,
+        formats: ColumnFormats? = nil,
+        sheets: SheetPlan? = nil
+    ) throws {
         var format = format
         if format.prefersTabs { format.delimiter = format.delimiter ?? .tab }
-        try self.init(format, to: draft, isForRejects: false)
+        try self.init(format, to: draft, isForRejects: false, formats: formats, sheets: sheets)
     }
 
-    init(_ format: RowFormat, to draft: FileDraft?, isForRejects: Bool) throws {
+    init(
+        _ format: RowFormat,
+        to draft: FileDraft?,
+        isForRejects: Bool,
+        formats: ColumnFormats? = nil,
+        sheets: SheetPlan? = nil
+    ) throws {
+        self.formats = formats
+        base = sheets?.base
         var sheet: SheetWriter?
         if format.kind == .xlsx {
             guard let draft else { throw JobFailure.invalid("The format xlsx needs a 'file'") }
             guard !ContentWriter.isCompressed(draft.target.name) else {
                 throw JobFailure.invalid("A workbook is compressed already. Leave out the ending .gz")
             }
-            sheet = try SheetWriter(draft, sheet: format.sheet?.scalarText ?? "Sheet1")
+            sheet = try SheetWriter(draft, sheets ?? SheetPlan(format), formats)
         }
         let isTextFile = draft != nil && sheet == nil
         (self.draft, writer) = (draft, RowWriter(format, sheet: sheet, isForRejects: isForRejects))
@@ -51,14 +70,24 @@ package final class RowTarget {
             return
         }
         try writer.write(formats?.apply(to: row) ?? row)
+        try check(writer, isLast: false)
         guard writer.out.count >= FileSource.pieceBytes else { return }
         if draft != nil { return try flush(writer.out, isLast: false) }
         guard writer.out.count <= JobLimits.resultBytes else { throw JobFailure.resultTooLarge }
     }
 
+    private func check(_ writer: RowWriter, isLast: Bool) throws {
+        guard let xsd else { return }
+        try xsd.check(UnsafeRawBufferPointer(writer.out[checked..<writer.out.count]), isLast: isLast) { _ in
+            isLast ? "the end of the target" : "row \(writer.count) of the target"
+        }
+        checked = writer.out.count
+    }
+
     private func flush(_ out: ByteStore, isLast: Bool) throws {
         let bytes = Array(out.all)
         out.count = 0
+        checked = 0
         try content?.write(converter?.convert(bytes, isLast: isLast) ?? bytes, isLast: isLast)
     }
 
@@ -68,9 +97,10 @@ package final class RowTarget {
         var result = JSONObject()
         try formats?.checkNames()
         try writer?.close(columns: columns)
+        if let writer { try check(writer, isLast: true) }
         if let writer, let draft {
             try flush(writer.out, isLast: true)
-            let (place, size) = try draft.commit(overwrite)
+            let (place, size) = try base.map(draft.commit(replacing:)) ?? draft.commit(overwrite)
             result.set("path", .string(place.path))
             result.set("bytes", .count(size))
         } else if let writer {

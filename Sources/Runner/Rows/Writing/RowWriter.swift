@@ -13,7 +13,7 @@ final class RowWriter {
     private let isForRejects: Bool
     private let delimiter: UInt8
     private var names: [String]?
-    private var count = 0
+    private(set) var count = 0
     /// The layout that `cells` and `keys` were made for.
     private var layout: Layout?
     /// The row's cell for each column.
@@ -63,6 +63,8 @@ final class RowWriter {
             let header = Row()
             for name in names { header.add(.text, name) }
             try writeRecord(header, cells: Array(names.indices), isHeader: true)
+        // The step that reads a rejects file again skips as many lines as in its source.
+        case .fixed where isForRejects: out.append(String(repeating: "\n", count: format.skippedRows ?? 0))
         case .jsonl, .fixed: break
         }
     }
@@ -83,6 +85,7 @@ final class RowWriter {
                 throw failure("the first row had no field \(quoted(other)); give 'columns'")
             }
             cells = own == names ? Array(own.indices) : names.map { own.firstIndex(of: $0) }
+            sheet?.name(columns: names)
         }
         layout = row.layout
     }

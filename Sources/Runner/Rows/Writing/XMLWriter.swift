@@ -29,7 +29,7 @@ struct XMLWriter {
         }
         guard !roots.isEmpty || format.head.isEmpty else { throw Refusal(text: "'head' needs a 'root'") }
         out.append("<?xml version=\"1.0\" encoding=\"\(format.encoding ?? "UTF-8")\"?>\n")
-        var head = format.head
+        var head = pruned(.object(format.head)).objectValue ?? JSONObject()
         for (level, name) in roots.enumerated() {
             let inner = roots.dropFirst(level + 1).first.flatMap { head.remove($0) } ?? .null
             guard inner.isNull || inner.objectValue != nil else {
@@ -47,13 +47,27 @@ struct XMLWriter {
     func write(row: JSONValue, number: Int) throws(Refusal) {
         let isRoot = format.root.allSatisfy { $0 == "/" }
         guard !isRoot || number == 1 && !row.isNull && row.arrayValue == nil else { throw Self.oneRoot }
-        try write(row, named: format.element, with: isRoot ? declarations : [])
+        try write(pruned(row), named: format.element, with: isRoot ? declarations : [])
         out.append(.lineFeed)
     }
 
     func close(rowCount: Int) throws(Refusal) {
         guard !roots.isEmpty || rowCount == 1 else { throw Self.oneRoot }
         for name in roots.reversed() { out.append("</\(name)>\n") }
+    }
+
+    /// With `omitNullGroups`, the same with null for each inner object that has only nulls.
+    private func pruned(_ value: JSONValue) -> JSONValue {
+        guard format.omitsNullGroups else { return value }
+        func inner(_ value: JSONValue) -> JSONValue {
+            let rest = pruned(value)
+            let members = rest.arrayValue ?? rest.objectValue?.members.map(\.value)
+            return members?.allSatisfy(\.isNull) == true ? .null : rest
+        }
+        if let items = value.arrayValue { return .array(items.map(inner)) }
+        guard var object = value.objectValue else { return value }
+        for member in object.members { object.set(member.key, inner(member.value)) }
+        return .object(object)
     }
 
     private static let oneRoot = Refusal(text: "With an empty 'root', there must be exactly one row. Name a root")

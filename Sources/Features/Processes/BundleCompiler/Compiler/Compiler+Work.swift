@@ -119,6 +119,7 @@ extension Compiler {
         if let timeout = Self.duration(step["timeout"] ?? self.defaults?["timeout"]) {
             headers.append(("timeout", timeout))
         }
+        if kind == "transform", let zone = self.zone { headers.append(("timeZone", zone.name)) }
         var task = Figure("serviceTask", .activity, id: step.id, name: step.title ?? kind)
         // The runner keeps to the time-out itself, and its lease is much shorter.
         let suffix = label.map { "@" + $0 } ?? ""

@@ -1,0 +1,169 @@
+import FEEL
+import JSON
+package import JobKit
+package import JobSchema
+
+/// The argument `group`: stores all rows by their key, and then gives one row for each key. It holds one group at a
+/// time, so any number of rows and groups fit.
+package final class Grouping {
+    enum Function: String, CaseIterable { case sum, mean, min, max }
+
+    struct Total {
+        let name: String
+        let function: Function
+        /// Its position in `fields`.
+        let field: Int
+    }
+
+    package static let argument = JobArgument(
+        "group",
+        .object([
+            JobArgument(
+                "by",
+                .list(.text),
+                "The fields that the rows of a group share. Without it, all are one group."
+            ),
+            JobArgument("count", .text, "The name of a column for the number of rows."),
+            JobArgument("sum", .map(.text), "For each new column, the field to add up."),
+            JobArgument("mean", .map(.text), "For each new column, the field to average."),
+            JobArgument("min", .map(.text), "For each new column, the field to take the lowest value of."),
+            JobArgument("max", .map(.text), "For each new column, the field to take the highest value of."),
+            JobArgument("where", .expression, "Only groups that meet this condition are kept."),
+            JobArgument("map", .expression, "The row to write for a group."),
+        ]),
+        "Writes one row for each group of the rows that `map` gives, sorted by `by`."
+    )
+
+    /// So many distinct texts are compared by their spelling.
+    private static let spellingLimit = 100_000
+
+    /// Those of the key come first.
+    private(set) var fields: [String]
+    let keyCount: Int
+    private(set) var totals: [Total] = []
+    let hasCount: Bool
+    package let layout: Layout
+    let store: any KeyedStore
+    private let attempt: Attempt
+    private let key = ByteStore()
+    private let record = ByteStore()
+    private var binding: (layout: Layout, cells: [Int?])?
+    /// For each field.
+    private var facts: [(kind: Row.Kind?, isPresent: Bool, emptyCount: Int)] = []
+    private var spellings: [[String: String]] = []
+    private var respelled: String?
+
+    package init(_ with: JobArguments, store: any KeyedStore, _ attempt: Attempt) throws {
+        let keys = try with.texts("by") ?? []
+        let count = try with.text("count")
+        var fields = keys
+        var totals: [Total] = []
+        // In the author's order.
+        for function in with.members.compactMap({ Function(rawValue: $0.key) }) {
+            for (name, field) in try with.pairs(function.rawValue) {
+                if !fields.contains(field) { fields.append(field) }
+                totals.append(Total(name: name, function: function, field: fields.firstIndex(of: field) ?? 0))
+            }
+        }
+        let names = keys + (count.map { [$0] } ?? []) + totals.map(\.name)
+        guard !names.isEmpty else { throw JobFailure.invalid("'with.group' is empty. Give 'by', 'count' or 'sum'") }
+        if let twice = names.first(where: { name in names.count { $0 == name } > 1 }) {
+            throw JobFailure.invalid("'with.group' has two columns named \(quoted(twice)). Rename one")
+        }
+        self.fields = fields
+        self.totals = totals
+        self.store = store
+        self.attempt = attempt
+        keyCount = keys.count
+        hasCount = count != nil
+        layout = Layout(names)
+        facts = fields.map { _ in (nil, false, 0) }
+        spellings = keys.map { _ in [:] }
+    }
+
+    /// Reads all rows.
+    package func load(_ flow: RowFlow) throws {
+        while try flow.next(add) {}
+        guard let names = binding?.layout.names else { return }
+        if let missing = facts.firstIndex(where: { !$0.isPresent }) {
+            throw JobFailure.invalid(
+                "No row has the field \(quoted(fields[missing])) of 'with.group'. Use one of \(listed(names))"
+            )
+        }
+        for field in fields.indices where facts[field].emptyCount > 0 {
+            guard totals.contains(where: { $0.field == field && [.sum, .mean].contains($0.function) }) else { continue }
+            attempt.warn(
+                "\(quoted(fields[field])) is empty in \(facts[field].emptyCount) of the rows, which its total leaves "
+                    + "out. Give a default with 'get or else' in 'map', or leave them out with 'where'.",
+                as: .nullOperand
+            )
+        }
+        if let respelled { attempt.warn(respelled, as: .keySpelling) }
+        try attempt.checkWarnings()
+    }
+
+    /// Starts at the first group. No earlier source may be in use.
+    package func source(after flow: RowFlow) -> RowSource {
+        RowSource(GroupReader(self, of: flow.source), trims: false)
+    }
+
+    private func add(_ row: Row) throws {
+        guard row.layout.isObject else { throw RowFault("A row must be an object to be grouped. Build one with 'map'") }
+        if binding?.layout !== row.layout {
+            binding = (row.layout, try LookupKey(fields).cells(among: row.layout.names))
+        }
+        let cells = binding?.cells ?? []
+        for (field, cell) in cells.enumerated() {
+            guard let cell else { continue }
+            facts[field].isPresent = true
+            if !row[cell].isEmpty { try check(row[cell], of: row.cells[cell].kind, as: field) }
+        }
+        key.count = 0
+        record.count = 0
+        // SQLite takes a key without bytes for null.
+        key.append(0)
+        for (field, cell) in cells.enumerated() {
+            if field < keyCount { key.append(sortable: cell, of: row) }
+            guard let cell, !row[cell].isEmpty else {
+                facts[field].emptyCount += 1
+                record.append(cell: nil)
+                continue
+            }
+            facts[field].kind = row.cells[cell].kind
+            record.append(cell: (row.cells[cell].kind, row[cell]))
+            if field < keyCount, row.cells[cell].kind == .text { compare(spelling: row[cell], of: field) }
+        }
+        try store.add(UnsafeRawBufferPointer(record.all), key: UnsafeRawBufferPointer(key.all))
+    }
+
+    private func check(_ value: ByteSpan, of kind: Row.Kind, as field: Int) throws(RowFault) {
+        func fault(_ problem: String) -> RowFault {
+            RowFault("\(quoted(fields[field])) is \(quoted(value.text)), \(problem). Give it a type in 'schema'")
+        }
+        guard kind != .json, kind != .error else { throw fault("which cannot be grouped") }
+        for total in totals where total.field == field {
+            if total.function == .sum || total.function == .mean {
+                guard kind == .number, Decimal(bytes: value) != nil else { throw fault("which is not a number") }
+            } else if kind == .text, value.allSatisfy({ $0.isDigit || "+-.,/ ".utf8.contains($0) }),
+                FEELDate(value.text) == nil
+            {
+                throw fault("a text that does not sort like a number or date")
+            }
+        }
+        guard facts[field].kind ?? kind == kind else { throw fault("which has another type than in earlier rows") }
+    }
+
+    private func compare(spelling value: ByteSpan, of field: Int) {
+        guard respelled == nil else { return }
+        let text = value.text
+        let form = Layout.looseForm(of: text)
+        guard let other = spellings[field][form] else {
+            if spellings[field].count < Self.spellingLimit { spellings[field][form] = text }
+            return
+        }
+        guard other != text else { return }
+        respelled =
+            "\(quoted(fields[field])) has the groups \(listed([other, text])), which differ only in case or blanks. "
+            + "If they are one, use 'trim' or 'upper case' in 'map'."
+    }
+}

@@ -1,0 +1,165 @@
+import JSON
+import JobKit
+
+/// Reads columns of fixed widths, from lines or from records without line ends.
+///
+/// Writers may drop the blanks at the end of a line, and readers may name only the first columns. So a line of another
+/// length is no fault by itself.
+final class FixedParser: DocumentParser {
+    private typealias Record = Substring.UnicodeScalarView
+
+    /// What may have been misread. It is known after the last row.
+    private(set) var warning: String?
+    private let columns: [RowFormat.Column]
+    private let width: Int
+    private let skipped: Int
+    private let allowsEmpty: Bool
+    private let recordLength: Int?
+    private var held: [UInt8] = []
+    /// Of the current line or record, from 1.
+    private var number = 0
+    private var rowCount = 0
+    private var hadShortLine = false
+    /// Whether the first row has text after its last column, and room for further records.
+    private var mayHoldRecords = false
+
+    init(_ format: RowFormat, _ input: TextInput) throws {
+        columns = format.columns ?? []
+        width = columns.reduce(0) { $0 + $1.width }
+        skipped = format.skippedRows ?? 0
+        allowsEmpty = format.allowsEmpty
+        guard let length = format.recordLength else {
+            recordLength = nil
+            return
+        }
+        guard length >= width else {
+            throw JobFailure.invalid("'recordLength' must be at least \(width), the sum of the columns' widths")
+        }
+        // A rejects file has lines, whatever its source had.
+        let start = try input.prefix(skipped + 4 * width + 4).drop { $0 == .lineFeed }
+        let surplus = String(decoding: start, as: UTF8.self)[...].unicodeScalars.dropFirst(width)
+        recordLength = Self.isRejection(surplus) ? nil : length
+    }
+
+    private static func isRejection(_ surplus: Record) -> Bool { surplus.starts(with: "row ".unicodeScalars) }
+
+    func read(_ piece: [UInt8], isLast: Bool) throws -> [JSONValue] {
+        let bytes = held + piece
+        let rows =
+            try recordLength.map { try records(in: bytes, length: $0, isLast: isLast) }
+            ?? lines(in: bytes, isLast: isLast)
+        guard isLast else { return rows }
+        guard number == 0 || number >= skipped || allowsEmpty else {
+            throw JobFailure.badContent("'skipRows' is \(skipped), but the file has only \(number) rows. Lower it")
+        }
+        if mayHoldRecords, rowCount == 1 {
+            warning = "The only line is longer than the columns. If it holds several records, set 'recordLength'."
+        }
+        return rows
+    }
+
+    private func records(in bytes: [UInt8], length: Int, isLast: Bool) throws -> [JSONValue] {
+        var rows: [JSONValue] = []
+        var start = 0
+        var count = 0
+        func take(upTo end: Int) throws {
+            number += 1
+            let record = bytes[start..<end]
+            guard !record.contains(where: { $0 == .lineFeed || $0 == .carriageReturn }) else {
+                throw JobFailure.badContent("record \(number): It has a line end. Correct or remove 'recordLength'")
+            }
+            if number > skipped, record.contains(where: { $0 > .space }) { rows.append(row(Self.scalars(record))) }
+            start = end
+            count = 0
+        }
+        for index in bytes.indices where bytes[index] & 0xC0 != 0x80 {
+            if count == length { try take(upTo: index) }
+            count += 1
+        }
+        if isLast, bytes[start...].contains(where: { $0 > .space }) {
+            guard count == length else {
+                throw JobFailure.badContent(
+                    "record \(number + 1): The file ends after \(count) of its \(length) characters. "
+                        + "Fetch the file again, or correct 'recordLength'"
+                )
+            }
+            try take(upTo: bytes.count)
+        }
+        held = Array(bytes[start...])
+        return rows
+    }
+
+    private func lines(in bytes: [UInt8], isLast: Bool) throws -> [JSONValue] {
+        var lines = bytes.split(separator: .lineFeed, omittingEmptySubsequences: false)
+        guard lines.allSatisfy({ $0.count <= RowLimits.rowBytes }) else {
+            throw JobFailure.tooLarge(
+                "A line has more than 1 MiB. If the records have no line ends, set 'recordLength'"
+            )
+        }
+        let rest = lines.removeLast()
+        held = Array(rest)
+        var rows = try lines.compactMap { try row(ofLine: $0, hasEnd: true) }
+        if isLast, !rest.isEmpty, let last = try row(ofLine: rest, hasEnd: rest.last == .carriageReturn) {
+            rows.append(last)
+        }
+        return rows
+    }
+
+    private func row(ofLine line: ArraySlice<UInt8>, hasEnd: Bool) throws -> JSONValue? {
+        number += 1
+        // All lines but the first would pass for text after the last column.
+        guard !line.dropLast().contains(.carriageReturn) else {
+            throw JobFailure.badContent(
+                "line \(number): A line ends in a carriage return alone. Save the file with LF or CRLF"
+            )
+        }
+        guard number > skipped, line.contains(where: { $0 > .space }) else { return nil }
+        let record = Self.scalars(line.last == .carriageReturn ? line.dropLast() : line)
+        let length = record.count
+        if rowCount == 0, length > width { try checkFirst(record, hasEnd: hasEnd) }
+        if !hasEnd, length < width { checkShortEnd(record) }
+        hadShortLine = hadShortLine || length < width
+        rowCount += 1
+        return row(record)
+    }
+
+    private func checkFirst(_ line: Record, hasEnd: Bool) throws {
+        let surplus = line.dropFirst(width)
+        guard width > 0, surplus.contains(where: { $0 > " " }), !Self.isRejection(surplus) else { return }
+        guard hasEnd || line.count < 2 * width else {
+            throw JobFailure.badContent(
+                "The file has no line ends, and \(line.count) characters for columns of \(width). "
+                    + "Set 'recordLength' to the length of one record"
+            )
+        }
+        mayHoldRecords = !hasEnd || line.count % width == 0
+    }
+
+    /// A last line without a line end that is too short may also be a trailer, or lack only its blanks.
+    private func checkShortEnd(_ line: Record) {
+        guard !hadShortLine || line.last.map({ ("0"..."9").contains($0) }) == true else { return }
+        var end = 0
+        let column = columns.first { column in
+            end += column.width
+            return end > line.count
+        }
+        let name = quoted(column?.name ?? "")
+        warning = "The file ends in the column \(name) of line \(number), without a line end. It may be cut off."
+    }
+
+    private static func scalars(_ bytes: ArraySlice<UInt8>) -> Record {
+        String(decoding: bytes, as: UTF8.self)[...].unicodeScalars
+    }
+
+    private func row(_ record: Record) -> JSONValue {
+        var rest = record
+        var object = JSONObject()
+        for column in columns {
+            var field = rest.prefix(column.width).drop { $0 == " " }
+            while field.last == " " { field.removeLast() }
+            rest = rest.dropFirst(column.width)
+            object.set(column.name, .string(String(field)))
+        }
+        return .object(object)
+    }
+}
